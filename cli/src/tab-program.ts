@@ -95,7 +95,7 @@ function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) =>
       getOutHasColors: () => false,
       getErrHasColors: () => false,
     });
-  const groups = [
+  const commandAdders = [
     addStatus,
     addWhich,
     addKill,
@@ -111,7 +111,7 @@ function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) =>
     addChaos,
     exerciseCommands(),
   ];
-  for (const addCommand of groups) addCommand(program, host, () => host.dataDirectory, withCode);
+  for (const addCommand of commandAdders) addCommand(program, host, () => host.dataDirectory, withCode);
   pointToHelp(program, program.name());
   return program;
 }

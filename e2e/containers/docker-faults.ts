@@ -118,7 +118,7 @@ const bystanders = [/^active /, /^(dns|chaos|history|dashboard)-/];
 const groupedKinds = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
 /** services.ts and nodes.ts also pause and kill these components, so a brief run skips them here. */
 const testedElsewhere = isBrief ? [/^(node|kube-proxy)-/] : [];
-const groups: readonly (readonly Victim[])[] = [
+const victimGroups: readonly (readonly Victim[])[] = [
   ...victims
     .filter(({ target }) => ![...groupedKinds, ...testedElsewhere].some((kinds) => kinds.test(target)))
     .map((victim) => [victim]),
@@ -157,7 +157,7 @@ function untilTakenOver(cluster: ComposeCluster, role: string, former: string): 
   return until(`another one is the ${role}`, hasNewHolder, { timeoutMs: waitTimeoutMs });
 }
 
-const everyKind = groups.map(
+const everyKind = victimGroups.map(
   (group, index): ClusterTest => ({
     title: `Docker's faults on ${group.map(({ target }) => target).join(', ')}, under load`,
     run: async (t, cluster) => {

@@ -91,10 +91,10 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   t.match(readClusterConfig(), { placement: 'namespaces' });
   t.equal(selfTestTime(), firstSelfTestTime, 'the cached result of the test container is reused');
   process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');
-  const group = nodeNames(data).cgroup;
+  const cgroupName = nodeNames(data).cgroup;
   const isGone = async () =>
     (await kubelab('down')).code === 0 &&
-    ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${group}`));
+    ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${cgroupName}`));
   t.ok(await until('down removes the control group of the killed cluster', isGone, { timeoutMs }));
 });
 

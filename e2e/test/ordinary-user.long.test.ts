@@ -33,7 +33,7 @@ const cgroupRoots = existsSync('/sys/fs/cgroup/cgroup.controllers')
   ? ['/sys/fs/cgroup']
   : ['cpu', 'cpuacct', 'memory', 'pids'].map((controller) => `/sys/fs/cgroup/${controller}`);
 /** The name of the cgroup that is delegated to `testUser`, or '' if there is none. */
-let group = '';
+let delegatedCgroup = '';
 
 /** Returns false if this machine's cgroups cannot be written, as in most containers. */
 async function delegateCgroup(): Promise<boolean> {
@@ -49,20 +49,20 @@ chown -R ${testUser.id} "$root/$group"
 done`;
   const env = { roots: cgroupRoots.join(' '), group: name };
   const { code } = await run('/bin/sh', ['-c', script], { timeoutMs, env });
-  if (code === 0) group = name;
+  if (code === 0) delegatedCgroup = name;
   return code === 0;
 }
 
 /** Removes the delegated cgroup. Retries, because the removal fails until the last process has exited. */
 async function removeCgroup(): Promise<void> {
-  if (group === '') return;
-  const folders = cgroupRoots.flatMap((root) => [`${root}/${group}/shell`, `${root}/${group}`]);
+  if (delegatedCgroup === '') return;
+  const folders = cgroupRoots.flatMap((root) => [`${root}/${delegatedCgroup}/shell`, `${root}/${delegatedCgroup}`]);
   const remove = async () => {
     for (const folder of folders) if (existsSync(folder)) rmdirSync(folder);
     return true;
   };
   await until('the control group is removed', remove, { timeoutMs });
-  group = '';
+  delegatedCgroup = '';
 }
 
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-user-'));
@@ -71,7 +71,7 @@ if (isRoot) chownSync(directory, testUser.id, testUser.id);
 
 function kubelab(...args: readonly string[]): Promise<Result> {
   const command = [process.execPath, join(directory, 'package/dist/kubelab.mjs'), '--data', data, ...args];
-  const options = { timeoutMs, env: { HOME: directory, roots: cgroupRoots.join(' '), group }, cwd: '/' };
+  const options = { timeoutMs, env: { HOME: directory, roots: cgroupRoots.join(' '), group: delegatedCgroup }, cwd: '/' };
   const [program = '', ...programArgs] = isRoot
     ? [
         'unshare',

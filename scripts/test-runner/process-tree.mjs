@@ -17,7 +17,7 @@ export class ProcessTree {
   /** @type {Map<number, number | undefined>} From each pid to the runner's child that it descends from. */
   #ancestors = new Map();
   /** @type {Map<number, Map<number, number>>} CPU seconds of daemons, by group leader and pid. */
-  #groups = new Map();
+  #daemonCpuByGroup = new Map();
   #timer = setInterval(() => this.#sample(), sampleMs);
 
   constructor() {
@@ -26,7 +26,7 @@ export class ProcessTree {
 
   /** @param {number} leader */
   addGroup(leader) {
-    this.#groups.set(leader, new Map());
+    this.#daemonCpuByGroup.set(leader, new Map());
   }
 
   /**
@@ -35,8 +35,8 @@ export class ProcessTree {
    */
   async stopGroup(leader) {
     await terminate(() => (sendSignal(-leader, 0) ? [-leader] : []));
-    const seconds = [...(this.#groups.get(leader)?.values() ?? [])];
-    this.#groups.delete(leader);
+    const seconds = [...(this.#daemonCpuByGroup.get(leader)?.values() ?? [])];
+    this.#daemonCpuByGroup.delete(leader);
     return seconds.reduce((sum, used) => sum + used, 0);
   }
 
@@ -56,7 +56,7 @@ export class ProcessTree {
   };
 
   #runningTargets() {
-    if (process.platform !== 'linux') return [...this.#groups.keys()].map((leader) => -leader);
+    if (process.platform !== 'linux') return [...this.#daemonCpuByGroup.keys()].map((leader) => -leader);
     this.#sample();
     return [...this.#ancestors].flatMap(([pid, ancestor]) => (ancestor === undefined ? [] : [pid]));
   }
@@ -71,10 +71,10 @@ export class ProcessTree {
       this.#ancestors.set(pid, undefined);
       if (stat === undefined || stat.isZombie) continue;
       const inherited = previous.get(pid) ?? this.#ancestors.get(stat.parent) ?? previous.get(stat.parent);
-      const ownGroup = this.#groups.has(stat.group) ? stat.group : undefined;
+      const ownGroup = this.#daemonCpuByGroup.has(stat.group) ? stat.group : undefined;
       const ancestor = stat.parent === process.pid ? pid : (inherited ?? ownGroup);
       this.#ancestors.set(pid, ancestor);
-      if (ancestor !== undefined && stat.parent === 1) this.#groups.get(ancestor)?.set(pid, stat.seconds);
+      if (ancestor !== undefined && stat.parent === 1) this.#daemonCpuByGroup.get(ancestor)?.set(pid, stat.seconds);
     }
   }
 }

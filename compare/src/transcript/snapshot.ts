@@ -17,7 +17,7 @@ export function snapshotOf(
   mask: Mask,
   random: readonly string[],
 ): Record<string, unknown> {
-  const groups = new Map<string, unknown[]>();
+  const objectsByKey = new Map<string, unknown[]>();
   for (const object of objects) {
     const { kind } = object;
     const isWarning = kind === 'Event' && object.type === 'Warning';
@@ -30,10 +30,10 @@ export function snapshotOf(
     for (const path of isWarning ? [...ignoredPaths, ...repetitions] : ignoredPaths) remove(copy, path);
     const masked = mask.maskValue(copy);
     const title = mask.maskText(titleOf(object));
-    const group = groups.get(title) ?? [];
-    if (!isWarning || !group.some((other) => deepEqual(other, masked))) groups.set(title, [...group, masked]);
+    const group = objectsByKey.get(title) ?? [];
+    if (!isWarning || !group.some((other) => deepEqual(other, masked))) objectsByKey.set(title, [...group, masked]);
   }
-  const entries = [...groups].flatMap(([title, group]) =>
+  const entries = [...objectsByKey].flatMap(([title, group]) =>
     sortedByContent(group).map((value, index): [string, unknown] => [
       index === 0 ? title : `${title} (${index + 1})`,
       value,

@@ -68,19 +68,19 @@ export class EventCorrelator {
     { subject, reason, fieldPath, message }: EventIdentity,
     nowMs: number,
   ): { message: string; key: string } {
-    const group = `${subject}\0${reason}`;
-    const cachedRecord = this.#similar.get(group);
+    const groupKey = `${subject}\0${reason}`;
+    const cachedRecord = this.#similar.get(groupKey);
     const record =
       cachedRecord === undefined || nowMs - cachedRecord.atMs > similarWindowMs
         ? { messages: new Set<string>(), atMs: nowMs }
         : cachedRecord;
     record.messages.add(message);
     record.atMs = nowMs;
-    this.#similar.put(group, record);
-    if (record.messages.size < similarMax) return { message, key: `${group}\0${fieldPath}\0${message}` };
+    this.#similar.put(groupKey, record);
+    if (record.messages.size < similarMax) return { message, key: `${groupKey}\0${fieldPath}\0${message}` };
     const [oldest] = record.messages;
     if (oldest !== undefined) record.messages.delete(oldest);
-    return { message: combinedPrefix + message, key: group };
+    return { message: combinedPrefix + message, key: groupKey };
   }
 
   #takeToken(subject: string, nowMs: number): boolean {

@@ -119,9 +119,9 @@ function waitForExit(plan: Plan, pid: Variable, awaitedSignals: number): Variabl
     plan.whenEqual(exited, pid, leave);
     plan.when(exited, 'zero', () =>
       plan.whenEqual(plan.attempt('rt_sigtimedwait', awaitedSignals, 0, 0, 8), SIG.TERM, () => {
-        const group = plan.attempt('getpgid', pid);
-        plan.when(group, 'positive', () =>
-          plan.attempt('kill', plan.compute('multiply', group, -1), SIG.KILL),
+        const processGroup = plan.attempt('getpgid', pid);
+        plan.when(processGroup, 'positive', () =>
+          plan.attempt('kill', plan.compute('multiply', processGroup, -1), SIG.KILL),
         );
         plan.attempt('kill', pid, SIG.KILL);
       }),

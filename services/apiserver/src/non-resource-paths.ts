@@ -67,7 +67,7 @@ export async function nonResource(
 
 /** The paths that `kubectl get --raw /` shows. */
 function rootPaths({ health: { live, ready }, about, context }: HandlerDependencies): string[] {
-  const groups = groupVersions(context.world).flatMap(({ group, version }) =>
+  const groupPaths = groupVersions(context.world).flatMap(({ group, version }) =>
     group === '' ? ['/api', `/api/${version}`] : ['/apis', `/apis/${group}`, `/apis/${group}/${version}`],
   );
   const checks = [
@@ -85,7 +85,7 @@ function rootPaths({ health: { live, ready }, about, context }: HandlerDependenc
     '/readyz',
     ...about.keys(),
   ];
-  return [...new Set([...groups, ...checks, ...otherPaths])].sort();
+  return [...new Set([...groupPaths, ...checks, ...otherPaths])].sort();
 }
 
 /** Serves the keys with which other programs verify tokens of service accounts (KEP-1393). */

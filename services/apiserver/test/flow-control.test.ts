@@ -216,9 +216,9 @@ t.test('flow control in a running server', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const group = '/apis/flowcontrol.apiserver.k8s.io/v1';
+  const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
   const jane = { name: 'jane', groups: ['system:masters-not', authenticatedGroup] };
-  const uid = async (path: string) => String((await call('GET', `${group}/${path}`)).at('metadata.uid'));
+  const uid = async (path: string) => String((await call('GET', `${flowControlPath}/${path}`)).at('metadata.uid'));
   await eventually('the objects exist', async () => /-/.test(await uid('flowschemas/catch-all')));
 
   const headersOf = async (user: typeof admin) => (await call('GET', '/version', { user })).headers;
@@ -236,14 +236,14 @@ t.test('flow control in a running server', async (t) => {
 
   const limited = { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } };
   const spec = { type: 'Limited', limited: { ...limited, borrowingLimitPercent: 0 } };
-  await call('POST', `${group}/prioritylevelconfigurations`, { body: { metadata: { name: 'none' }, spec } });
+  await call('POST', `${flowControlPath}/prioritylevelconfigurations`, { body: { metadata: { name: 'none' }, spec } });
   const rules = [
     {
       subjects: [{ kind: 'User', user: { name: 'jane' } }],
       nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['/version'] }],
     },
   ];
-  const made = await call('POST', `${group}/flowschemas`, {
+  const made = await call('POST', `${flowControlPath}/flowschemas`, {
     body: {
       metadata: { name: 'jane' },
       spec: { priorityLevelConfiguration: { name: 'none' }, matchingPrecedence: 50, rules },
@@ -276,10 +276,10 @@ t.test('the status of a FlowSchema shows whether its priority level is missing',
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const group = '/apis/flowcontrol.apiserver.k8s.io/v1';
+  const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
   const missingLevelCell = async (name: string) => {
     const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-    return (await call('GET', `${group}/flowschemas/${name}`, { headers })).at('rows.0.cells.5');
+    return (await call('GET', `${flowControlPath}/flowschemas/${name}`, { headers })).at('rows.0.cells.5');
   };
   await eventually('a level that exists', async () => (await missingLevelCell('catch-all')) === 'False');
   const rules = [
@@ -289,9 +289,9 @@ t.test('the status of a FlowSchema shows whether its priority level is missing',
     },
   ];
   const spec = { priorityLevelConfiguration: { name: 'own' }, matchingPrecedence: 50, rules };
-  await call('POST', `${group}/flowschemas`, { body: { metadata: { name: 'jane' }, spec } });
+  await call('POST', `${flowControlPath}/flowschemas`, { body: { metadata: { name: 'jane' }, spec } });
   await eventually('a level that is missing', async () => (await missingLevelCell('jane')) === 'True');
-  t.match((await call('GET', `${group}/flowschemas/jane`)).at('status.conditions'), [
+  t.match((await call('GET', `${flowControlPath}/flowschemas/jane`)).at('status.conditions'), [
     {
       reason: 'NotFound',
       message:
@@ -299,7 +299,7 @@ t.test('the status of a FlowSchema shows whether its priority level is missing',
     },
   ]);
   const level = { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } };
-  const path = `${group}/prioritylevelconfigurations`;
+  const path = `${flowControlPath}/prioritylevelconfigurations`;
   t.equal((await call('POST', path, { body: { metadata: { name: 'own' }, spec: level } })).code, 201);
   await eventually('the level is created', async () => (await missingLevelCell('jane')) === 'False');
   await call('DELETE', `${path}/own`);

@@ -41,7 +41,7 @@ export async function startInside(
   const egressSocket = egressSocketOf(dataDirectory);
   const ranges = routedRanges(cluster);
   const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket, ranges);
-  const { child, unlimitedUntil, removeGroup } = await startInNamespaces(host, {
+  const { child, unlimitedUntil, removeCgroup } = await startInNamespaces(host, {
     placement,
     dataDirectory,
     command: ['inside'],
@@ -57,7 +57,7 @@ export async function startInside(
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   let isStopping = false;
   const done = inside.ended.then(async (wasGraceful) => {
-    await Promise.all([client.close(), egress?.close(), removeGroup()]);
+    await Promise.all([client.close(), egress?.close(), removeCgroup()]);
     if (!wasGraceful && !isStopping)
       throw new UsageError(`the cluster exited: ${await lastLine(host, outputPath)}`);
   });

@@ -26,7 +26,7 @@ export interface NamespacedProcess {
    */
   readonly unlimitedUntil: string | undefined;
   /** Removes the cgroup. To be called after the child has exited. */
-  removeGroup(): Promise<void>;
+  removeCgroup(): Promise<void>;
 }
 
 /**
@@ -63,7 +63,7 @@ export async function startInNamespaces(
   return {
     child,
     unlimitedUntil: removeGroup === undefined ? limitsRequirement : undefined,
-    removeGroup: async () => removeGroup?.(),
+    removeCgroup: async () => removeGroup?.(),
   };
 }
 

@@ -27,8 +27,8 @@ export function certificateDefect(
   const identity = identityOf(certificate.toString());
   if (identity.commonName !== commonName)
     return `pki/${name}.crt is for the user ${identity.commonName} instead of ${commonName}`;
-  const group = request.organizations.find((needed) => !identity.organizations.includes(needed));
-  if (group !== undefined) return `pki/${name}.crt lacks the group ${group}`;
+  const missingGroup = request.organizations.find((needed) => !identity.organizations.includes(needed));
+  if (missingGroup !== undefined) return `pki/${name}.crt lacks the group ${missingGroup}`;
   if (certificate.checkHost(name) === undefined) return `pki/${name}.crt is not valid for the host ${name}`;
   const key = tryParse(() => createPrivateKey(files.get(`${name}.key`) ?? ''));
   if (key === undefined || !certificate.checkPrivateKey(key))

@@ -97,7 +97,7 @@ export function editableObjects(network: JoinNetwork): KubeObject[] {
 }
 
 function rbacObjects(): KubeObject[] {
-  const nodesAndBootstrappers = [group(groups.nodes), group(bootstrapGroup)];
+  const nodesAndBootstrappers = [groupSubject(groups.nodes), groupSubject(bootstrapGroup)];
   const getNodesRule = { apiGroups: [''], resources: ['nodes'], verbs: ['get'] };
   return [
     ...configMapReadAccess(clusterInfo, 'kubeadm:bootstrap-signer-clusterinfo', [
@@ -129,7 +129,7 @@ function rbacObjects(): KubeObject[] {
       kind: 'ClusterRoleBinding',
       metadata: { name },
       roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: role },
-      subjects: [group(members)],
+      subjects: [groupSubject(members)],
     })),
   ];
 }
@@ -160,4 +160,4 @@ function configMap(metadata: NamespacedName, data: Readonly<Record<string, strin
 
 const inKubeSystem = (name: string): NamespacedName => ({ namespace: 'kube-system', name });
 const subject = (kind: string, name: string) => ({ apiGroup: rbac, kind, name });
-const group = (name: string) => subject('Group', name);
+const groupSubject = (name: string) => subject('Group', name);

@@ -75,7 +75,7 @@ async function spawnSelfTest(
   const outputPath = `${dataDirectory}/output`;
   const command = ['prove', ociRuntime, ...(terminal ? ['--terminal'] : [])];
   const options = { placement, dataDirectory, outputPath, command, ranges: [] };
-  const { child, removeGroup } = await startInNamespaces(host, options);
+  const { child, removeCgroup } = await startInNamespaces(host, options);
   const exited = new Promise<undefined>((resolve) => void child.once('exit', () => resolve(undefined)));
   try {
     const result = await Promise.race([waitForResult(host, child), exited]);
@@ -88,7 +88,7 @@ async function spawnSelfTest(
     const killTimer = setTimeout(() => child.kill('SIGKILL'), 2_000);
     await exited;
     clearTimeout(killTimer);
-    await removeGroup();
+    await removeCgroup();
     // If the child was not started in a cgroup and runs as root, it has created its own cgroup, which must be
     // removed too.
     await removeStaleCgroup({ dataDirectory, isRoot: host.uid === 0 });

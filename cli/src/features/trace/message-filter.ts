@@ -43,9 +43,9 @@ function isAbout(record: MessageRecord, { kind, name, namespace, key: storeKey }
   if (key === storeKey || key === `${kind.kind}/${name}`) return true;
   // Matches records about changes to a Service's nftables rules.
   if (kind.kind === 'Service' && key.split(':')[0] === `${namespace}/${name}`) return true;
-  const group = kind.group === '' ? '/api/' : `/apis/${kind.group}/`;
+  const apiPrefix = kind.group === '' ? '/api/' : `/apis/${kind.group}/`;
   const path = `${namespace === '' ? '' : `/namespaces/${namespace}`}/${kind.resource}/${name}`;
-  return key.startsWith(group) && `${key}/`.includes(`${path}/`);
+  return key.startsWith(apiPrefix) && `${key}/`.includes(`${path}/`);
 }
 
 /** Reports whether routine messages are hidden. */

@@ -5,9 +5,9 @@ import type { Scenario } from '../../contract.js';
 import { idleSpec, script, workload } from './script.js';
 
 const security = 'pod-security.kubernetes.io';
-const group = '/apis/admissionregistration.k8s.io/v1';
-export const policies = `${group}/validatingadmissionpolicies`;
-export const bindings = `${group}/validatingadmissionpolicybindings`;
+const admissionPath = '/apis/admissionregistration.k8s.io/v1';
+export const policies = `${admissionPath}/validatingadmissionpolicies`;
+export const bindings = `${admissionPath}/validatingadmissionpolicybindings`;
 export const inNamespace = 'namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}';
 export const secretCreationRule =
   "{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [CREATE]}";
@@ -123,7 +123,7 @@ export const admissionScenarios: readonly Scenario[] = [
       script(
         session,
         `
-        POST ${group}/validatingwebhookconfigurations {metadata: {name: $NS}, webhooks: [{name:
+        POST ${admissionPath}/validatingwebhookconfigurations {metadata: {name: $NS}, webhooks: [{name:
           a.example.com, ${inNamespace}, rules: [${secretCreationRule}], sideEffects: None, admissionReviewVersions:
           [v1], clientConfig: {service: {namespace: $NS, name: absent}}, matchConditions: [{name: a,
           expression: 'object.metadata.labels.a == "a"'}]}]}

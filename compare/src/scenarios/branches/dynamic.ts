@@ -7,7 +7,7 @@ import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
 import { grant, podYaml } from './parts.js';
 
-const group = 'admissionregistration.k8s.io/v1';
+const admissionApi = 'admissionregistration.k8s.io/v1';
 const selectorsFor = (name: string) => `${inNamespace}, objectSelector: {matchLabels: {case: ${name}}}`;
 const denyAll = "validations: [{expression: 'false'}]";
 const withConfigMapParams = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${denyAll}`;
@@ -81,7 +81,7 @@ export const dynamicScenarios: readonly Scenario[] = [
       };
     },
     `
-    create {apiVersion: ${group}, kind: MutatingWebhookConfiguration, metadata: {name: $NS}, webhooks: [${hook('a', selectorsFor('a'))},
+    create {apiVersion: ${admissionApi}, kind: MutatingWebhookConfiguration, metadata: {name: $NS}, webhooks: [${hook('a', selectorsFor('a'))},
       ${hook('b', selectorsFor('b'))}, ${hook('c', selectorsFor('a'))}]}
     settle
     settle
@@ -92,6 +92,6 @@ export const dynamicScenarios: readonly Scenario[] = [
     DELETE v1/secrets/a
     POST v1/pods?dryRun=All ${podYaml('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/serviceAccountName', '"absent"')}`)}
     POST v1/pods?dryRun=All ${podYaml('', '', `name: a, labels: {case: b}, ${patchAnnotation('/spec/priorityClassName', '"system-node-critical"')}`)}
-    DELETE /apis/${group}/mutatingwebhookconfigurations/$NS quiet`,
+    DELETE /apis/${admissionApi}/mutatingwebhookconfigurations/$NS quiet`,
   ),
 ];

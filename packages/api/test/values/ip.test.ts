@@ -15,8 +15,8 @@ import {
 
 fc.configureGlobal({ seed: 1 });
 
-const group = fc.constantFrom('0', '0', '1', 'ff', 'FFFF', '0a0', '1.2.3.4', '1.2.3.256', 'g', '');
-const almostIpv6 = fc.array(group, { maxLength: 9 }).map((groups) => groups.join(':'));
+const ipv6Group = fc.constantFrom('0', '0', '1', 'ff', 'FFFF', '0a0', '1.2.3.4', '1.2.3.256', 'g', '');
+const almostIpv6 = fc.array(ipv6Group, { maxLength: 9 }).map((groups) => groups.join(':'));
 const almostIpv4 = fc.array(fc.constantFrom('0', '10', '255', '256', '01', ''), { maxLength: 5 });
 
 t.test('isIP accepts the same strings as isIP of node:net', async () => {

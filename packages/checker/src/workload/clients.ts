@@ -107,7 +107,7 @@ class Client {
    * Number of the current set or transaction group. All clients move on to the next one together,
    * which keeps each history short.
    */
-  #group(entries: readonly unknown[]): number {
+  #currentGroup(entries: readonly unknown[]): number {
     return Math.floor(entries.length / this.#dependencies.workload.operationsPerGroup);
   }
 
@@ -173,7 +173,7 @@ class Client {
 
   async #operateOnSet(): Promise<void> {
     const { name, world, recorder, workload } = this.#dependencies;
-    const set = `${workload.prefix}set/${this.#group(recorder.sets)}`;
+    const set = `${workload.prefix}set/${this.#currentGroup(recorder.sets)}`;
     const draw = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
     if (draw < 0.35) {
@@ -202,7 +202,7 @@ class Client {
   /** Reads two of three keys in one transaction, then changes both if they still have the same values. */
   async #txn(): Promise<void> {
     const { name, world, recorder, workload } = this.#dependencies;
-    const group = `${workload.prefix}txn/${this.#group(recorder.txns)}`;
+    const group = `${workload.prefix}txn/${this.#currentGroup(recorder.txns)}`;
     const firstKeyIndex = world.random.int(3);
     const keys = [`${group}/${firstKeyIndex}`, `${group}/${(firstKeyIndex + 1) % 3}`];
     const readAtMs = world.clock.monotonicMs();

@@ -13,9 +13,9 @@ import type {
 import { startInteractive } from './interactive.adapter.js';
 
 /** Signals a process, or with `group` the process group that it leads; false if it does not exist. */
-function sendSignal(pid: number, signal: Signal, group: boolean): boolean {
+function sendSignal(pid: number, signal: Signal, toGroup: boolean): boolean {
   try {
-    return process.kill(group ? -pid : pid, signal);
+    return process.kill(toGroup ? -pid : pid, signal);
   } catch {
     return false; // ESRCH: the process no longer exists.
   }
@@ -169,13 +169,13 @@ export const realProcesses: Processes = {
   },
   isAlive,
   signal: async (reference, signal, options) => {
-    const group = options?.group === true;
+    const toGroup = options?.group === true;
     // A group's leader need not be alive: the kernel does not reuse its id while any member lives.
-    if (!group && !(await isAlive(reference))) return false;
+    if (!toGroup && !(await isAlive(reference))) return false;
     const stat = await statOf(reference.pid);
     if (stat !== undefined && stat.startToken !== reference.startToken) return false;
     // After a reboot the same id may belong to another group.
     if (stat === undefined && !(await isOfThisBoot(reference))) return false;
-    return sendSignal(reference.pid, signal, group);
+    return sendSignal(reference.pid, signal, toGroup);
   },
 };

@@ -111,12 +111,12 @@ export class Rbac {
   #localIndex(namespace: string): Index | undefined {
     const storedBindings = this.#storage.cache(roleBindingKind).all();
     if (this.#local?.builtFrom !== storedBindings) {
-      const groups = new Map<string, ClusterRoleBinding[]>();
+      const bindingsByNamespace = new Map<string, ClusterRoleBinding[]>();
       for (const binding of bindingsOf(storedBindings)) {
         const bindingNamespace = binding.metadata.namespace ?? '';
-        groups.set(bindingNamespace, [...(groups.get(bindingNamespace) ?? []), binding]);
+        bindingsByNamespace.set(bindingNamespace, [...(bindingsByNamespace.get(bindingNamespace) ?? []), binding]);
       }
-      const byNamespace = new Map([...groups].map(([name, bindings]) => [name, indexBySubject(bindings)]));
+      const byNamespace = new Map([...bindingsByNamespace].map(([name, bindings]) => [name, indexBySubject(bindings)]));
       this.#local = { builtFrom: storedBindings, byNamespace };
     }
     return this.#local.byNamespace.get(namespace);

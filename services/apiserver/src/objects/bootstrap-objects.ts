@@ -121,9 +121,9 @@ function limited(name: string, shares: number, lendable: number, queues?: Queues
 }
 
 const user = (name: string) => ({ kind: 'User', user: { name } });
-const group = (name: string) => ({ kind: 'Group', group: { name } });
+const groupSubject = (name: string) => ({ kind: 'Group', group: { name } });
 const accounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } };
-const everybody = [group('system:unauthenticated'), group('system:authenticated')];
+const everybody = [groupSubject('system:unauthenticated'), groupSubject('system:authenticated')];
 const wildcard = ['*'];
 const everything = {
   resourceRules: [{ verbs: wildcard, apiGroups: wildcard, resources: wildcard, clusterScope: true, namespaces: wildcard }],
@@ -209,7 +209,7 @@ export const flowControlObjects: DesiredObjects = [
     name: 'exempt',
     level: 'exempt',
     precedence: 1,
-    subjects: [group('system:masters')],
+    subjects: [groupSubject('system:masters')],
     rules: everything,
   }),
   flow({ name: 'probes', level: 'exempt', precedence: 2, subjects: everybody, rules: health }),
@@ -242,7 +242,7 @@ export const flowControlObjects: DesiredObjects = [
     level: 'node-high',
     precedence: 400,
     by: 'ByUser',
-    subjects: [group('system:nodes')],
+    subjects: [groupSubject('system:nodes')],
     rules: nodeHeartbeats,
   }),
   // One hollow kubelet serves many nodes, and has its own group.
@@ -251,7 +251,7 @@ export const flowControlObjects: DesiredObjects = [
     level: 'node-high',
     precedence: 450,
     by: 'ByUser',
-    subjects: [group('kubelab:hollow-nodes')],
+    subjects: [groupSubject('kubelab:hollow-nodes')],
     rules: everything,
   }),
   flow({
@@ -259,7 +259,7 @@ export const flowControlObjects: DesiredObjects = [
     level: 'system',
     precedence: 500,
     by: 'ByUser',
-    subjects: [group('system:nodes')],
+    subjects: [groupSubject('system:nodes')],
     rules: everything,
   }),
   flow({
@@ -291,7 +291,7 @@ export const flowControlObjects: DesiredObjects = [
     level: 'workload-low',
     precedence: 9_000,
     by: 'ByUser',
-    subjects: [group('system:serviceaccounts')],
+    subjects: [groupSubject('system:serviceaccounts')],
     rules: everything,
   }),
   flow({

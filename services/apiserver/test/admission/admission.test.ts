@@ -278,13 +278,13 @@ t.test('admission', async (t) => {
     for (const [type, name] of Object.entries(inAllStringTypes(masters)))
       t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr([[organization(name)]]).pem))?.[1], masters, type);
     // 0x0c is the DER tag of a UTF8String.
-    const group = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
+    const groupAttribute = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [
-      [[[group('a')], [group(masters)]], masters],
-      [[[group('a'), group(masters)]], masters],
-      [[[group('kubelab:apiservers')]], 'kubelab:apiservers'],
-      [[[group('kubelab:operators')]], 'kubelab:operators'],
-      [[[group('developers')], [group('system:masters,x')]], undefined],
+      [[[groupAttribute('a')], [groupAttribute(masters)]], masters],
+      [[[groupAttribute('a'), groupAttribute(masters)]], masters],
+      [[[groupAttribute('kubelab:apiservers')]], 'kubelab:apiservers'],
+      [[[groupAttribute('kubelab:operators')]], 'kubelab:operators'],
+      [[[groupAttribute('developers')], [groupAttribute('system:masters,x')]], undefined],
       [[], undefined],
     ] as const)
       t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr(subject).pem))?.[1], expected);
@@ -295,14 +295,14 @@ t.test('admission', async (t) => {
       ['kubelab:history', /^403 .* with the user name kubelab:history is not allowed$/],
       ['dashboard-user', /^(?!403)/],
     ] as const)
-      t.match(await sendRequest(createCsr([[group('developers')], [commonName(name)]]).pem), expected);
+      t.match(await sendRequest(createCsr([[groupAttribute('developers')], [commonName(name)]]).pem), expected);
     const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
     t.match(await sendRequest(malformed), /^422 .* cannot read the certificate request/);
     // 0x1a is the DER tag of a VisibleString, which is not accepted in a subject.
     const unreadable = createCsr([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
     t.match(await sendRequest(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
     const kubelets = await sendRequest(
-      createCsr([[group('system:nodes')]]).pem,
+      createCsr([[groupAttribute('system:nodes')]]).pem,
       'kube-apiserver-client-kubelet',
     );
     t.notMatch(kubelets, /forbidden/, 'the restriction does not apply to the kubelet signer');

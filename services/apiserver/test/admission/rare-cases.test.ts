@@ -60,13 +60,13 @@ t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
 });
 
 t.test('the newest default IngressClass is used, and the name breaks a tie', async () => {
-  const group = '/apis/networking.k8s.io/v1';
+  const networkingPath = '/apis/networking.k8s.io/v1';
   const ingress = 'metadata: {name: a}, spec: {defaultBackend: {service: {name: a, port: {number: 1}}}}';
   for (const name of ['b', 'a']) {
     const marked = `name: ${name}, annotations: {ingressclass.kubernetes.io/is-default-class: 'true'}`;
-    await create(`${group}/ingressclasses`, `metadata: {${marked}}, spec: {controller: a.io/b}`);
+    await create(`${networkingPath}/ingressclasses`, `metadata: {${marked}}, spec: {controller: a.io/b}`);
     await waitForResponse(`"ingressClassName":"${name}"`, () =>
-      send('POST', `${group}/namespaces/default/ingresses?dry`, ingress),
+      send('POST', `${networkingPath}/namespaces/default/ingresses?dry`, ingress),
     );
   }
 });

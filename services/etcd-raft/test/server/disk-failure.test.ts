@@ -32,14 +32,14 @@ t.test('while the disks of a majority stall, writes fail with a timeout', async 
 });
 
 t.test('a second member with the same data directory is refused before it reads or writes', async (t) => {
-  const group = new EtcdCluster(2);
-  await group.run(async () => {
-    await group.start('a', ['a']);
+  const cluster = new EtcdCluster(2);
+  await cluster.run(async () => {
+    await cluster.start('a', ['a']);
     await t.rejects(
-      group.start('a', ['a']),
+      cluster.start('a', ['a']),
       /data directory \/data cannot be used: .*is in use by a; .*Stop that process/,
     );
-    await group.members.get('a')?.stop();
-    await group.start('a', ['a']);
+    await cluster.members.get('a')?.stop();
+    await cluster.start('a', ['a']);
   });
 });

@@ -3,33 +3,33 @@ import { bytes, caller, EtcdCluster, get, put, rejectionMessage, txnOf } from '.
 
 const memberNames = ['a', 'b', 'c'];
 
-async function startWithAuth(seed: number): Promise<{ readonly group: EtcdCluster; readonly root: string }> {
-  const group = new EtcdCluster(seed);
-  const root = await group.run(async () => {
-    await group.startAll(memberNames);
-    const { auth } = group.follower();
+async function startWithAuth(seed: number): Promise<{ readonly cluster: EtcdCluster; readonly root: string }> {
+  const cluster = new EtcdCluster(seed);
+  const root = await cluster.run(async () => {
+    await cluster.startAll(memberNames);
+    const { auth } = cluster.follower();
     await auth.userAdd({ name: 'root', password: 'secret', noPassword: false }, caller());
     await auth.userGrantRole('root', 'root', caller());
     await auth.enable(caller());
-    return (await group.leader().auth.authenticate('root', 'secret', caller())).token;
+    return (await cluster.leader().auth.authenticate('root', 'secret', caller())).token;
   });
-  return { group, root };
+  return { cluster, root };
 }
 
 t.test('with authentication, users can only do what was granted, at any member', async (t) => {
-  const { group, root } = await startWithAuth(1);
-  await group.run(async () => {
-    const { auth } = group.of('a');
+  const { cluster, root } = await startWithAuth(1);
+  await cluster.run(async () => {
+    const { auth } = cluster.of('a');
     await auth.roleAdd('app', caller(root));
     const key = bytes('app/');
     const rangeEnd = bytes('app0');
     await auth.roleGrantPermission('app', { type: 'readWrite', key, rangeEnd }, caller(root));
     await auth.userAdd({ name: 'alice', password: 'pass', noPassword: false }, caller(root));
     await auth.userGrantRole('alice', 'app', caller(root));
-    const { token } = await group.of('b').auth.authenticate('alice', 'pass', caller());
+    const { token } = await cluster.of('b').auth.authenticate('alice', 'pass', caller());
     const denied = 'etcdserver: permission denied';
     for (const name of memberNames) {
-      const server = group.of(name);
+      const server = cluster.of(name);
       const write = (keyName: string) => rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
       t.equal(await write('app/1'), 'it was not refused');
       t.equal(await write('other'), denied);
@@ -59,15 +59,15 @@ t.test('with authentication, users can only do what was granted, at any member',
 });
 
 t.test('leases do not bypass permissions', async (t) => {
-  const { group, root } = await startWithAuth(2);
-  await group.run(async () => {
-    const { auth } = group.of('a');
+  const { cluster, root } = await startWithAuth(2);
+  await cluster.run(async () => {
+    const { auth } = cluster.of('a');
     await auth.roleAdd('app', caller(root));
     await auth.roleGrantPermission('app', { type: 'readWrite', key: bytes('mine') }, caller(root));
     await auth.userAdd({ name: 'alice', password: '', noPassword: true }, caller(root));
     await auth.userGrantRole('alice', 'app', caller(root));
     const alice = { ...caller(), identity: { commonName: 'alice', organizations: [] } };
-    const server = group.follower();
+    const server = cluster.follower();
     const { id } = await server.leaseGrant({ id: 0n, ttl: 60 }, caller(root));
     await server.txn(txnOf(put('roots', '1', id)), caller(root));
     const denied = 'etcdserver: permission denied';
@@ -89,9 +89,9 @@ t.test('leases do not bypass permissions', async (t) => {
 });
 
 t.test('logins check the password, a new password revokes tokens, and auth can be disabled', async (t) => {
-  const { group, root } = await startWithAuth(3);
-  await group.run(async () => {
-    const { auth } = group.follower();
+  const { cluster, root } = await startWithAuth(3);
+  await cluster.run(async () => {
+    const { auth } = cluster.follower();
     const loginFailure = 'etcdserver: authentication failed, invalid user ID or password';
     t.equal(await rejectionMessage(auth.authenticate('root', 'wrong', caller())), loginFailure);
     t.equal(await rejectionMessage(auth.authenticate('nobody', 'secret', caller())), loginFailure);
@@ -105,6 +105,6 @@ t.test('logins check the password, a new password revokes tokens, and auth can b
       await rejectionMessage(auth.authenticate('root', 'other', caller())),
       'etcdserver: authentication is not enabled',
     );
-    t.equal(await rejectionMessage(group.leader().txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+    t.equal(await rejectionMessage(cluster.leader().txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
 });

@@ -10,21 +10,21 @@ const electionTimeoutMs = 300;
 const revokeDelayMs = 700;
 
 async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
-  const group = new EtcdCluster(seed, { electionTimeoutMs, ...config });
-  await group.run(() => group.startAll(memberNames));
-  return group;
+  const cluster = new EtcdCluster(seed, { electionTimeoutMs, ...config });
+  await cluster.run(() => cluster.startAll(memberNames));
+  return cluster;
 }
 
 /** Resolves to the time when the key has disappeared. */
-async function waitForDeletion(group: EtcdCluster, key: string): Promise<number> {
-  await group.waitUntil(async () => (await get(group.leader(), key).catch(() => 'unknown')) === undefined);
-  return group.simulation.nowMs;
+async function waitForDeletion(cluster: EtcdCluster, key: string): Promise<number> {
+  await cluster.waitUntil(async () => (await get(cluster.leader(), key).catch(() => 'unknown')) === undefined);
+  return cluster.simulation.nowMs;
 }
 
 t.test("followers serve lease requests; an expired lease's keys are deleted in one revision", async (t) => {
-  const group = await startCluster(1);
-  await group.run(async () => {
-    const server = group.follower();
+  const cluster = await startCluster(1);
+  await cluster.run(async () => {
+    const server = cluster.follower();
     const short = await server.leaseGrant({ id: 0n, ttl: 0 }, caller());
     t.equal(short.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
     t.ok(short.id > 0n && short.id < 2n ** 63n);
@@ -32,15 +32,15 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
     t.equal(await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, caller())), 'etcdserver: lease already exists');
     const { header } = await server.txn(txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')), caller());
     for (let renewal = 0; renewal < 3; renewal += 1) {
-      await group.wait(3_000);
+      await cluster.wait(3_000);
       t.equal((await server.leaseKeepAlive(id, caller())).ttl, 4);
     }
     const left = await server.leaseTimeToLive({ id, keys: true }, caller());
     // The remaining TTL is rounded down to whole seconds, as in etcd.
     t.strictSame([left.ttl, left.grantedTtl, left.keys.map(text)], [3, 4, ['x', 'y']]);
     t.strictSame((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
-    const renewedMs = group.simulation.nowMs;
-    const goneMs = await waitForDeletion(group, 'x');
+    const renewedMs = cluster.simulation.nowMs;
+    const goneMs = await waitForDeletion(cluster, 'x');
     t.ok(goneMs - renewedMs >= 4_000 && goneMs - renewedMs < 4_000 + revokeDelayMs, `${goneMs - renewedMs}`);
     const { kvs, header: laterHeader } = await server.range({ key: Buffer.from('z') }, caller());
     t.equal(kvs.length, 1);
@@ -55,35 +55,35 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
 });
 
 t.test('the response to a renewal has a revision from before the renewal', async (t) => {
-  const group = await startCluster(6);
-  await group.run(async () => {
-    const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 60 }, caller());
-    const [name = ''] = memberNames.filter((candidate) => candidate !== group.leaderName());
-    const server = group.of(name);
+  const cluster = await startCluster(6);
+  await cluster.run(async () => {
+    const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 60 }, caller());
+    const [name = ''] = memberNames.filter((candidate) => candidate !== cluster.leaderName());
+    const server = cluster.of(name);
     const firstWrite = await server.txn(txnOf(put('x', '1')), caller());
     const slow = { delayMs: 1_000, kinds: ['peer.leaseKeepAlive'] };
-    group.members.get(name)?.links.set(group.leaderName() ?? '', slow);
-    const startedMs = group.simulation.nowMs;
+    cluster.members.get(name)?.links.set(cluster.leaderName() ?? '', slow);
+    const startedMs = cluster.simulation.nowMs;
     const renewal = server.leaseKeepAlive(id, caller());
     await server.txn(txnOf(put('x', '2')), caller());
     t.equal((await renewal).header.revision, firstWrite.header.revision);
-    t.ok(group.simulation.nowMs - startedMs >= 1_000, 'the renewal was delayed until after the second write');
+    t.ok(cluster.simulation.nowMs - startedMs >= 1_000, 'the renewal was delayed until after the second write');
   });
 });
 
 t.test('after a leader change, a lease lasts at least its TTL, and still expires', async (t) => {
   for (const seed of [2, 3, 4]) {
-    const group = await startCluster(seed);
-    await group.run(async () => {
-      const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 5 }, caller());
-      await group.leader().txn(txnOf(put('x', '1', id)), caller());
-      await group.wait(4_000);
-      await group.leader().leaseKeepAlive(id, caller());
-      const renewedMs = group.simulation.nowMs;
-      const dead = group.leaderName() ?? '';
-      group.crash(dead);
-      await group.waitUntil(() => group.leaderName() !== undefined);
-      const goneMs = await waitForDeletion(group, 'x');
+    const cluster = await startCluster(seed);
+    await cluster.run(async () => {
+      const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 5 }, caller());
+      await cluster.leader().txn(txnOf(put('x', '1', id)), caller());
+      await cluster.wait(4_000);
+      await cluster.leader().leaseKeepAlive(id, caller());
+      const renewedMs = cluster.simulation.nowMs;
+      const dead = cluster.leaderName() ?? '';
+      cluster.crash(dead);
+      await cluster.waitUntil(() => cluster.leaderName() !== undefined);
+      const goneMs = await waitForDeletion(cluster, 'x');
       const livedMs = goneMs - renewedMs;
       t.ok(livedMs >= 5_000, `lived ${livedMs} ms`);
       t.ok(livedMs < 5_000 + 6 * electionTimeoutMs + revokeDelayMs, `lived ${livedMs} ms`);
@@ -92,20 +92,20 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
 });
 
 t.test('after a leader change, a long lease resumes from its last checkpoint', async (t) => {
-  const group = await startCluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
-  await group.run(async () => {
-    const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 1_000 }, caller());
-    await group.wait(310_000);
-    const leader = group.leaderName() ?? '';
-    group.crash(leader);
-    await group.waitUntil(() => group.leaderName() !== undefined);
-    const { ttl } = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
+  const cluster = await startCluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
+  await cluster.run(async () => {
+    const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 1_000 }, caller());
+    await cluster.wait(310_000);
+    const leader = cluster.leaderName() ?? '';
+    cluster.crash(leader);
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
+    const { ttl } = await cluster.leader().leaseTimeToLive({ id, keys: false }, caller());
     t.ok(ttl <= 704 && ttl > 690, `${ttl} s left`);
-    t.equal((await group.leader().leaseKeepAlive(id, caller())).ttl, 1_000);
-    await group.start(leader, memberNames);
-    group.crash(group.leaderName() ?? '');
-    await group.waitUntil(() => group.leaderName() !== undefined);
-    const renewed = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
+    t.equal((await cluster.leader().leaseKeepAlive(id, caller())).ttl, 1_000);
+    await cluster.start(leader, memberNames);
+    cluster.crash(cluster.leaderName() ?? '');
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
+    const renewed = await cluster.leader().leaseTimeToLive({ id, keys: false }, caller());
     t.ok(renewed.ttl >= 1_000, `${renewed.ttl} s left: the renewal cleared the checkpoint`);
   }, 1_000_000);
 });

@@ -6,30 +6,30 @@ const memberNames = ['a', 'b', 'c'];
 const urlOf = (host: string) => [`https://${host}:2380`];
 
 async function startCluster(seed: number): Promise<EtcdCluster> {
-  const group = new EtcdCluster(seed, { snapshotEntries: 30, snapshotKeepEntries: 5 });
-  await group.run(async () => {
-    await group.startAll(memberNames);
-    await group.waitUntil(async () => {
-      const { members } = await group.leader().memberList({ linearizable: true }, caller());
+  const cluster = new EtcdCluster(seed, { snapshotEntries: 30, snapshotKeepEntries: 5 });
+  await cluster.run(async () => {
+    await cluster.startAll(memberNames);
+    await cluster.waitUntil(async () => {
+      const { members } = await cluster.leader().memberList({ linearizable: true }, caller());
       return members.every(({ clientUrls }) => clientUrls.length > 0);
     });
   });
-  return group;
+  return cluster;
 }
 
-async function listMembers(group: EtcdCluster, server = group.leader()) {
+async function listMembers(cluster: EtcdCluster, server = cluster.leader()) {
   return (await server.memberList({ linearizable: true }, caller())).members;
 }
 
-async function idOf(group: EtcdCluster, name: string): Promise<string> {
-  const member = (await listMembers(group)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
+async function idOf(cluster: EtcdCluster, name: string): Promise<string> {
+  const member = (await listMembers(cluster)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
   return member?.id ?? '0'.repeat(16);
 }
 
 t.test('members identify each other by name, and all compute the same ids', async (t) => {
-  const group = await startCluster(1);
-  await group.run(async () => {
-    const members = await listMembers(group);
+  const cluster = await startCluster(1);
+  await cluster.run(async () => {
+    const members = await listMembers(cluster);
     t.strictSame(members.map(({ name }) => name).sort(), memberNames);
     for (const { id, clientUrls, isLearner } of members) {
       t.match(id, /^[0-9a-f]{16}$/);
@@ -37,7 +37,7 @@ t.test('members identify each other by name, and all compute the same ids', asyn
       t.equal(clientUrls.length, 1);
     }
     const headers = await Promise.all(
-      memberNames.map(async (name) => (await group.of(name).status(caller())).header),
+      memberNames.map(async (name) => (await cluster.of(name).status(caller())).header),
     );
     t.equal(new Set(headers.map(({ clusterId }) => clusterId)).size, 1);
     t.equal(new Set(headers.map(({ memberId }) => memberId)).size, 3);
@@ -61,10 +61,10 @@ t.test("a wildcard listen address is advertised as the member's host", async (t)
 });
 
 t.test('a new member joins as a learner and is promoted; then the old leader can be removed', async (t) => {
-  const group = await startCluster(2);
-  await group.run(async () => {
-    for (let i = 0; i < 100; i += 1) await group.leader().txn(txnOf(put(`k${i}`, 'x')), caller());
-    const follower = group.follower();
+  const cluster = await startCluster(2);
+  await cluster.run(async () => {
+    for (let i = 0; i < 100; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, 'x')), caller());
+    const follower = cluster.follower();
     const { member, members } = await follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller());
     t.match(member, { name: '', isLearner: true });
     t.equal(members.length, 4);
@@ -78,35 +78,35 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
       await rejectionMessage(follower.memberPromote(member.id, caller())),
       'etcdserver: can only promote a learner member which is in sync with leader',
     );
-    await group.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
-    await group.waitUntil(
+    await cluster.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
+    await cluster.waitUntil(
       async () => (await rejectionMessage(follower.memberPromote(member.id, caller()))) === 'it was not refused',
     );
-    t.equal(await get(group.of('d'), 'k99'), 'x');
-    t.equal((await listMembers(group, group.of('d'))).find(({ id }) => id === member.id)?.isLearner, false);
-    await group.waitUntil(async () => (await listMembers(group)).some(({ name }) => name === 'd'));
+    t.equal(await get(cluster.of('d'), 'k99'), 'x');
+    t.equal((await listMembers(cluster, cluster.of('d'))).find(({ id }) => id === member.id)?.isLearner, false);
+    await cluster.waitUntil(async () => (await listMembers(cluster)).some(({ name }) => name === 'd'));
     t.equal(
       await rejectionMessage(follower.memberPromote(member.id, caller())),
       'etcdserver: can only promote a learner member',
     );
 
-    const oldLeader = group.leaderName() ?? '';
-    await group.of('d').memberRemove(await idOf(group, oldLeader), caller());
-    group.crash(oldLeader);
-    await group.waitUntil(() => group.leaderName() !== undefined);
-    t.equal((await listMembers(group)).length, 3);
-    t.equal(await rejectionMessage(group.of('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
-    group.crash('d');
-    await group.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
-    t.equal(await get(group.of('d'), 'after'), '1');
-    t.equal((await listMembers(group, group.of('d'))).length, 3);
+    const oldLeader = cluster.leaderName() ?? '';
+    await cluster.of('d').memberRemove(await idOf(cluster, oldLeader), caller());
+    cluster.crash(oldLeader);
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
+    t.equal((await listMembers(cluster)).length, 3);
+    t.equal(await rejectionMessage(cluster.of('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
+    cluster.crash('d');
+    await cluster.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
+    t.equal(await get(cluster.of('d'), 'after'), '1');
+    t.equal((await listMembers(cluster, cluster.of('d'))).length, 3);
   });
 });
 
 t.test('changes that are invalid, or could lose the quorum, are refused', async (t) => {
-  const group = await startCluster(3);
-  await group.run(async () => {
-    const server = group.follower();
+  const cluster = await startCluster(3);
+  await cluster.run(async () => {
+    const server = cluster.follower();
     const unknownId = '1'.repeat(16);
     t.equal(await rejectionMessage(server.memberRemove(unknownId, caller())), 'etcdserver: member not found');
     t.equal(await rejectionMessage(server.memberPromote(unknownId, caller())), 'etcdserver: member not found');
@@ -123,57 +123,57 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       await rejectionMessage(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
-    const [firstName = '', secondName = ''] = memberNames.filter((name) => group.of(name) !== server);
-    await server.memberRemove(await idOf(group, firstName), caller());
-    await group.waitUntil(() => group.leaderName() !== undefined);
+    const [firstName = '', secondName = ''] = memberNames.filter((name) => cluster.of(name) !== server);
+    await server.memberRemove(await idOf(cluster, firstName), caller());
+    await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal(
-      await rejectionMessage(server.memberRemove(await idOf(group, secondName), caller())),
+      await rejectionMessage(server.memberRemove(await idOf(cluster, secondName), caller())),
       'etcdserver: re-configuration failed due to not enough started members',
     );
-    await server.memberRemove(await idOf(group, 'd'), caller());
-    t.equal((await listMembers(group)).length, 2);
+    await server.memberRemove(await idOf(cluster, 'd'), caller());
+    t.equal((await listMembers(cluster)).length, 2);
   });
 });
 
 t.test('while a member is down, no voter is added, and only that member can be removed', async (t) => {
-  const group = await startCluster(6);
-  await group.run(async () => {
-    const [down = '', up = ''] = memberNames.filter((name) => name !== group.leaderName());
-    const ids = { down: await idOf(group, down), up: await idOf(group, up) };
-    group.crash(down);
+  const cluster = await startCluster(6);
+  await cluster.run(async () => {
+    const [down = '', up = ''] = memberNames.filter((name) => name !== cluster.leaderName());
+    const ids = { down: await idOf(cluster, down), up: await idOf(cluster, up) };
+    cluster.crash(down);
     const tryAddMember = (host: string, isLearner: boolean) =>
-      rejectionMessage(group.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
+      rejectionMessage(cluster.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
     // The leader notices an unresponsive member after two election timeouts.
-    await group.wait(1_000);
+    await cluster.wait(1_000);
     const unhealthy = 'etcdserver: unhealthy cluster';
     t.equal(await tryAddMember('d', false), unhealthy);
-    t.equal(await rejectionMessage(group.leader().memberRemove(ids.up, caller())), unhealthy);
+    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.up, caller())), unhealthy);
     t.equal(await tryAddMember('d', true), 'it was not refused');
-    t.equal(await rejectionMessage(group.leader().memberRemove(ids.down, caller())), 'it was not refused');
+    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.down, caller())), 'it was not refused');
     t.equal(await tryAddMember('e', false), 'it was not refused');
   });
 });
 
 t.test('leadership is transferred to the named member', async (t) => {
-  const group = await startCluster(4);
-  await group.run(async () => {
-    const to = memberNames.find((name) => name !== group.leaderName()) ?? '';
-    await group.leader().moveLeader(await idOf(group, to), caller());
-    await group.waitUntil(() => group.leaderName() === to);
-    t.equal(await rejectionMessage(group.of(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+  const cluster = await startCluster(4);
+  await cluster.run(async () => {
+    const to = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
+    await cluster.leader().moveLeader(await idOf(cluster, to), caller());
+    await cluster.waitUntil(() => cluster.leaderName() === to);
+    t.equal(await rejectionMessage(cluster.of(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
 });
 
 t.test('peer URLs can be updated, and replication resumes once they are correct again', async (t) => {
-  const group = await startCluster(5);
-  await group.run(async () => {
-    const moved = memberNames.find((name) => name !== group.leaderName()) ?? '';
-    const id = await idOf(group, moved);
-    await group.leader().memberUpdate({ id, peerUrls: urlOf('elsewhere') }, caller());
-    const updatedMember = (await listMembers(group)).find((member) => member.id === id);
+  const cluster = await startCluster(5);
+  await cluster.run(async () => {
+    const moved = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
+    const id = await idOf(cluster, moved);
+    await cluster.leader().memberUpdate({ id, peerUrls: urlOf('elsewhere') }, caller());
+    const updatedMember = (await listMembers(cluster)).find((member) => member.id === id);
     t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [urlOf('elsewhere'), moved]);
-    await group.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
-    await group.leader().txn(txnOf(put('k', '1')), caller());
-    t.equal(await get(group.of(moved), 'k'), '1');
+    await cluster.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
+    await cluster.leader().txn(txnOf(put('k', '1')), caller());
+    t.equal(await get(cluster.of(moved), 'k'), '1');
   });
 });

@@ -9,34 +9,34 @@ import { bytes, caller, EtcdCluster, get, put, rejectionMessage, text, txnOf } f
 const memberNames = ['a', 'b', 'c'];
 
 async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
-  const group = new EtcdCluster(seed, config);
-  await group.run(() => group.startAll(memberNames));
-  return group;
+  const cluster = new EtcdCluster(seed, config);
+  await cluster.run(() => cluster.startAll(memberNames));
+  return cluster;
 }
 
-const hasConverged = (group: EtcdCluster) => () =>
-  new Set([...group.members.values()].map(({ state }) => `${state.appliedIndex} ${state.fingerprint()}`))
+const hasConverged = (cluster: EtcdCluster) => () =>
+  new Set([...cluster.members.values()].map(({ state }) => `${state.appliedIndex} ${state.fingerprint()}`))
     .size === 1;
 
 t.test('every member accepts writes, sees them at once, and serves linearizable reads', async (t) => {
-  const group = await startCluster(1);
-  await group.run(async () => {
+  const cluster = await startCluster(1);
+  await cluster.run(async () => {
     for (const name of memberNames) {
-      const { header, succeeded } = await group.of(name).txn(txnOf(put(name, 'x')), caller());
+      const { header, succeeded } = await cluster.of(name).txn(txnOf(put(name, 'x')), caller());
       t.equal(succeeded, true);
       const staleRead = { key: bytes(name), serializable: true };
-      const { kvs } = await group.of(name).range(staleRead, caller());
+      const { kvs } = await cluster.of(name).range(staleRead, caller());
       t.equal(kvs[0]?.modRevision, header.revision);
-      for (const peerName of memberNames) t.equal(await get(group.of(peerName), name), 'x');
+      for (const peerName of memberNames) t.equal(await get(cluster.of(peerName), name), 'x');
     }
-    await group.waitUntil(hasConverged(group));
+    await cluster.waitUntil(hasConverged(cluster));
   });
 });
 
 t.test("invalid requests are refused with etcd's error messages", async (t) => {
-  const group = await startCluster(2, { maxRequestBytes: 1_000 });
-  await group.run(async () => {
-    const server = group.follower();
+  const cluster = await startCluster(2, { maxRequestBytes: 1_000 });
+  await cluster.run(async () => {
+    const server = cluster.follower();
     const errorOf = (work: Promise<unknown>) => rejectionMessage(work);
     t.equal(
       await errorOf(server.txn(txnOf(put('k', 'x'.repeat(1_000))), caller())),
@@ -72,68 +72,68 @@ t.test("invalid requests are refused with etcd's error messages", async (t) => {
     );
     t.equal(await errorOf(server.moveLeader('0'.repeat(16), caller())), 'etcdserver: not leader');
     t.equal(
-      await errorOf(group.leader().moveLeader('1'.repeat(16), caller())),
+      await errorOf(cluster.leader().moveLeader('1'.repeat(16), caller())),
       'etcdserver: bad leader transferee',
     );
   });
 });
 
 t.test('a read-only transaction adds no log entry, and sees the latest write', async (t) => {
-  const group = await startCluster(3);
-  await group.run(async () => {
-    await group.leader().txn(txnOf(put('k', '1')), caller());
-    await group.waitUntil(hasConverged(group));
-    const appliedIndex = group.members.get('a')?.state.appliedIndex;
-    const { responses } = await group.follower().txn(txnOf({ type: 'range', key: bytes('k') }), caller());
+  const cluster = await startCluster(3);
+  await cluster.run(async () => {
+    await cluster.leader().txn(txnOf(put('k', '1')), caller());
+    await cluster.waitUntil(hasConverged(cluster));
+    const appliedIndex = cluster.members.get('a')?.state.appliedIndex;
+    const { responses } = await cluster.follower().txn(txnOf({ type: 'range', key: bytes('k') }), caller());
     t.match(responses[0], { type: 'range', count: 1 });
-    t.equal(group.members.get('a')?.state.appliedIndex, appliedIndex);
+    t.equal(cluster.members.get('a')?.state.appliedIndex, appliedIndex);
   });
 });
 
 t.test('a write with too large a response is executed, and the error says so', async (t) => {
-  const group = new EtcdCluster(6);
-  await group.run(async () => {
-    await group.startAll(memberNames);
+  const cluster = new EtcdCluster(6);
+  await cluster.run(async () => {
+    await cluster.startAll(memberNames);
     const value = 'v'.repeat(2 ** 20);
-    for (let i = 0; i < 9; i += 1) await group.leader().txn(txnOf(put(`k${i}`, value)), caller());
+    for (let i = 0; i < 9; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, value)), caller());
     const deleteAll = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
     const expected = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
-    await t.rejects(group.follower().txn(txnOf(deleteAll), caller()), expected);
-    t.equal(await get(group.leader(), 'k0'), undefined);
+    await t.rejects(cluster.follower().txn(txnOf(deleteAll), caller()), expected);
+    t.equal(await get(cluster.leader(), 'k0'), undefined);
   });
 });
 
 t.test('without a majority a write is refused, and certainly not executed', async (t) => {
-  const group = await startCluster(4);
-  await group.run(async () => {
-    const survivor = memberNames.find((name) => name !== group.leaderName()) ?? '';
-    for (const name of memberNames) if (name !== survivor) group.crash(name);
+  const cluster = await startCluster(4);
+  await cluster.run(async () => {
+    const survivor = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
+    for (const name of memberNames) if (name !== survivor) cluster.crash(name);
     // A request that was in flight when the leader died may have been committed.
     // Later ones were certainly refused.
-    await group.wait(1_000);
-    t.equal(await rejectionMessage(group.of(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
-    t.equal(await rejectionMessage(group.of(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
-    const { kvs } = await group.of(survivor).range({ key: bytes('k'), serializable: true }, caller());
+    await cluster.wait(1_000);
+    t.equal(await rejectionMessage(cluster.of(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
+    t.equal(await rejectionMessage(cluster.of(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
+    const { kvs } = await cluster.of(survivor).range({ key: bytes('k'), serializable: true }, caller());
     t.strictSame(kvs, []);
-    t.match(await group.of(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
+    t.match(await cluster.of(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
   });
 });
 
 t.test('when the leader crashes, writes wait for the election instead of failing', async (t) => {
-  const group = await startCluster(5);
-  await group.run(async () => {
-    await group.leader().txn(txnOf(put('k', '1')), caller());
-    const dead = group.leaderName() ?? '';
-    group.crash(dead);
-    const survivor = group.of(memberNames.find((name) => name !== dead) ?? '');
+  const cluster = await startCluster(5);
+  await cluster.run(async () => {
+    await cluster.leader().txn(txnOf(put('k', '1')), caller());
+    const dead = cluster.leaderName() ?? '';
+    cluster.crash(dead);
+    const survivor = cluster.of(memberNames.find((name) => name !== dead) ?? '');
     let outcome = '';
     // The outcome of a write that was sent to the dead leader is unknown; a later write succeeds.
     await rejectionMessage(survivor.txn(txnOf(put('k', '2')), caller()));
     outcome = await rejectionMessage(survivor.txn(txnOf(put('k', '3')), caller()));
     t.equal(outcome, 'it was not refused');
-    await group.start(dead, memberNames);
-    await group.waitUntil(async () => (await get(group.of(dead), 'k')) === '3');
-    await group.waitUntil(hasConverged(group));
+    await cluster.start(dead, memberNames);
+    await cluster.waitUntil(async () => (await get(cluster.of(dead), 'k')) === '3');
+    await cluster.waitUntil(hasConverged(cluster));
   });
 });
 
@@ -166,16 +166,16 @@ function watcher(): WatchRecorder {
 }
 
 t.test('watches deliver past and new events, and are cancelled at a compacted revision', async (t) => {
-  const group = await startCluster(6, { watchProgressNotifyIntervalMs: 1_000 });
-  await group.run(async () => {
-    const server: EtcdServer = group.follower();
+  const cluster = await startCluster(6, { watchProgressNotifyIntervalMs: 1_000 });
+  await cluster.run(async () => {
+    const server: EtcdServer = cluster.follower();
     for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
     const past = watcher();
     server.watch({ key: bytes('k'), startRevision: 2, prevKv: true }, caller(), past.sink);
     const idle = watcher();
     server.watch({ key: bytes('none'), progressNotify: true }, caller(), idle.sink);
     await server.txn(txnOf(put('k', '4')), caller());
-    await group.waitUntil(() => past.events.length === 4);
+    await cluster.waitUntil(() => past.events.length === 4);
     t.strictSame(
       past.events.map(({ kv }) => text(kv.value)),
       ['1', '2', '3', '4'],
@@ -184,22 +184,22 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
       past.events.map(({ prevKv }) => text(prevKv?.value)),
       ['', '1', '2', '3'],
     );
-    await group.waitUntil(() => idle.notices > 1);
+    await cluster.waitUntil(() => idle.notices > 1);
     await server.compact({ revision: 4, physical: false }, caller());
     const late = watcher();
     server.watch({ key: bytes('k'), startRevision: 2 }, caller(), late.sink);
-    await group.waitUntil(() => late.canceled !== '');
+    await cluster.waitUntil(() => late.canceled !== '');
     t.equal(late.canceled, '4 etcdserver: mvcc: required revision has been compacted');
-    const [name] = [...group.members].find(([, member]) => member.server === server) ?? [''];
-    await group.members.get(name)?.stop();
+    const [name] = [...cluster.members].find(([, member]) => member.server === server) ?? [''];
+    await cluster.members.get(name)?.stop();
     t.equal(past.canceled, '0 etcdserver: server stopped');
   });
 });
 
 t.test('watches move away from a partitioned member, and miss no events', async (t) => {
-  const group = await startCluster(10);
-  await group.run(async () => {
-    const cutOff = memberNames.find((name) => name !== group.leaderName()) ?? '';
+  const cluster = await startCluster(10);
+  await cluster.run(async () => {
+    const cutOff = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     const majorityNames = memberNames.filter((name) => name !== cutOff);
     const seen = new Map<string, string[]>();
     // Each client connects to a random member, so use enough clients to hit the partitioned member.
@@ -207,68 +207,68 @@ t.test('watches move away from a partitioned member, and miss no events', async 
       const values: string[] = [];
       seen.set(name, values);
       const collectValues = async () => {
-        for await (const { events } of group.client(name).watch({ key: bytes('k') }))
+        for await (const { events } of cluster.client(name).watch({ key: bytes('k') }))
           values.push(...events.map(({ kv }) => text(kv.value)));
       };
       void collectValues();
     }
-    await group.wait(1_000);
-    await group.leader().txn(txnOf(put('k', 'before')), caller());
-    await group.wait(100);
+    await cluster.wait(1_000);
+    await cluster.leader().txn(txnOf(put('k', 'before')), caller());
+    await cluster.wait(100);
     for (const peerName of majorityNames)
       for (const [from, to] of [
         [cutOff, peerName],
         [peerName, cutOff],
       ] as const)
-        group.simulation.network.setFaults(from, to, { blocked: true });
-    await group.wait(1_000);
-    await group.of(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), caller());
-    await group.wait(3_000);
+        cluster.simulation.network.setFaults(from, to, { blocked: true });
+    await cluster.wait(1_000);
+    await cluster.of(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), caller());
+    await cluster.wait(3_000);
     for (const [name, values] of seen) t.strictSame(values, ['before', 'after'], name);
   });
 });
 
 t.test('a full store refuses puts until space is freed and the alarm is cleared', async (t) => {
-  const group = await startCluster(7, { quotaBackendBytes: 64 * 1024 });
-  await group.run(async () => {
+  const cluster = await startCluster(7, { quotaBackendBytes: 64 * 1024 });
+  await cluster.run(async () => {
     const full = 'etcdserver: mvcc: database space exceeded';
     let response = '';
     for (let i = 0; i < 100 && response !== full; i += 1)
-      response = await rejectionMessage(group.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
+      response = await rejectionMessage(cluster.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
     t.equal(response, full);
-    const { alarms } = await group
+    const { alarms } = await cluster
       .follower()
       .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.match(alarms, [{ alarm: 'noSpace' }]);
     for (const name of memberNames) {
-      t.equal(await rejectionMessage(group.of(name).txn(txnOf(put('small', '1')), caller())), full);
-      t.equal(await rejectionMessage(group.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
-      t.match((await group.of(name).status(caller())).errors[0], / alarm:NOSPACE /);
+      t.equal(await rejectionMessage(cluster.of(name).txn(txnOf(put('small', '1')), caller())), full);
+      t.equal(await rejectionMessage(cluster.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
+      t.match((await cluster.of(name).status(caller())).errors[0], / alarm:NOSPACE /);
     }
-    const deleted = await group.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
+    const deleted = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
     t.match(deleted.responses, [{ type: 'deleteRange', deleted: 1 }]);
-    await group.follower().compact({ revision: deleted.header.revision, physical: true }, caller());
-    await group.wait(1_000);
-    for (const name of memberNames) await group.of(name).defragment(caller());
-    await group.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
-    t.equal(await rejectionMessage(group.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
+    await cluster.follower().compact({ revision: deleted.header.revision, physical: true }, caller());
+    await cluster.wait(1_000);
+    for (const name of memberNames) await cluster.of(name).defragment(caller());
+    await cluster.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
+    t.equal(await rejectionMessage(cluster.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
   });
 });
 
 t.test('acknowledged writes survive a crash of all members', async (t) => {
-  const group = await startCluster(8, { snapshotEntries: 20, snapshotKeepEntries: 5 });
-  await group.run(async () => {
-    const server = group.leader();
+  const cluster = await startCluster(8, { snapshotEntries: 20, snapshotKeepEntries: 5 });
+  await cluster.run(async () => {
+    const server = cluster.leader();
     const { id } = await server.leaseGrant({ id: 0n, ttl: 600 }, caller());
     await server.txn(txnOf(put('leased', '1', id)), caller());
     for (let i = 0; i < 60; i += 1) await server.txn(txnOf(put(`k${i % 7}`, `${i}`)), caller());
     await server.auth.roleAdd('reader', caller());
     const { members } = await server.memberList({ linearizable: true }, caller());
     const statusBeforeCrash = await server.status(caller());
-    for (const name of memberNames) group.crash(name);
-    await group.startAll(memberNames);
-    await group.waitUntil(hasConverged(group));
-    const restartedServer = group.follower();
+    for (const name of memberNames) cluster.crash(name);
+    await cluster.startAll(memberNames);
+    await cluster.waitUntil(hasConverged(cluster));
+    const restartedServer = cluster.follower();
     t.equal(await get(restartedServer, 'k3'), '59');
     t.strictSame((await restartedServer.memberList({ linearizable: true }, caller())).members, members);
     t.strictSame((await restartedServer.auth.roleList(caller())).roles, ['reader']);
@@ -282,15 +282,15 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
 });
 
 t.test('all members have the same hash, and a snapshot can be restored into a new cluster', async (t) => {
-  const group = await startCluster(9);
-  await group.run(async () => {
-    const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 600 }, caller());
-    await group.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
-    await group.leader().auth.roleAdd('reader', caller());
-    await group.waitUntil(hasConverged(group));
-    const hashes = await Promise.all(memberNames.map((name) => group.of(name).hashKv(0, caller())));
+  const cluster = await startCluster(9);
+  await cluster.run(async () => {
+    const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 600 }, caller());
+    await cluster.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
+    await cluster.leader().auth.roleAdd('reader', caller());
+    await cluster.waitUntil(hasConverged(cluster));
+    const hashes = await Promise.all(memberNames.map((name) => cluster.of(name).hashKv(0, caller())));
     t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
-    const { chunks, header } = await group.follower().snapshot(caller());
+    const { chunks, header } = await cluster.follower().snapshot(caller());
     const snapshotChunks: Uint8Array[] = [];
     for await (const chunk of chunks) snapshotChunks.push(chunk);
     // The gateway appends a hash for etcdctl.
@@ -336,21 +336,21 @@ t.test('old history is compacted automatically, by age or number of revisions', 
     { mode: 'revision', retention: 5 },
   ]) {
     const slow = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 1_000 };
-    const group = await startCluster(10, { autoCompaction, ...slow });
-    await group.run(async () => {
-      for (let i = 0; i < 20; i += 1) await group.leader().txn(txnOf(put('k', `${i}`)), caller());
-      t.equal((await group.leader().status(caller())).compactRevision, 0);
-      await group.wait(autoCompaction.mode === 'revision' ? 310_000 : 25_000);
-      const { compactRevision } = await group.follower().status(caller());
+    const cluster = await startCluster(10, { autoCompaction, ...slow });
+    await cluster.run(async () => {
+      for (let i = 0; i < 20; i += 1) await cluster.leader().txn(txnOf(put('k', `${i}`)), caller());
+      t.equal((await cluster.leader().status(caller())).compactRevision, 0);
+      await cluster.wait(autoCompaction.mode === 'revision' ? 310_000 : 25_000);
+      const { compactRevision } = await cluster.follower().status(caller());
       t.equal(compactRevision, autoCompaction.mode === 'revision' ? 16 : 21);
     }, 1_000_000);
   }
 });
 
 t.test("a client finds the leader from the members' responses", async (t) => {
-  const group = await startCluster(11);
-  await group.run(async () => {
-    const store = group.client('client');
+  const cluster = await startCluster(11);
+  await cluster.run(async () => {
+    const store = cluster.client('client');
     const { header } = await store.txn(decodeTxn(txnOf(put('k', '1'))));
     t.equal((await store.range({ key: bytes('k') })).kvs[0]?.modRevision, header.revision);
     t.equal((await store.status()).role, 'leader');

@@ -45,9 +45,9 @@ export function capabilityOf(request: CsiRequest, { capabilities }: Driver): Vol
   let mode: AccessMode = accessModeOf(accessModes.slice(0, 1));
   if (mode === 'SINGLE_NODE_WRITER' && capabilities.includes(nodeCapability.singleNodeMultiWriter))
     mode = firstAccessMode === 'ReadWriteOncePod' ? 'SINGLE_NODE_SINGLE_WRITER' : 'SINGLE_NODE_MULTI_WRITER';
-  const group = request.pod.spec?.securityContext?.fsGroup;
+  const fsGroup = request.pod.spec?.securityContext?.fsGroup;
   const volumeMountGroup = capabilities.includes(nodeCapability.volumeMountGroup)
-    ? group?.toString()
+    ? fsGroup?.toString()
     : undefined;
   return {
     accessMode: { mode },

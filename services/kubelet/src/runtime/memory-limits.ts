@@ -41,7 +41,7 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
     await kill(largest.id, currentFile);
     return true;
   };
-  const usageByPod = new Map<string, { readonly limitBytes: number; readonly group: readonly MemoryUsage[] }>();
+  const usageByPod = new Map<string, { readonly limitBytes: number; readonly containerUsages: readonly MemoryUsage[] }>();
   for (const [id, file] of limited) {
     const pids = processTreeOf(table, await leaders(id, file)).map(({ pid }) => pid);
     const usage = { id, pids, bytes: await anonymousBytes(pids) };
@@ -50,8 +50,8 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
     if (!wasKilled && limitBytes > 0)
       usageByPod.set(file.podSandboxId, {
         limitBytes,
-        group: [...(usageByPod.get(file.podSandboxId)?.group ?? []), usage],
+        containerUsages: [...(usageByPod.get(file.podSandboxId)?.containerUsages ?? []), usage],
       });
   }
-  for (const { group, limitBytes } of usageByPod.values()) await enforce(group, limitBytes);
+  for (const { containerUsages, limitBytes } of usageByPod.values()) await enforce(containerUsages, limitBytes);
 }

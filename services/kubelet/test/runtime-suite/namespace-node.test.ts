@@ -372,11 +372,11 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   );
 
   await t.test('the error says why the limits of a cgroup cannot be set', async (t) => {
-    const groups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
-    if (typeof groups === 'string') return skipCgroupTests(t, groups);
-    t.teardown(() => groups.removeAll());
+    const cgroups = await Cgroups.open({ name: `kubelab-test-${process.pid}`, sleep: world.timers.sleep });
+    if (typeof cgroups === 'string') return skipCgroupTests(t, cgroups);
+    t.teardown(() => cgroups.removeAll());
     // The kernel refuses periods below a millisecond.
-    await t.rejects(groups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {
+    await t.rejects(cgroups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {
       name: 'RuntimeError',
       message: /cannot set up the cgroup .*pod\/main_0: EINVAL/,
     });

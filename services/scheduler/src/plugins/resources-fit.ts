@@ -103,9 +103,9 @@ function checkResources(
  */
 export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   const resources = new Set(args.ignoredResources ?? []);
-  const groups = new Set(args.ignoredResourceGroups ?? []);
+  const ignoredGroups = new Set(args.ignoredResourceGroups ?? []);
   const isIgnored = (resource: string) =>
-    resources.has(resource) || (groups.size > 0 && groups.has(resource.split('/', 1)[0] ?? ''));
+    resources.has(resource) || (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
   const strategy = args.scoringStrategy ?? { type: 'LeastAllocated' };
   const scored = strategy.resources ?? defaultResources;
   const scoreShares = createScorer(strategy);

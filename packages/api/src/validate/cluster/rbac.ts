@@ -3,7 +3,7 @@ import type { Validator } from '../contract.js';
 import { dnsSubdomain, pathSegment } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 
-const group = 'rbac.authorization.k8s.io';
+const rbacGroup = 'rbac.authorization.k8s.io';
 
 /** Validates both ClusterRoles and Roles. A Role has the same fields, except for aggregationRule. */
 export const roleValidator: Validator<ClusterRole> = {
@@ -38,7 +38,7 @@ export const roleBindingValidator: Validator<RoleBinding> = {
   check(binding, old) {
     const isNamespaced = binding.fields.kind === 'RoleBinding';
     const role = binding.at('roleRef');
-    role.at('apiGroup').oneOf([group]);
+    role.at('apiGroup').oneOf([rbacGroup]);
     role.at('kind').oneOf(isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']);
     role.need('name')?.format(pathSegment);
     for (const subject of binding.each('subjects')) {
@@ -48,7 +48,7 @@ export const roleBindingValidator: Validator<RoleBinding> = {
         subject.at('apiGroup').oneOf(['']);
         if (!isNamespaced) subject.need('namespace');
       } else if (subject.at('kind').oneOf(['ServiceAccount', 'User', 'Group']))
-        subject.at('apiGroup').oneOf([group]);
+        subject.at('apiGroup').oneOf([rbacGroup]);
     }
     if (old !== undefined) role.immutable(old.roleRef, 'cannot change roleRef');
   },

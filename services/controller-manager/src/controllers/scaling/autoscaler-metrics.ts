@@ -145,7 +145,7 @@ function sourceOf({ type, resource, containerResource, pods }: MetricSpec) {
   return type === 'Resource' ? resource : containerResource;
 }
 
-interface Groups {
+interface PodGroups {
   readonly measured: readonly Pod[];
   readonly unready: readonly Pod[];
   readonly missing: readonly Pod[];
@@ -159,7 +159,7 @@ function groupPods(
   { pods, usage, nowMs }: ScalingInput,
   resource: string,
   usageOf: (name: string) => number | undefined,
-): Groups {
+): PodGroups {
   const measured: Pod[] = [];
   const unready: Pod[] = [];
   const missing: Pod[] = [];
@@ -241,7 +241,7 @@ interface Load {
  */
 function replicasFor(
   { currentReplicas, tolerance }: ScalingInput,
-  { measured, missing, unready }: Groups,
+  { measured, missing, unready }: PodGroups,
   { used, ratioOf, busy }: Load,
 ): number {
   const ratio = ratioOf(used, measured);

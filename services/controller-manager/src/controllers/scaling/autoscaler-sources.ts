@@ -26,7 +26,7 @@ import { formatGoSelector } from './go-selector.js';
 import { kindOfReference, resourceOf } from './scale-target.js';
 
 /** An adapter, such as prometheus-adapter, serves these APIs. */
-const groups = { custom: 'custom.metrics.k8s.io', external: 'external.metrics.k8s.io' } as const;
+const metricsApiGroups = { custom: 'custom.metrics.k8s.io', external: 'external.metrics.k8s.io' } as const;
 
 /** The client and the namespace of the autoscaler. */
 export interface MetricsReader {
@@ -205,12 +205,12 @@ const selectorOf = ({ selector }: MetricIdentifier): string =>
 /** Reads the values of a metric in the preferred version of the API. Throws ApiError if there are none. */
 async function readMetric(
   { context, callContext }: MetricsReader,
-  api: keyof typeof groups,
+  api: keyof typeof metricsApiGroups,
   path: string,
   query: Readonly<Record<string, string>>,
 ): Promise<MetricValue[]> {
   const errorPrefix = `unable to fetch metrics from ${api} metrics API: `;
-  const group = groups[api];
+  const group = metricsApiGroups[api];
   const version = await preferredVersion(context, group, callContext);
   const absent = {
     custom: `no custom metrics API (${group}) registered`,

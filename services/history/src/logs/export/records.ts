@@ -38,13 +38,13 @@ const workloadKinds = ['deployment', 'replicaset', 'statefulset', 'daemonset', '
 
 /** Converts log lines to OTLP, with one resource for each container or component. */
 export function resourceLogsOf(lines: FollowResult['lines']): ResourceLogs[] {
-  const groups = new Map<Origin, LogRecord[]>();
+  const recordsByOrigin = new Map<Origin, LogRecord[]>();
   for (const { origin, line } of lines) {
-    const records = groups.get(origin) ?? [];
-    groups.set(origin, records);
+    const records = recordsByOrigin.get(origin) ?? [];
+    recordsByOrigin.set(origin, records);
     records.push(recordOf(line));
   }
-  return [...groups].map(([origin, logRecords]) => ({
+  return [...recordsByOrigin].map(([origin, logRecords]) => ({
     resource: { attributes: attributesOf(resourceOf(origin)) },
     scopeLogs: [{ scope: { name: 'kubelab' }, logRecords }],
   }));

@@ -197,7 +197,7 @@ async function bundleOf(
   const hasUserNamespace =
     firstHostIdOf(sandbox) !== undefined || needsNestedUserNamespace(identity, hasSingleId());
   const runtime: OciRuntime = hasUserNamespace || needsNodev ? { name: 'built-in' } : node.ociRuntime;
-  const group = [sandbox.id, cgroupNameOf(config)] as const;
+  const cgroupKey = [sandbox.id, cgroupNameOf(config)] as const;
   const spec = ociSpec({
     config,
     sandbox,
@@ -207,14 +207,14 @@ async function bundleOf(
     capabilities,
     seccomp: await seccompProfileOf(node, context, capabilities),
     devices: context?.privileged === true ? await hostDevices() : [],
-    cgroups: (await cgroups?.mounts(...group)) ?? {},
+    cgroups: (await cgroups?.mounts(...cgroupKey)) ?? {},
     writableSysfs: context?.privileged === true && (await allowsWritableSysfs()),
-    cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...group) : undefined,
+    cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...cgroupKey) : undefined,
     needsNodev,
     hasSingleId: hasSingleId(),
     ...filesystem,
   });
-  return { directory, spec, runtime, cgroups: cgroups?.directories(...group) ?? [] };
+  return { directory, spec, runtime, cgroups: cgroups?.directories(...cgroupKey) ?? [] };
 }
 
 /**

@@ -235,8 +235,8 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
     options: ['rbind', 'rprivate', ...options],
   });
   const access = privileged ? 'rw' : 'ro';
-  const group = (firstHostIdOf(sandbox) ?? 0) + terminalGroup;
-  const terminals = hasSingleId || group > devptsGroupMax ? [] : [`gid=${group}`];
+  const terminalHostGid = (firstHostIdOf(sandbox) ?? 0) + terminalGroup;
+  const terminals = hasSingleId || terminalHostGid > devptsGroupMax ? [] : [`gid=${terminalHostGid}`];
   const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
   return [
     mountOfType('proc', '/proc', ...restricted),

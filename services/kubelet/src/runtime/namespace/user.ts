@@ -71,17 +71,17 @@ export async function identityOf(
     );
   }
   const row = users.find(([, , id]) => id === String(uid));
-  const groups = parseEntries(await readRootfsFile('/etc/group'));
+  const groupEntries = parseEntries(await readRootfsFile('/etc/group'));
   let gid = context?.runAsGroup ?? numberOf(groupText);
   if (gid === undefined && groupText !== '') {
-    gid = numberOf(groups.find(([name]) => name === groupText)?.[2] ?? '');
+    gid = numberOf(groupEntries.find(([name]) => name === groupText)?.[2] ?? '');
     if (gid === undefined)
       throw new RuntimeError(`unable to find group ${groupText}: no matching entries in group file`);
   }
   // With supplementalGroupsPolicy Merge (the default), the user's groups in the image count too. The groups
   // of this machine do not apply to containers.
   const isMerged = context?.strictGroups !== true && rootfs !== '' && row !== undefined;
-  const imageGroups = groups.flatMap(([, , id = '', members = '']) =>
+  const imageGroups = groupEntries.flatMap(([, , id = '', members = '']) =>
     isMerged && members.split(',').includes(row[0] ?? '') ? [numberOf(id) ?? []].flat() : [],
   );
   gid ??= Number(row?.[3] ?? 0);

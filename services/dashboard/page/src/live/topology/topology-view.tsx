@@ -238,7 +238,7 @@ function Problems({ error }: { readonly error: string }) {
 }
 
 /** The components that must be shown for the messages of a group to appear. */
-const groupNeeds: Readonly<Record<MessageGroup, readonly string[]>> = {
+const requiredComponents: Readonly<Record<MessageGroup, readonly string[]>> = {
   raft: ['etcd-raft'],
   store: ['etcd-raft', 'apiserver'],
   request: ['apiserver'],
@@ -256,7 +256,7 @@ function Legend(props: {
   return (
     <fieldset class="legend" aria-label="Message types to show">
       {messageGroups
-        .filter((group) => groupNeeds[group].every(isShown))
+        .filter((group) => requiredComponents[group].every(isShown))
         .map((group) => (
           <button
             type="button"

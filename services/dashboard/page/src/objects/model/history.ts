@@ -73,13 +73,13 @@ export function changeRows(
   selected: number,
   isExpanded: (group: string) => boolean,
 ): ChangeRow[] {
-  const groups = new Map<string, { count: number }>();
+  const newestRowByGroup = new Map<string, { count: number }>();
   const rows: ChangeRow[] = [];
   for (const [index, change] of [...changes.entries()].reverse()) {
     const group = `${changeKey(change)} ${change.type} ${change.subresource} ${change.user} ${change.manager}`;
     const row = { change, index, group, count: 1 };
-    const latest = groups.get(group);
-    if (latest === undefined) groups.set(group, row);
+    const latest = newestRowByGroup.get(group);
+    if (latest === undefined) newestRowByGroup.set(group, row);
     else latest.count += 1;
     if (latest === undefined || index === selected || isExpanded(group)) rows.push(row);
   }

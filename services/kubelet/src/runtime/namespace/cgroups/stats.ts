@@ -15,24 +15,24 @@ export async function cgroupStats(
   const nodePressure = withPressure && cgroups.version === 2 ? await cgroups.pressure() : undefined;
   return Promise.all(
     containers.map(async ([id, { config, podSandboxId }]) => {
-      const group = cgroupNameOf(config);
+      const cgroupName = cgroupNameOf(config);
       const pressure = nodePressure && {
         node: nodePressure,
         pod: await cgroups.pressure(podSandboxId),
-        container: await cgroups.pressure(podSandboxId, group),
+        container: await cgroups.pressure(podSandboxId, cgroupName),
       };
       const stats = {
         id,
         podSandboxId,
         name: config.name,
-        ...(await cgroups.use(podSandboxId, group)),
+        ...(await cgroups.use(podSandboxId, cgroupName)),
         ...(pressure && { pressure }),
       };
       if (!withDetails) return stats;
       const { memoryLimitInBytes, ...cpuLimits } = config.linux?.resources ?? unlimited;
       // The cgroups have no I/O controller, so the I/O metrics come from the processes.
       const { threads, readBytes, writtenBytes } = await processDetails(
-        await cgroups.pids(podSandboxId, group),
+        await cgroups.pids(podSandboxId, cgroupName),
       );
       const details = {
         threads,
@@ -40,7 +40,7 @@ export async function cgroupStats(
         writtenBytes,
         memoryLimitBytes: memoryLimitInBytes,
         ...(cgroups.withoutCpu === undefined ? cpuLimits : {}),
-        ...(await cgroups.details(podSandboxId, group)),
+        ...(await cgroups.details(podSandboxId, cgroupName)),
       };
       return { ...stats, details };
     }),

@@ -3,7 +3,7 @@ import t from 'tap';
 import { formatUrlTable } from '../src/actions/access/services.js';
 import { serviceUrls } from '../src/features/access/service-urls.js';
 
-const service = (name: string, spec: Service['spec'], ip = '', published = ''): Service => ({
+const makeService = (name: string, spec: Service['spec'], ip = '', published = ''): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, namespace: 'default', annotations: { 'kubelab.dev/published': published } },
@@ -35,12 +35,12 @@ function urlTable(inContainers: boolean, range: string): string[] {
   const ingressPorts = '80/TCP=127.0.0.1:51080, 443/TCP=127.0.0.1:51443';
   const urls = serviceUrls({
     services: [
-      service('inner', { type: 'ClusterIP', ports: [{ port: 80 }] }),
-      service('web', web, `${range}.1`, '443/TCP=127.0.0.1:50081'),
-      service('dns', dns, '', '53/UDP=none'),
+      makeService('inner', { type: 'ClusterIP', ports: [{ port: 80 }] }),
+      makeService('web', web, `${range}.1`, '443/TCP=127.0.0.1:50081'),
+      makeService('dns', dns, '', '53/UDP=none'),
     ],
     ingresses: [ingress('shop', `${range}.2`), ingress('of-nginx', `${range}.3`)],
-    ingressService: service('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ingressPorts),
+    ingressService: makeService('kubelab-ingress', { type: 'LoadBalancer', ports }, `${range}.2`, ingressPorts),
     inContainers,
   });
   return formatUrlTable(urls, false);
@@ -65,7 +65,7 @@ t.test('a database port gets a tcp:// URL instead of an http:// URL', async (t) 
     { port: 81, name: 'mysql' },
     { port: 3306, name: 'http' },
   ];
-  const services = [service('db', { type: 'LoadBalancer', ports }, '127.160.0.1')];
+  const services = [makeService('db', { type: 'LoadBalancer', ports }, '127.160.0.1')];
   const urls = serviceUrls({ services, ingresses: [], ingressService: undefined, inContainers: false });
   t.strictSame(
     urls.map(({ url }) => url?.split(':')[0]),
@@ -82,7 +82,7 @@ t.test('a web interface that is named after a database gets an HTTP URL', async 
     ['mongodb', 80, 'tcp'],
     ['redis-sentinel', 26_379, 'tcp'],
   ] as const) {
-    const services = [service('db', { type: 'LoadBalancer', ports: [{ name, port }] }, '127.160.0.1')];
+    const services = [makeService('db', { type: 'LoadBalancer', ports: [{ name, port }] }, '127.160.0.1')];
     const [row] = serviceUrls({ services, ingresses: [], ingressService: undefined, inContainers: false });
     t.equal(row?.url?.split(':')[0], scheme, name);
   }

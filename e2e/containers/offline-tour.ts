@@ -30,8 +30,8 @@ export function blockUpstreamDns({ checkout }: ComposeCluster): void {
     'kubelab',
     'cli',
   ];
-  const services = serviceNames.map((name) => `  ${name}: { dns: ["\${KUBELAB_NET}.253"] }\n`);
-  writeFileSync(join(checkout, 'docker-compose.override.yml'), `services:\n${services.join('')}`);
+  const serviceLines = serviceNames.map((name) => `  ${name}: { dns: ["\${KUBELAB_NET}.253"] }\n`);
+  writeFileSync(join(checkout, 'docker-compose.override.yml'), `services:\n${serviceLines.join('')}`);
 }
 
 /** Runs the README's tour, and opens the dashboard before the killed containers start again. */

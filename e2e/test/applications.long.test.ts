@@ -94,12 +94,12 @@ require('http').createServer((request, answer) => {
     (text) => answer.end(text), (error) => answer.writeHead(500).end(String(error)));
 }).listen(80);`;
 
-const tier = (name: string, port: number, replicas: number, container: object, service: object = {}) => [
+const tier = (name: string, port: number, replicas: number, container: object, serviceOverrides: object = {}) => [
   {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name },
-    spec: { selector: { app: name }, ports: [{ port }], ...service },
+    spec: { selector: { app: name }, ports: [{ port }], ...serviceOverrides },
   },
   {
     apiVersion: 'apps/v1',

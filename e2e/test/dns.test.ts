@@ -11,7 +11,7 @@ t.before(() => cluster.up());
 const waitOptions = { timeoutMs: 60_000, everyMs: 50 };
 const labels = { app: 'echo' };
 const containers = [{ name: 'echo', image: 'kubelab/echo', ports: [{ containerPort: 8080 }] }];
-const service = (name: string, spec: object) => ({
+const buildService = (name: string, spec: object) => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name },
@@ -25,9 +25,9 @@ const service = (name: string, spec: object) => ({
   },
 });
 const objects = [
-  service('echo', {}),
-  service('each', { clusterIP: 'None' }),
-  service('other', { type: 'ExternalName', externalName: 'echo.default.svc.cluster.local', ports: [] }),
+  buildService('echo', {}),
+  buildService('each', { clusterIP: 'None' }),
+  buildService('other', { type: 'ExternalName', externalName: 'echo.default.svc.cluster.local', ports: [] }),
   { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'echo-0', labels }, spec: { containers } },
 ];
 const fullName = (name: string) => `${name}.default.svc.cluster.local`;

@@ -41,7 +41,7 @@ t.before(async () => {
     async () => (await kubectl.result(['get', 'ingressclass', 'kubelab'])).code === 0,
     { timeoutMs: 20_000 },
   );
-  await apply(service('web'), slice('web', port), service('empty'));
+  await apply(buildService('web'), slice('web', port), buildService('empty'));
   await apply(
     ingress('web', {
       tls: [{ hosts: ['web.example.com'], secretName: 'web' }],
@@ -73,7 +73,7 @@ const pathRule = (text: string, name: string) => ({
   pathType: 'Prefix',
   backend: { service: { name, port: { number: 80 } } },
 });
-const service = (name: string, spec: object = {}) => ({
+const buildService = (name: string, spec: object = {}) => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: meta(name),
@@ -200,7 +200,7 @@ t.test('a LoadBalancer Service is served at its address, and follows changes of 
   const kubectl = cluster.kubectl();
   const { port } = backend.address() as AddressInfo;
   const balancer = (number: number) =>
-    service('balancer', { type: 'LoadBalancer', ports: [{ port: number }] });
+    buildService('balancer', { type: 'LoadBalancer', ports: [{ port: number }] });
   await apply(balancer(18_181), slice('balancer', port));
   const address = async () =>
     (await kubectl('get', 'service', 'balancer', '-o=jsonpath={.status.loadBalancer.ingress[0].ip}')) ||

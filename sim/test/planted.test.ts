@@ -6,14 +6,14 @@ import t from 'tap';
 import { controllerBugs, historyBugs, type PlantedBug, plant, storeBugs } from '../src/planted/bugs.js';
 import { importWith } from '../src/planted/load.adapter.js';
 
-const services: readonly (readonly [string, Readonly<Record<string, PlantedBug>>])[] = [
+const bugsByService: readonly (readonly [string, Readonly<Record<string, PlantedBug>>])[] = [
   ['@kubelab/etcd-raft', storeBugs],
   ['@kubelab/controller-manager', controllerBugs],
   ['@kubelab/history-service', historyBugs],
 ];
 
 t.test('each edit of each bug matches the compiled code exactly once', async (t) => {
-  for (const [name, bugs] of services)
+  for (const [name, bugs] of bugsByService)
     for (const [bug, { edits }] of Object.entries(bugs)) {
       const codeOf = (file: string) => readFileSync(new URL(file, import.meta.resolve(name)), 'utf8');
       for (const edit of edits) t.doesNotThrow(() => plant(codeOf(edit.file), [edit]), bug);

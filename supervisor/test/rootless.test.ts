@@ -55,7 +55,7 @@ t.test('the suggested id range overlaps no existing range', async (t) => {
 });
 
 t.test('NodePorts and addresses of load balancers are published', async (t) => {
-  const service = (spec: Service['spec'], ingress: { ip?: string; ipMode?: string }[] = []): Service => ({
+  const makeService = (spec: Service['spec'], ingress: { ip?: string; ipMode?: string }[] = []): Service => ({
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { namespace: 'default', name: 'web' },
@@ -64,23 +64,23 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
   });
   const addressKeys = (object: Service) => publishedAddresses(object).map(keyOf);
   const port = { port: 80, nodePort: 30_080 };
-  t.strictSame(addressKeys(service({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
+  t.strictSame(addressKeys(makeService({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
   t.strictSame(
-    addressKeys(service({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])),
+    addressKeys(makeService({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])),
     [],
   );
   const balancer = { type: 'LoadBalancer', ports: [port] };
-  t.strictSame(addressKeys(service(balancer, [{ ip: '127.160.0.1' }])), [
+  t.strictSame(addressKeys(makeService(balancer, [{ ip: '127.160.0.1' }])), [
     '127.0.0.1:30080',
     '127.160.0.1:80',
   ]);
   t.strictSame(
-    addressKeys(service(balancer, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])),
+    addressKeys(makeService(balancer, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])),
     ['127.0.0.1:30080'],
   );
   // Cluster DNS has one port number for both protocols.
   const dns = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({ port: 53, nodePort: 30_053, protocol }));
-  t.strictSame(addressKeys(service({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
+  t.strictSame(addressKeys(makeService({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
     '127.0.0.1:30053/UDP',
     '127.160.0.1:53/UDP',
     '127.0.0.1:30053',

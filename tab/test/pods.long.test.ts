@@ -70,14 +70,14 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
   );
   t.equal(await sh('for i in 1 2 3 4; do curl -s web; done | sort -u | wc -l'), '2\n');
   const direct = `${await sh('kubectl get pods -l app=web -o jsonpath={.items[0].status.podIP}')}:8080`;
-  const service = await sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
+  const clusterIp = await sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
   /**
    * Runs a command, then returns curl's exit codes for the Service name, the ClusterIP and the pod IP. 6 is a
    * DNS failure, 7 a failed connection, 28 a timeout and 56 a reset.
    */
   const exitCodesAfter = (command: string) =>
     sh(
-      `{ ${command}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${service} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
+      `{ ${command}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${clusterIp} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
     );
   t.equal(await exitCodesAfter(':'), '0 0 0 ');
   t.equal(await exitCodesAfter('kubelab stop dns'), '6 0 0 ');

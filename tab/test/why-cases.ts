@@ -41,7 +41,7 @@ const deployment = (name: string, container: object = {}) =>
     },
   });
 const http = { name: 'http', port: 80, targetPort: 'http' };
-const service = (name: string, spec: object = {}) =>
+const applyService = (name: string, spec: object = {}) =>
   apply('v1', 'Service', name, { spec: { selector: { app: name }, ports: [http], ...spec } });
 const policy = (spec: object) =>
   apply('networking.k8s.io/v1', 'NetworkPolicy', 'rules', {
@@ -80,19 +80,19 @@ const allowOnlyClient = policy({
 });
 const headless = [
   deployment('web'),
-  service('web', { clusterIP: 'None', ports: [] }),
+  applyService('web', { clusterIP: 'None', ports: [] }),
   policy({ ingress: [{ ports: [{ port: 8_080 }] }] }),
 ];
 const secret = 'K create secret generic db --from-literal=PW=swordfish';
 const envFrom = [{ secretRef: { name: 'db' } }];
 const twoTiers = [
   deployment('db'),
-  service('db'),
+  applyService('db'),
   deployment('web', {
     env: [{ name: 'UPSTREAM', value: 'http://db' }],
     readinessProbe: { httpGet: { path: '/ready', port: 8_080 }, periodSeconds: 2 },
   }),
-  service('web'),
+  applyService('web'),
 ];
 const setExternalName = (externalName: string) =>
   patch('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
@@ -112,7 +112,7 @@ const workload = (kind: string, spec: object, podSpec: object = {}) =>
 const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
 const oneBadPort = [
   deployment('web'),
-  service('web', { ports: [http, { name: 'admin', port: 81, targetPort: 'admin' }] }),
+  applyService('web', { ports: [http, { name: 'admin', port: 81, targetPort: 'admin' }] }),
 ];
 /**
  * Sets up the call chain client -> web -> db. The web pods have no readiness probe, so they stay ready if db
@@ -121,13 +121,13 @@ const oneBadPort = [
 export const callChain = [
   'K create configmap settings --from-literal=UPSTREAM=http://db',
   deployment('db'),
-  service('db'),
+  applyService('db'),
   deployment('web', { envFrom: [{ configMapRef: { name: 'settings' } }] }),
-  service('web'),
+  applyService('web'),
   client(),
 ];
 
-export const server = [deployment('web'), service('web')];
+export const server = [deployment('web'), applyService('web')];
 
 export const whyCases: Readonly<Record<string, WhyCase>> = {
   refusing: {
@@ -202,7 +202,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
         ...script('sleep 3600'),
         readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/hung'] }, periodSeconds: 2 },
       }),
-      service('web'),
+      applyService('web'),
     ],
     change: ['K exec deployment/web -- touch /tmp/hung'],
     shows: /Readiness probe failed/,
@@ -221,7 +221,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     incident: /gone\/web does not exist/,
   },
   alias: {
-    setUp: [...server, service('real', { selector: { app: 'web' } }), client()],
+    setUp: [...server, applyService('real', { selector: { app: 'web' } }), client()],
     change: [setExternalName('real.alias.svc.cluster.local')],
     shows: /is a DNS alias/,
     isHealthy: true,
@@ -242,9 +242,9 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
         'web',
         script('if [ -n "$APP_PORT" ]; then echo "bad address $APP_PORT"; exit 1; fi; sleep 3600'),
       ),
-      service('web'),
+      applyService('web'),
     ],
-    change: [service('app'), 'sleep 1', 'K set env deployment/web LOG_LEVEL=debug'],
+    change: [applyService('app'), 'sleep 1', 'K set env deployment/web LOG_LEVEL=debug'],
     shows: /variable APP_PORT=tcp.*Last log line: bad address.*enableServiceLinks/s,
     hides: /LOG_LEVEL|To undo/,
     incident: /exit code 1/,
@@ -263,7 +263,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
         ...script('sleep 3600'),
         readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/rejected'] }, periodSeconds: 2 },
       }),
-      service('web'),
+      applyService('web'),
     ],
     change: [
       `K patch secret db -p '{"stringData":{"PW":"marlin"}}'`,
@@ -343,7 +343,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     shows: /cannot create its PVC.*exceeded quota: small/,
   },
   protocol: {
-    setUp: [deployment('web'), service('web', { ports: [{ ...http, protocol: 'UDP' }] })],
+    setUp: [deployment('web'), applyService('web', { ports: [{ ...http, protocol: 'UDP' }] })],
     shows: /over UDP, but the protocols differ/,
   },
   'client-cut-off': {
@@ -356,7 +356,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   'lost-role': {
     setUp: [
       deployment('web'),
-      service('web', { selector: { app: 'web', role: 'primary' } }),
+      applyService('web', { selector: { app: 'web', role: 'primary' } }),
       'sleep 1',
       'K label pods --all role=primary',
     ],
@@ -365,7 +365,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     hides: /kubectl edit/,
   },
   'failed-pod': {
-    setUp: ['K run web --image=nginx --labels=app=web', service('web', { ports: [{ port: 80 }] })],
+    setUp: ['K run web --image=nginx --labels=app=web', applyService('web', { ports: [{ port: 80 }] })],
     change: [patch('pod web', { activeDeadlineSeconds: 1 })],
     shows: /has failed \(DeadlineExceeded\)/,
     incident: /DeadlineExceeded/,
@@ -409,7 +409,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   'undeclared-port': {
     setUp: [
       deployment('web', { ports: [{ containerPort: 9_090 }] }),
-      service('web', { ports: [{ port: 80, targetPort: 8_080 }] }),
+      applyService('web', { ports: [{ port: 80, targetPort: 8_080 }] }),
       client(),
     ],
     shows: /has 1 ready endpoint/,

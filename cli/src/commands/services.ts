@@ -17,11 +17,11 @@ export const addServices: AddCommand = (program, host, getDataDirectory, withExi
         name: string | undefined,
         options: Omit<ServicesOptions, 'name' | 'namespace'> & { namespace?: string },
       ) => {
-        const { services } = await import('../actions/access/services.js');
+        const { printServiceUrls } = await import('../actions/access/services.js');
         const objectNames =
           name === undefined || options.allNamespaces ? [] : [`service/${name}`, `ingress/${name}`];
         const namespace = await namespaceOfObject(host, getDataDirectory(), options.namespace, objectNames);
-        await withExitCode(services(host, getDataDirectory(), { ...options, name, namespace }));
+        await withExitCode(printServiceUrls(host, getDataDirectory(), { ...options, name, namespace }));
       },
     );
 };

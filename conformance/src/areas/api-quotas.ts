@@ -81,13 +81,13 @@ export const quotas: readonly Behaviour[] = [
   check('a quota counts Services by type', async (lab) => {
     const hard = { services: '10', 'services.nodeports': '1', 'services.loadbalancers': '1' };
     await createQuota(lab, hard);
-    const service = (name: string, type: string) =>
+    const createService = (name: string, type: string) =>
       lab.create('services', { metadata: { name }, spec: { type, ports: [{ port: 80 }] } });
     await untilUsed(lab, { services: '0' });
-    await service('cluster', 'ClusterIP');
-    await service('node', 'NodePort');
+    await createService('cluster', 'ClusterIP');
+    await createService('node', 'NodePort');
     await untilUsed(lab, { services: '2', 'services.nodeports': '1', 'services.loadbalancers': '0' });
-    await lab.expectRejected(403, /exceeded quota/, service('balanced', 'LoadBalancer'));
+    await lab.expectRejected(403, /exceeded quota/, createService('balanced', 'LoadBalancer'));
     await Promise.all([lab.remove('services', 'cluster'), lab.remove('services', 'node')]);
     await untilUsed(lab, { services: '0', 'services.nodeports': '0', 'services.loadbalancers': '0' });
   }),

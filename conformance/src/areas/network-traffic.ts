@@ -6,7 +6,7 @@ import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
-import { respondingNames, service, startServer, untilEndpoints, untilResponds } from './network.js';
+import { respondingNames, createService, startServer, untilEndpoints, untilResponds } from './network.js';
 
 const area = areaOf('network');
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
@@ -107,7 +107,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
     port: 80,
     targetPort: 8_080,
   });
-  const created = await service(lab, { selector: { app: 'both' }, ports: [port('TCP'), port('UDP')] });
+  const created = await createService(lab, { selector: { app: 'both' }, ports: [port('TCP'), port('UDP')] });
   await startPod(lab, {
     name: 'both',
     container: {
@@ -134,7 +134,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
 
 async function checkNamedPorts(lab: Lab): Promise<void> {
   const ports = ['one', 'two'].map((name, index) => ({ name, port: 80 + index, targetPort: name }));
-  const created = await service(lab, { selector: { side: 'server' }, ports });
+  const created = await createService(lab, { selector: { side: 'server' }, ports });
   const startWithPort = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
   const pods = await Promise.all([startWithPort('first', 'one', 8_080), startWithPort('second', 'two', 8_081)]);
@@ -154,7 +154,7 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
 
 /** Sends requests to the node port of each node, and checks sessionAffinity there. */
 async function checkNodePorts(lab: Lab): Promise<void> {
-  const created = await service(lab, {
+  const created = await createService(lab, {
     type: 'NodePort',
     selector: { app: 'web' },
     sessionAffinity: 'ClientIP',

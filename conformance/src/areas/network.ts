@@ -16,7 +16,7 @@ const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
   area(title, run, { needs: ['nodes'] });
 const sliceLabel = 'kubernetes.io/service-name';
 
-export function service(lab: Lab, spec: object = {}, name = 'web'): Promise<ApiObject> {
+export function createService(lab: Lab, spec: object = {}, name = 'web'): Promise<ApiObject> {
   return lab.create('services', { metadata: { name }, spec: { ports: [{ port: 80 }], ...spec } });
 }
 
@@ -116,7 +116,7 @@ const endpoints: readonly Behaviour[] = [
     );
   }),
   check('a Service without pods has an empty slice', async (lab) => {
-    await service(lab, { selector: { app: 'none' } });
+    await createService(lab, { selector: { app: 'none' } });
     const labelSelector = `${sliceLabel}=web`;
     await lab.untilList('endpointslices', labelSelector, [
       { endpoints: (list: unknown) => !Array.isArray(list) || list.length === 0 },
@@ -125,13 +125,13 @@ const endpoints: readonly Behaviour[] = [
     await lab.untilList('endpointslices', labelSelector, []);
   }),
   check('a Service without pods has empty Endpoints', async (lab) => {
-    await service(lab, { selector: { app: 'none' } });
+    await createService(lab, { selector: { app: 'none' } });
     await untilEndpoints(lab, absent);
     await lab.remove('services', 'web');
     await lab.gone('endpoints', 'web');
   }),
   check('Endpoints made by hand are copied to a slice', async (lab) => {
-    await service(lab);
+    await createService(lab);
     const subset = (ip: string) => ({ subsets: [{ addresses: [{ ip }], ports: [{ port: 80 }] }] });
     await lab.create('endpoints', { metadata: { name: 'web' }, ...subset('10.1.2.3') });
     const slice = (address: string) => [{ endpoints: [{ addresses: [address] }], ports: [{ port: 80 }] }];
@@ -142,7 +142,7 @@ const endpoints: readonly Behaviour[] = [
     await lab.untilList('endpointslices', `${sliceLabel}=web`, []);
   }),
   checkOnNodes("a Service's slices list its pods", async (lab) => {
-    await service(lab, { selector: { app: 'pod' } });
+    await createService(lab, { selector: { app: 'pod' } });
     const { metadata } = await startPod(lab);
     const addresses = [fieldAt(await untilRunning(lab), 'status.podIP')];
     const targetRef = { kind: 'Pod', name: 'pod', uid: metadata.uid };
@@ -151,7 +151,7 @@ const endpoints: readonly Behaviour[] = [
     await lab.untilList('endpointslices', `${sliceLabel}=web`, []);
   }),
   checkOnNodes("a Service's Endpoints list its pods", async (lab) => {
-    await service(lab, { selector: { app: 'pod' } });
+    await createService(lab, { selector: { app: 'pod' } });
     await startPod(lab);
     const ip = fieldAt(await untilRunning(lab), 'status.podIP');
     await untilEndpoints(lab, [{ addresses: [{ ip, targetRef: { name: 'pod' } }], ports: [{ port: 80 }] }]);
@@ -164,7 +164,7 @@ const endpoints: readonly Behaviour[] = [
     const times: number[] = [];
     for (let index = 0; index < 20; index += 1) {
       const startedMs = performance.now();
-      await service(lab, { selector: { app: 'pod' } }, `web-${index}`);
+      await createService(lab, { selector: { app: 'pod' } }, `web-${index}`);
       await untilEndpoints(lab, [{ addresses: [{}] }], `web-${index}`);
       times.push(performance.now() - startedMs);
     }
@@ -192,7 +192,7 @@ async function checkManualSlices(lab: Lab, podNames: readonly [string, string]):
     { name: 'one', port: 80, targetPort: 8_080 },
     { name: 'two', port: 81, targetPort: 8_081 },
   ];
-  const created = await service(lab, { ports: servicePorts });
+  const created = await createService(lab, { ports: servicePorts });
   const [firstIp, secondIp = firstIp] = addresses;
   await lab.create('endpointslices', manualSlice('one', firstIp, 8_080));
   await lab.create('endpointslices', manualSlice('two', secondIp, 8_081));
@@ -206,7 +206,7 @@ async function checkManualSlices(lab: Lab, podNames: readonly [string, string]):
 /** Calls pods/web/proxy and services/web/proxy, with every method. */
 async function checkProxy(lab: Lab, path: string): Promise<void> {
   await startServer(lab);
-  await service(lab, { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8_080 }] });
+  await createService(lab, { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8_080 }] });
   await untilEndpoints(lab, [{ addresses: [{}] }]);
   for (const base of [
     lab.path('pods', 'web:8080', { sub: 'proxy' }),
@@ -240,7 +240,7 @@ const traffic: readonly Behaviour[] = [
       { name: 'first', port: 80, targetPort: 'http' },
       { name: 'second', port: 81, targetPort: 'other' },
     ];
-    await service(lab, { selector: { app: 'web' }, ports: namedPorts });
+    await createService(lab, { selector: { app: 'web' }, ports: namedPorts });
     await untilEndpoints(lab, (list: unknown) => Array.isArray(list) && list.length > 0);
     const getViaProxy = async (plural: string, name: string, path = '/') =>
       (await lab.call('GET', `${lab.path(plural, name, { sub: 'proxy' }).replaceAll('%3A', ':')}${path}`))
@@ -260,7 +260,7 @@ const traffic: readonly Behaviour[] = [
     );
   }),
   checkOnNodes('a Service leads to its pods while they come and go', async (lab) => {
-    const created = await service(lab, {
+    const created = await createService(lab, {
       selector: { app: 'web' },
       ports: [{ port: 80, targetPort: 8_080 }],
     });
@@ -295,7 +295,7 @@ const affinity = checkOnNodes('a Service keeps a client at one pod while it is a
     ports: [{ port: 80, targetPort: 8_080 }],
     sessionAffinity: 'ClientIP',
   };
-  const address = fieldAt(await service(lab, spec), 'spec.clusterIP');
+  const address = fieldAt(await createService(lab, spec), 'spec.clusterIP');
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
   await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
   await lab.sleep(1_000);
@@ -306,7 +306,7 @@ const affinity = checkOnNodes('a Service keeps a client at one pod while it is a
 });
 
 async function checkTypeChange(lab: Lab, initialSpec: object, to: object, pattern: object): Promise<void> {
-  await service(lab, { ...initialSpec, selector: { app: 'none' } });
+  await createService(lab, { ...initialSpec, selector: { app: 'none' } });
   const put = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...to } });
   expect(await lab.replace('services', 'web', put), { spec: pattern });
 }
@@ -314,9 +314,9 @@ async function checkTypeChange(lab: Lab, initialSpec: object, to: object, patter
 const external = { type: 'ExternalName', externalName: 'example.com' };
 const noAddress = { clusterIP: '', clusterIPs: null };
 
-const services: readonly Behaviour[] = [
+const serviceChecks: readonly Behaviour[] = [
   check('Services take a load balancer and conditions at /status', async (lab) => {
-    await service(lab, { type: 'LoadBalancer' });
+    await createService(lab, { type: 'LoadBalancer' });
     await checkStatus(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
     const put = (current: ApiObject) => ({
       ...current,
@@ -379,7 +379,7 @@ const dns: readonly Behaviour[] = [
     untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddress),
   ),
   withDns('pods resolve short names of Services', async (lab) => {
-    const ip = String(fieldAt(await service(lab), 'spec.clusterIP'));
+    const ip = String(fieldAt(await createService(lab), 'spec.clusterIP'));
     const suffixes = ['', `.${lab.id}`, `.${lab.id}.svc`];
     const script = suffixes.map((suffix) => `getent hosts web${suffix} || nslookup web${suffix}`).join('; ');
     expect(
@@ -388,11 +388,11 @@ const dns: readonly Behaviour[] = [
     );
   }),
   withDns('DNS resolves a Service to its address', async (lab) => {
-    const ip = String(fieldAt(await service(lab), 'spec.clusterIP'));
+    const ip = String(fieldAt(await createService(lab), 'spec.clusterIP'));
     await untilResolves(lab, `web.${lab.id}.svc.cluster.local`, new RegExp(ip.replaceAll('.', '\\.')));
   }),
   withDns('an external name is an alias in DNS, and then an address', async (lab) => {
-    await service(lab, { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' });
+    await createService(lab, { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' });
     const name = `web.${lab.id}.svc.cluster.local`;
     await untilResolves(lab, name, /kubernetes\.default/, 'alias');
     const put = (current: ApiObject) => ({
@@ -404,7 +404,7 @@ const dns: readonly Behaviour[] = [
   }),
   ...(['hostname', 'subdomain'] as const).map((part) =>
     withDns(`a pod's ${part} is in DNS`, async (lab) => {
-      await service(lab, { clusterIP: 'None', selector: { app: 'pod' } });
+      await createService(lab, { clusterIP: 'None', selector: { app: 'pod' } });
       await startPod(lab, { spec: { hostname: 'first', subdomain: 'web' } });
       const ip = String(fieldAt(await untilRunning(lab), 'status.podIP'));
       const name = `${part === 'hostname' ? 'first.' : ''}web.${lab.id}.svc.cluster.local`;
@@ -441,7 +441,7 @@ const dnsFileChecks: readonly Behaviour[] = [
 
 export const network: readonly Behaviour[] = [
   ...endpoints,
-  ...services,
+  ...serviceChecks,
   ...traffic,
   affinity,
   ...dns,

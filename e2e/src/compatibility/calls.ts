@@ -19,7 +19,7 @@ export interface CompatibilityCall extends JsonSelection {
   readonly isSlow?: true;
 }
 
-const service = { group: '', resource: 'services', namespace: 'default', name: 'web' };
+const webServiceRef = { group: '', resource: 'services', namespace: 'default', name: 'web' };
 const identity = /\.(kind|namespace|name|type|user|verb|resource)$/;
 /**
  * Span fields that are skipped because they vary. For example, `error` is set only if two writers happen to
@@ -115,15 +115,15 @@ export const compatibilityCalls: readonly CompatibilityCall[] = [
   { line: '/dashboard/message', body: {} },
   { line: '/dashboard/call', body: { component: 'etcd-raft-0', method: 'debug.raft' }, values: /\.role$/ },
   { line: '/dashboard/traces', body: {} },
-  { line: '/dashboard/history/changes', body: service, values: identity },
-  { line: '/dashboard/history/object', body: { ...service, revision: 2 } },
+  { line: '/dashboard/history/changes', body: webServiceRef, values: identity },
+  { line: '/dashboard/history/object', body: { ...webServiceRef, revision: 2 } },
   { line: '/dashboard/history/between', body: { from: 2, to: 20 } },
   { line: '/dashboard/past/status', body: {}, values: /ageMaxMs/, skip: /\.gaps\[\]/ },
-  { line: '/dashboard/past/changes', body: service, values: identity },
-  { line: '/dashboard/past/revisions', body: service, values: identity, skip: /\.object\.\w+\./ },
-  { line: '/dashboard/past/object', body: { ...service, revision: 1e6 }, skip: /\.object\.\w+\./ },
-  { line: '/dashboard/past/edits', body: service, values: identity, skip: /\.after\.\w+\./ },
-  { line: '/dashboard/past/differences', body: { ...service, from: 1, to: 1e6 }, values: identity },
+  { line: '/dashboard/past/changes', body: webServiceRef, values: identity },
+  { line: '/dashboard/past/revisions', body: webServiceRef, values: identity, skip: /\.object\.\w+\./ },
+  { line: '/dashboard/past/object', body: { ...webServiceRef, revision: 1e6 }, skip: /\.object\.\w+\./ },
+  { line: '/dashboard/past/edits', body: webServiceRef, values: identity, skip: /\.after\.\w+\./ },
+  { line: '/dashboard/past/differences', body: { ...webServiceRef, from: 1, to: 1e6 }, values: identity },
   {
     line: '/dashboard/past/rollouts',
     body: { sinceMs: 0, untilMs: 4e12, namespace: 'default' },

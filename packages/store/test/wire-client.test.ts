@@ -58,10 +58,10 @@ class Cluster {
     const telemetry = silentTelemetry(world, 'etcd-raft', this.nameOf(host));
     const context = { world, telemetry, links: createLinks() };
     const address = { host, port };
-    await serveWire(context, { address, tls: tlsOf(host), services: [this.#service(host)] });
+    await serveWire(context, { address, tls: tlsOf(host), services: [this.#createService(host)] });
   }
 
-  #service(host: string): WireService {
+  #createService(host: string): WireService {
     return {
       unary: {
         'store.range': () => {

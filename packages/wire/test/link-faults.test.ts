@@ -4,7 +4,7 @@ import { Hosts } from './two-hosts.js';
 
 const message = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
 /** Returns each request as its response. */
-const service: WireService = { unary: { slow: (sendRequest) => sendRequest, quick: (sendRequest) => sendRequest } };
+const echoService: WireService = { unary: { slow: (sendRequest) => sendRequest, quick: (sendRequest) => sendRequest } };
 
 t.test('several faults of a link are combined, each for its kinds of messages', async (t) => {
   const links = createLinks();
@@ -35,7 +35,7 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
-    await hosts.serve(a, [service]);
+    await hosts.serve(a, [echoService]);
     const client = hosts.dial(b, ['a']);
     await client.request('quick', message(0));
     b.links.set('a', { bandwidthBytesPerSecond: 10_000 });
@@ -62,7 +62,7 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
-    await hosts.serve(a, [service]);
+    await hosts.serve(a, [echoService]);
     const client = hosts.dial(b, ['a']);
     await client.request('quick', message(0));
     b.links.set('a', { delayMs: 1_000, kinds: ['slow'] });
@@ -95,7 +95,7 @@ t.test('on a lossy link, requests are late but in order; datagrams get lost', as
     },
   };
   await hosts.run(async () => {
-    await hosts.serve(a, [{ ...service, stream: flow, datagram }]);
+    await hosts.serve(a, [{ ...echoService, stream: flow, datagram }]);
     const client = hosts.dial(b, ['a']);
     await client.request('quick', message(0));
     b.links.set('a', { lossRate: 0.3 });

@@ -195,7 +195,7 @@ function createBootstrap(
   dependencies: { apiObjects: ApiObjects; services: ServiceAllocator; apiServices: ApiServices },
   boundAddress: () => Address,
 ): Bootstrap {
-  const { apiObjects, services, apiServices } = dependencies;
+  const { apiObjects, services: serviceAllocator, apiServices } = dependencies;
   return new Bootstrap({
     world,
     apiObjects,
@@ -205,8 +205,8 @@ function createBootstrap(
       return config.advertise.port === 0 ? boundAddress() : config.advertise;
     },
     extraObjects: config.extraObjects ?? 'all',
-    serviceAddress: services.firstAddress,
-    serviceCidrs: services.cidrs,
+    serviceAddress: serviceAllocator.firstAddress,
+    serviceCidrs: serviceAllocator.cidrs,
     compactionIntervalMs: config.compactionIntervalMs ?? compactionIntervalMsDefault,
     created: () => apiServices.publish(),
   });

@@ -54,7 +54,7 @@ export function startLive(dependencies: LiveDependencies): {
   };
   const scenarios = new Scenarios({ ...shared, log: context.telemetry.log });
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
-  const service: WireService = {
+  const verdictService: WireService = {
     authorize: requireOperator,
     unary: {
       [liveMethods.start]: ({ head }) => toResponse(verdict.start(clientCountOf(head))),
@@ -74,7 +74,7 @@ export function startLive(dependencies: LiveDependencies): {
     },
   };
   return {
-    services: [service, scenarios.service(), exerciseService(shared)],
+    services: [verdictService, scenarios.createWireService(), exerciseService(shared)],
     stop: async () => {
       scenarios.stop();
       stopFollowing();

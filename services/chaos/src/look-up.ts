@@ -28,7 +28,7 @@ import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ComponentCalls } from './component-calls.js';
 
-const services = {
+const clusterServices = {
   api: { namespace: 'default', name: 'kubernetes' },
   dns: { namespace: 'kube-system', name: 'kube-dns' },
 } as const;
@@ -143,7 +143,7 @@ function isFacts(value: unknown): value is NodeFacts {
  * empty, which the fault type reports as an error or a warning.
  */
 async function peersOf(client: Client, service: ClusterService): Promise<Peer[]> {
-  const { namespace, name } = services[service];
+  const { namespace, name } = clusterServices[service];
   const pairs = (addresses: readonly string[] = [], ports: readonly { readonly port: number }[] = []) =>
     addresses
       .filter((range) => isIP(range) !== 0)

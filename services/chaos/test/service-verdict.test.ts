@@ -23,7 +23,7 @@ function createVerdict(overrides: Partial<ServiceVerdictDependencies> = {}) {
     world: simulation.world('chaos-0'),
     namespace: 'verdict',
     failures,
-    service: () => service,
+    getService: () => service,
     client: new Client({
       // All objects are created successfully.
       request: async ({ body = new TextEncoder().encode('{}') }) => ({ code: 200, headers: {}, body }),

@@ -13,7 +13,7 @@ import { planSlices } from '../src/controllers/services/slices-plan.js';
 import { TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
-const service = (overrides: object = {}): Service => ({
+const makeService = (overrides: object = {}): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default' },
@@ -40,7 +40,7 @@ const sliceEndpoints = async (cluster: TestCluster) =>
 
 t.test("ready pods become endpoints; a terminating pod's endpoint is serving but not ready", async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(serviceKind, service());
+  await cluster.create(serviceKind, makeService());
   await addPod(cluster, 'a');
   await addPod(cluster, 'b');
   await cluster.waitUntil(
@@ -73,7 +73,7 @@ t.test("ready pods become endpoints; a terminating pod's endpoint is serving but
 
 t.test('Endpoints that differ from the last reconciled state are reconciled again', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(serviceKind, service());
+  await cluster.create(serviceKind, makeService());
   await addPod(cluster, 'a');
   const addresses = async () =>
     (await cluster.get<Endpoints>(endpointsKind, 'web')).subsets?.[0]?.addresses ?? [];
@@ -97,8 +97,8 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
     beforeControllers: async (early) => {
       await early.create(endpointsKind, manualEndpoints('left'));
       await early.create(endpointsKind, manualEndpoints('kept'));
-      const { selector: _selector, ...spec } = service().spec ?? {};
-      const { metadata, ...rest } = service();
+      const { selector: _selector, ...spec } = makeService().spec ?? {};
+      const { metadata, ...rest } = makeService();
       await early.create(serviceKind, { ...rest, metadata: { ...metadata, name: 'kept' }, spec });
     },
   });
@@ -125,7 +125,7 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
     controllers: ['endpoints', 'endpointslice'],
     script: () => ({ readyAfterMs: 200 }),
   });
-  await cluster.create(serviceKind, service({ clusterIP: 'None', publishNotReadyAddresses: true }));
+  await cluster.create(serviceKind, makeService({ clusterIP: 'None', publishNotReadyAddresses: true }));
   await addPod(cluster, 'a');
   await cluster.waitUntil('there', async () => (await sliceEndpoints(cluster)).length === 1);
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
@@ -151,8 +151,8 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
 
 t.test('Endpoints of a Service without a selector are copied to slices, also after changes', async (t) => {
   const cluster = await startCluster(t);
-  const { selector: _selector, ...spec } = service().spec ?? {};
-  await cluster.create(serviceKind, { ...service(), spec });
+  const { selector: _selector, ...spec } = makeService().spec ?? {};
+  await cluster.create(serviceKind, { ...makeService(), spec });
   const subsets = [
     { addresses: [{ ip: '192.0.2.1' }, { ip: '192.0.2.2' }], ports: [{ name: 'http', port: 9 }] },
   ];
@@ -179,7 +179,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
 t.test('slices have the labels of their Service, and the protocols of its ports', async (t) => {
   const cluster = await startCluster(t);
   const ports = [{ name: 'http', port: 80, targetPort: 8080, appProtocol: 'kubernetes.io/h2c' }];
-  const baseService = service({ ports });
+  const baseService = makeService({ ports });
   await cluster.create(serviceKind, {
     ...baseService,
     metadata: { ...baseService.metadata, labels: { tier: 'front' } },
@@ -215,7 +215,7 @@ t.test('each IP family of a Service has its own slices', async (t) => {
         endpoints.flatMap(({ addresses }) => addresses),
       ]),
     );
-  await cluster.create(serviceKind, service({ ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv6'] }));
+  await cluster.create(serviceKind, makeService({ ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv6'] }));
   await cluster.waitUntil('a slice for each family', async () => (await slices(cluster)).length === 2);
   t.strictSame(await addresses(), { IPv4: [], IPv6: [] });
   await addPod(cluster, 'a');
@@ -228,7 +228,7 @@ t.test('each IP family of a Service has its own slices', async (t) => {
   t.strictSame(Object.keys(await addresses()), ['IPv6']);
 
   await cluster.create(serviceKind, {
-    ...service(),
+    ...makeService(),
     metadata: { name: 'own', namespace: 'default' },
     spec: { clusterIP: 'None' },
   });
@@ -305,9 +305,9 @@ t.test('as few slices as possible are written', async (t) => {
 
 t.test('Endpoints omit pods without the named port, and an ExternalName Service has none', async (t) => {
   const cluster = await startCluster(t);
-  const external = service({ type: 'ExternalName', externalName: 'x.example' });
+  const external = makeService({ type: 'ExternalName', externalName: 'x.example' });
   await cluster.create(serviceKind, { ...external, metadata: { name: 'external', namespace: 'default' } });
-  await cluster.create(serviceKind, service({ ports: [{ port: 80, targetPort: 'mistyped' }] }));
+  await cluster.create(serviceKind, makeService({ ports: [{ port: 80, targetPort: 'mistyped' }] }));
   await addPod(cluster, 'a');
   await cluster.advance(2_000);
   t.match(await slices(cluster), [{ metadata: { generateName: 'web-' }, endpoints: [{}] }]);

@@ -77,7 +77,7 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
 });
 
 t.test('trafficDistribution prefers ready endpoints in the same zone, or on the same node', async (t) => {
-  const service = (trafficDistribution: string): Service => ({
+  const makeService = (trafficDistribution: string): Service => ({
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: 'web', namespace: 'default' },
@@ -86,8 +86,8 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
   const [ready, zoneBEndpoint] = endpoints('a', 'b');
   const unready: Endpoint = { ...endpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
   const allEndpoints = [ready, zoneBEndpoint, unready].flatMap((endpoint) => endpoint ?? []);
-  t.strictSame(zoneHints(withHints(service('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
-  t.strictSame(withHints(service('PreferSameNode'), allEndpoints, []).endpoints[1]?.hints, {
+  t.strictSame(zoneHints(withHints(makeService('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
+  t.strictSame(withHints(makeService('PreferSameNode'), allEndpoints, []).endpoints[1]?.hints, {
     forNodes: [{ name: 'node-b' }],
     forZones: [{ name: 'b' }],
   });

@@ -177,7 +177,7 @@ t.test('scaling to zero and back is not a pod move, but is reported as a Service
   t.equal(scaledTo(1, buildPod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
   for (const [index, serves] of [false, true, false, true].entries())
-    activity.services(new Map([['a/web', serves]]), index * 2_500);
+    activity.recordServices(new Map([['a/web', serves]]), index * 2_500);
   t.strictSame(linesOf(activity), [
     '5000 Service a/web lost its last ready pod',
     '7500 Service a/web has a ready pod again after 2.5 s',

@@ -93,7 +93,7 @@ export interface Recorder {
    */
   readonly methods: Readonly<Record<string, (query: Query) => Promise<unknown>>>;
   /** Returns the measurements of all Services and of the API endpoint in a period. */
-  services?(period: {
+  readServiceMeasurements?(period: {
     readonly sinceMs: number;
     readonly untilMs: number;
   }): Promise<{ readonly services: ServiceAvailability[]; readonly apiConnections: ConnectionCount[] }>;

@@ -18,7 +18,7 @@ const createObject = (kind: string, fields: object): KubeObject => ({
   metadata,
   ...fields,
 });
-const service = (spec: object = {}) =>
+const createService = (spec: object = {}) =>
   createObject('Service', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
 const backend = [
   createObject('Pod', {
@@ -76,13 +76,13 @@ t.test('a Service is broken if its pod does not listen on the port, unless traff
       works,
     ],
   ] as const) {
-    t.match(await causes('Service', [service(spec), ...backend], evidence), expected, title);
+    t.match(await causes('Service', [createService(spec), ...backend], evidence), expected, title);
   }
 });
 
 t.test('a pod eviction is reported as the cause of a Service without endpoints', async (t) => {
   const pod = createObject('Pod', { status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' } });
-  t.equal(await causes('Service', [service(), pod]), 'broken: Pod was evicted: The disk is full');
+  t.equal(await causes('Service', [createService(), pod]), 'broken: Pod was evicted: The disk is full');
 });
 
 t.test('an autoscaler is reported as the cause of zero replicas unless scaling is disabled', async (t) => {

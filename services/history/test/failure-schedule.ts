@@ -11,7 +11,7 @@ import { atSecond, components, stall, createStep, suspects } from './evidence.js
 /** Returns the trace steps of a failure that begins at the given second. */
 type Failure = (second: number) => StepRecord[];
 
-const service = 'service/default/web';
+const serviceSubject = 'service/default/web';
 
 function restart(name: string, second: number): StepRecord[] {
   return [
@@ -58,8 +58,8 @@ const briefFailures: readonly Failure[] = [
   (second) => restart('kube-proxy-2', second),
   (second) => [createStep(second, 'scheduler-1', 'component.stalled', { untilMs: atSecond(second + 4) })],
   (second) => [
-    createStep(second, 'history-0', 'app.failing', { subject: service, title: 'web fails' }),
-    createStep(second + 3, 'history-0', 'app.recovered', { subject: service }),
+    createStep(second, 'history-0', 'app.failing', { subject: serviceSubject, title: 'web fails' }),
+    createStep(second + 3, 'history-0', 'app.recovered', { subject: serviceSubject }),
   ],
 ];
 
@@ -89,7 +89,7 @@ export function randomSchedule(
   const endpoints = [
     { timeMs: atSecond(-100), ready: 1 },
     ...records
-      .filter(({ subject }) => subject === service)
+      .filter(({ subject }) => subject === serviceSubject)
       .map(({ kind, timeMs }) => ({ timeMs, ready: kind === 'app.failing' ? 0 : 1 })),
   ];
   const connections = Array.from({ length: count * 10 + 200 }, (_, index): ConnectionCount => {

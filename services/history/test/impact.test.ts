@@ -9,7 +9,7 @@ import { atSecond, components, reports, stall, createStep } from './evidence.js'
 import { traffic } from './traffic.js';
 
 /** Returns a Service with one ready pod, NAME-N, on node-N for each N in `nodes`. */
-function service(
+function createService(
   name: string,
   nodes: number[],
   overrides: Partial<ServiceAvailability> = {},
@@ -47,11 +47,11 @@ const node1 = { targets: ['node-1'], includesPods: true };
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
   const endpoints = [2, 1].map((ready, index) => ({ timeMs: atSecond(10 * index - 5), ready }));
   const incident = report(fault({}), [
-    service('fine', [1], { connections: traffic(-5, 40) }),
-    service('idle', [1, 2]),
-    service('halved', [1, 2], { endpoints }),
-    service('short', [1], { connections: traffic(0, 5, { failed: 100 }) }),
-    service('long', [1], failing(0, 20)),
+    createService('fine', [1], { connections: traffic(-5, 40) }),
+    createService('idle', [1, 2]),
+    createService('halved', [1, 2], { endpoints }),
+    createService('short', [1], { connections: traffic(0, 5, { failed: 100 }) }),
+    createService('long', [1], failing(0, 20)),
   ]);
   t.strictSame(incident.impact, [
     'Service long was down for 20.0 s: at least 20 connections failed.',
@@ -73,13 +73,13 @@ t.test('no endpoint counts as ready while the whole cluster is down', async (t) 
   const crash = createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
   const { impact } = report(
     [crash, ...components.flatMap((name) => outage(name, 100))],
-    [service('web', [], { endpoints: [{ timeMs: atSecond(-100), ready: 2 }] })],
+    [createService('web', [], { endpoints: [{ timeMs: atSecond(-100), ready: 2 }] })],
   );
   t.equal(impact.at(-1), 'Service web: the impact on clients is unknown.');
 });
 
 t.test('the number of lines is bounded', async (t) => {
-  const many = Array.from({ length: 25 }, (_, index) => service(`s${index}`, [1], failing(0, 25 - index)));
+  const many = Array.from({ length: 25 }, (_, index) => createService(`s${index}`, [1], failing(0, 25 - index)));
   t.match(report(fault({}), many).impact, {
     length: 12,
     10: 'Also down: Service s10, Service s11 and 13 others.',
@@ -93,14 +93,14 @@ t.test('inference rules are shown only in the report with all steps', async (t) 
 });
 
 t.test('a lossy link is named, and its impact is unknown', async (t) => {
-  const services = [service('db', [1], { connections: traffic(-5, 40) })];
+  const services = [createService('db', [1], { connections: traffic(-5, 40) })];
   t.match(report(fault({ pods: ['default/db-1'] }), services).impact, [
     'but the fault disrupted the network of the pod; the impact on clients is unknown.',
   ]);
 });
 
 t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they rely on it", async (t) => {
-  const services = [service('back', [2]), service('front', [1])];
+  const services = [createService('back', [2]), createService('front', [1])];
   const kill = outage('kube-proxy-1', 25);
   const expected = {
     recoveredMs: atSecond(25),
@@ -131,7 +131,7 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
     ...outage('node-1', 50),
   ];
   const booted = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
-  const web = (overrides?: Partial<ServiceAvailability>) => [service('web', [1], overrides)];
+  const web = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
   t.equal(report(restart, web(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
   t.equal(report(booted, web()).recoveredMs, atSecond(70));
   t.equal(report(booted, web(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
@@ -149,9 +149,9 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
 
 t.test('failures of a partitioned client do not count as an outage of the Services it calls', async (t) => {
   const services = [
-    service('kubernetes', [1], { ...failing(0, 20), backends: [] }),
-    service('remote', [2], failing(0, 10)),
-    service('local', [1], failing(0, 5)),
+    createService('kubernetes', [1], { ...failing(0, 20), backends: [] }),
+    createService('remote', [2], failing(0, 10)),
+    createService('local', [1], failing(0, 5)),
   ];
   t.strictSame(report(fault(node1), services).impact, [
     'Service local was down for 5.0 s: at least 5 connections failed.',
@@ -202,11 +202,11 @@ t.test('a component that returns long after the recovery is mentioned', async (t
 
 t.test('a pending operation is not counted as failed', async (t) => {
   const observations = traffic(0, 5, { method: 'client', failed: 1, stalled: 1 });
-  t.match(report(fault({}), [service('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
+  t.match(report(fault({}), [createService('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
 });
 
 t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
-  const services = [service('idle', [2]), service('remote', [2], failing(0, 10))];
+  const services = [createService('idle', [2]), createService('remote', [2], failing(0, 10))];
   const withCrashAt = (second: number) => {
     const crash = createStep(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
     return report([...fault(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));

@@ -20,7 +20,7 @@ const world = createRealWorld({ host: 'load-balancer-test' });
 const published = parsePublishedPorts(['30080-30099=127.0.0.1:50080', '31080=127.0.0.1:51080']);
 const nodes = [1, 2, 3].map((node) => ({ name: `node-${node}`, host: `127.32.77.${node}` }));
 
-const service = (spec: Service['spec'] = {}): Service => ({
+const createService = (spec: Service['spec'] = {}): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default' },
@@ -42,7 +42,7 @@ const podsOn = (...numbers: number[]): EndpointSlice => ({
 
 function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListener | undefined {
   return balancerListeners({
-    services: [service(spec)],
+    services: [createService(spec)],
     slices: [slice],
     nodes,
     published,
@@ -76,7 +76,7 @@ t.test('nodes that are excluded or created manually get no connections', async (
 
 t.test('kube-proxy sends load balancer connections to pods on its node, unless they refuse', async (t) => {
   const [, listener] = desiredListeners({
-    services: [service()],
+    services: [createService()],
     slices: [podsOn(1, 2)],
     nodeName: 'node-2',
     nodePortHosts: ['0.0.0.0'],
@@ -159,18 +159,18 @@ t.test('the annotation lists the published ports, and unpublished ports get a wa
     { port: 81, nodePort: 32_000 },
     { port: 82 },
   ];
-  const { annotation = '', warnings } = noticeOf(service({ ports }), published);
+  const { annotation = '', warnings } = noticeOf(createService({ ports }), published);
   t.equal(annotation, '80/TCP=127.0.0.1:50099, 80/UDP=none, 81/TCP=none');
   t.match(warnings, [/80\/UDP .* only TCP/, /81\/TCP .* 32000 is not published\. .* in 30080-30099/]);
   const annotated = {
-    ...service(),
+    ...createService(),
     metadata: { name: 'web', annotations: { [publishedAnnotation]: annotation } },
   };
   t.strictSame(
     ports.map((port) => publishedAddress(annotated, port)),
     ['127.0.0.1:50099', undefined, undefined, undefined],
   );
-  t.strictSame(noticeOf(service({ ports: [{ port: 80 }] }), published), {
+  t.strictSame(noticeOf(createService({ ports: [{ port: 80 }] }), published), {
     annotation: undefined,
     warnings: [],
   });

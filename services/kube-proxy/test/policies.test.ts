@@ -19,7 +19,7 @@ const cidr = (text: string) => {
   return parsed;
 };
 
-const service = (spec: Service['spec'], ingress: { ip: string; ipMode?: string }[] = []): Service => ({
+const createService = (spec: Service['spec'], ingress: { ip: string; ipMode?: string }[] = []): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default' },
@@ -68,7 +68,7 @@ t.test('each address of a Service is served by endpoints of its family', async (
     { ip: '10.97.0.3', ipMode: 'Proxy' },
   ];
   t.strictSame(
-    routesOf([service(spec, ingress)], onBothNodes, { servesExternalIp: (ip) => ip !== '172.30.0.2' }),
+    routesOf([createService(spec, ingress)], onBothNodes, { servesExternalIp: (ip) => ip !== '172.30.0.2' }),
     [
       '10.96.0.9:80 1.1 1.2',
       '0.0.0.0:30080 1.1 1.2',
@@ -79,7 +79,7 @@ t.test('each address of a Service is served by endpoints of its family', async (
     ],
   );
   t.strictSame(
-    routesOf([service({ clusterIP: 'None' }), service({ type: 'ExternalName' })], onBothNodes),
+    routesOf([createService({ clusterIP: 'None' }), createService({ type: 'ExternalName' })], onBothNodes),
     [],
   );
 });
@@ -87,7 +87,7 @@ t.test('each address of a Service is served by endpoints of its family', async (
 t.test('a node with both IP families serves NodePorts at addresses of both', async (t) => {
   const { tcp, own } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
   const clusterIPs = ['10.96.0.9', 'fd00:96::9'];
-  t.strictSame(routesOf([service({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: own }), [
+  t.strictSame(routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: own }), [
     '10.96.0.9:80 1.1 1.2',
     '[fd00:96::9]:80 fd00::1',
     '10.64.1.1:30080 1.1 1.2',
@@ -98,7 +98,7 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
 });
 
 t.test('externalTrafficPolicy Local: external clients use only the endpoints on this node', async (t) => {
-  const balancer = service(local, [{ ip: '10.97.0.1' }]);
+  const balancer = createService(local, [{ ip: '10.97.0.1' }]);
   const inside = { insideSources: [cidr('10.244.1.0/24')] };
   const allRoutes = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
   t.strictSame(routesOf([balancer], onBothNodes, inside), [
@@ -130,7 +130,7 @@ t.test('externalTrafficPolicy Local: external clients use only the endpoints on 
 });
 
 t.test('internalTrafficPolicy Local affects only the ClusterIP', async (t) => {
-  const internal = service({ type: 'NodePort', internalTrafficPolicy: 'Local' });
+  const internal = createService({ type: 'NodePort', internalTrafficPolicy: 'Local' });
   t.strictSame(routesOf([internal], onBothNodes), ['10.96.0.9:80 1.1', '0.0.0.0:30080 1.1 1.2']);
   t.strictSame(routesOf([internal], onBothNodes, { nodeName: 'node-3' }), [
     '10.96.0.9:80',
@@ -148,7 +148,7 @@ t.test('at an address that nodes share, the node of the client determines the en
       { nodeName: 'node-3', sources: [cidr('127.64.3.0/24')] },
     ],
   };
-  const internal = service({ internalTrafficPolicy: 'Local' });
+  const internal = createService({ internalTrafficPolicy: 'Local' });
   const routesFor = (client: string) => routesOf([internal], onBothNodes, { ...shared, client });
   t.strictSame(routesFor('127.64.1.7'), ['10.96.0.9:80 1.1']);
   t.strictSame(routesFor('127.64.2.7'), ['10.96.0.9:80 1.2']);
@@ -163,12 +163,12 @@ t.test('at an address that nodes share, the node of the client determines the en
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
   const terminating = endpoint('1.1', 'node-1', { ready: false, terminating: true });
   const unready = endpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.strictSame(routesOf([service(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
+  t.strictSame(routesOf([createService(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
   const [firstListener] = desiredListeners({
-    services: [service({})],
+    services: [createService({})],
     slices: [slice([terminating, unready, endpoint('1.2', 'node-2')])],
     nodeName: 'node-1',
     nodePortHosts: [],
@@ -181,7 +181,7 @@ t.test('terminating endpoints are used if none is ready, for each traffic policy
 });
 
 t.test('loadBalancerSourceRanges apply only to the address of the load balancer', async (t) => {
-  const limited = service(
+  const limited = createService(
     { type: 'LoadBalancer', loadBalancerSourceRanges: ['192.0.2.0/28', ' 10.0.0.0/8'] },
     [{ ip: '10.97.0.1' }],
   );
@@ -192,7 +192,7 @@ t.test('loadBalancerSourceRanges apply only to the address of the load balancer'
 });
 
 t.test('a health check counts the ready endpoints of the node', async (t) => {
-  const checked = service({ ...local, healthCheckNodePort: 31_000 });
+  const checked = createService({ ...local, healthCheckNodePort: 31_000 });
   const check = (nodeName: string, services = [checked]) =>
     healthChecks({
       services,
@@ -202,7 +202,7 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
   const base = { namespace: 'default', name: 'web', port: 31_000 };
   t.strictSame(check('node-1'), [{ ...base, localEndpoints: 1 }]);
   t.strictSame(check('node-3'), [{ ...base, localEndpoints: 0 }]);
-  t.strictSame(check('node-1', [service({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
+  t.strictSame(check('node-1', [createService({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
 });
 
 t.test('a hostPort forwards to its pod from all node addresses, or only from its hostIP', async (t) => {

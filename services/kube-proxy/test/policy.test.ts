@@ -13,7 +13,7 @@ import { SocketOwners } from '../src/policy/socket-owners.adapter.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 
 const world = createRealWorld({ host: 'kube-proxy-test' });
-const service = '127.96.8.1';
+const clusterIp = '127.96.8.1';
 
 const createPod = (name: string, podIP: string): Pod => ({
   apiVersion: 'v1',
@@ -43,7 +43,7 @@ const clients: readonly (readonly [title: string, client: string, isPermitted: b
   ['the pod itself', '127.64.8.4', true],
   ['a process of this machine', '127.0.0.1', true],
   ['a process of this machine, in IPv6', '::1', true],
-  ['a process of this machine, with the address of the Service', service, true],
+  ['a process of this machine, with the address of the Service', clusterIp, true],
   ['a client outside the cluster', '198.51.100.7', false],
 ];
 
@@ -52,7 +52,7 @@ t.test('policies apply to clients of a Service', async (t) => {
   for (const [title, client, expected] of clients) {
     const connection = {
       client: { address: client, port: 40_000 },
-      service: { address: service, port: 80 },
+      service: { address: clusterIp, port: 80 },
       backend,
       protocol: 'TCP',
     } as const;
@@ -62,8 +62,8 @@ t.test('policies apply to clients of a Service', async (t) => {
 
 t.test('on separate machines, a node is exempt from policies only for its local pods', async (t) => {
   const connection = {
-    client: { address: service, port: 40_000 },
-    service: { address: service, port: 80 },
+    client: { address: clusterIp, port: 40_000 },
+    service: { address: clusterIp, port: 80 },
     backend: { host: '127.64.8.4', port: 80 },
     protocol: 'TCP',
   } as const;
@@ -87,7 +87,7 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
   const db = createServer((socket) => socket.end('db'));
   const portHolder = createServer();
   const backend = { host: '127.64.8.4', port: await listen(db, '127.64.8.4'), name: 'db' };
-  const port = await listen(portHolder, service);
+  const port = await listen(portHolder, clusterIp);
   await new Promise((resolve) => portHolder.close(resolve));
   const owners = new SocketOwners(world.clock);
   const proxy = new TcpProxy({
@@ -99,12 +99,12 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
     proxy.stop();
     db.close();
   });
-  const listener = { key: `${service}:${port}`, host: service, port, service: 'default/db' };
+  const listener = { key: `${clusterIp}:${port}`, host: clusterIp, port, service: 'default/db' };
   proxy.apply([{ ...listener, backends: [backend], affinityMs: undefined }]);
   await proxy.settled();
   const requestFrom = (localAddress: string): Promise<string> =>
     new Promise((resolve) => {
-      const socket = connect({ host: service, port, localAddress });
+      const socket = connect({ host: clusterIp, port, localAddress });
       socket.on('data', (data) => resolve(data.toString()));
       socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? 'error'));
     });
@@ -113,7 +113,7 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
 
   // Like curl in a pod of the process runtime, which connects from the machine's address.
   const requestFromProcess = (variables: Record<string, string>): Promise<string> => {
-    const script = `require('node:net').connect(${port}, '${service}')
+    const script = `require('node:net').connect(${port}, '${clusterIp}')
       .on('data', (data) => console.log(String(data))).on('error', (error) => console.log(error.code))`;
     const child = spawn(process.execPath, ['-e', script], {
       env: variables,
@@ -135,7 +135,7 @@ t.test('the pod of a UDP client is found by the port of its socket', async (t) =
     child.stdout.once('data', (data) => resolve(Number(String(data)))),
   );
   const owners = new SocketOwners(world.clock);
-  const to = { service: { address: service, port: 53 }, protocol: 'UDP' } as const;
+  const to = { service: { address: clusterIp, port: 53 }, protocol: 'UDP' } as const;
   t.equal(owners.podAddress({ client: { address: '127.0.0.1', port }, ...to }), '127.64.8.3');
   t.equal(owners.podAddress({ client: { address: '127.0.0.1', port: 1 }, ...to }), undefined);
 });

@@ -8,7 +8,7 @@ import { diffTables } from '../src/nftables/table-change.js';
 import { staleFlows } from '../src/nftables/udp-flows.js';
 import { desiredListeners } from '../src/rules/rules.js';
 
-const service = (spec: Partial<ServiceSpec>, overrides: Partial<Service> = {}): Service => ({
+const createService = (spec: Partial<ServiceSpec>, overrides: Partial<Service> = {}): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default' },
@@ -76,7 +76,7 @@ const mark = 'meta mark set meta mark or 0x4000';
 
 t.test('an endpoint is chosen at random; masquerading applies only if replies would be lost', async (t) => {
   const pods = { '10.244.1.2': 'node-1', '10.244.2.2': 'node-2', '198.51.100.1': '' };
-  t.strictSame(textOf(tableOf([service({})], [slice(pods)])), [
+  t.strictSame(textOf(tableOf([createService({})], [slice(pods)])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
     `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: ip saddr 10.244.1.2 ${mark}`,
     `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: fib saddr type local ${mark}`,
@@ -93,7 +93,7 @@ t.test('an endpoint is chosen at random; masquerading applies only if replies wo
 });
 
 t.test('sessionAffinity: a client keeps its endpoint until the timeout', async (t) => {
-  const sticky = service({
+  const sticky = createService({
     sessionAffinity: 'ClientIP',
     sessionAffinityConfig: { clientIP: { timeoutSeconds: 60 } },
   });
@@ -112,12 +112,12 @@ t.test(
   'packets are rejected without endpoints, and dropped if the policy Local finds only remote endpoints',
   async (t) => {
     const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
-    const nodePortService = service({ ports, type: 'NodePort' });
+    const nodePortService = createService({ ports, type: 'NodePort' });
     t.strictSame(textOf(tableOf([nodePortService], [])), [
       'no-endpoint-services: 10.96.0.7 . tcp . 80 : goto reject-chain',
       'no-endpoint-nodeports: tcp . 30080 : goto reject-chain',
     ]);
-    const local = service({
+    const local = createService({
       ports,
       type: 'NodePort',
       internalTrafficPolicy: 'Local',
@@ -148,7 +148,7 @@ t.test(
 
 t.test('loadBalancerSourceRanges apply to the node itself, too', async (t) => {
   const balancer = (loadBalancerSourceRanges: string[]) =>
-    service(
+    createService(
       { type: 'LoadBalancer', loadBalancerSourceRanges },
       { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1' }] } } },
     );
@@ -170,7 +170,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
     ['10.96.0.7', 'fd00:96::7'],
     ['10.97.0.1', 'fd00:97::1'],
   ];
-  const web = service(
+  const web = createService(
     {
       clusterIPs,
       ports,
@@ -233,7 +233,7 @@ t.test('listeners and endpoints on loopback addresses are left out of the kernel
       nodeName: 'node-1',
       nodePortHosts: ['10.64.1.1', '127.0.0.1'],
       slices: [slice({ [endpoint]: '' })],
-      services: [service({ ports, type: 'NodePort' })],
+      services: [createService({ ports, type: 'NodePort' })],
     })
       .filter(isInKernel)
       .map(({ host }) => host);
@@ -242,7 +242,7 @@ t.test('listeners and endpoints on loopback addresses are left out of the kernel
 });
 
 t.test('text that is not an address does not get into the rules', async (t) => {
-  const balancer = service(
+  const balancer = createService(
     { type: 'LoadBalancer' },
     { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1 }\nflush ruleset' }, { ip: 'pending' }] } } },
   );
@@ -251,12 +251,12 @@ t.test('text that is not an address does not get into the rules', async (t) => {
 });
 
 t.test('a new endpoint changes one element, and adds chains', async (t) => {
-  const otherService: Service = service(
+  const otherService: Service = createService(
     { clusterIP: '10.96.0.8' },
     { metadata: { name: 'db', namespace: 'default' } },
   );
   const tableWithPods = (pods: Readonly<Record<string, string>>) =>
-    tableOf([service({}), otherService], [slice(pods)]);
+    tableOf([createService({}), otherService], [slice(pods)]);
   const [old, newTable] = [
     tableWithPods({ '10.244.1.2': 'node-1' }),
     tableWithPods({ '10.244.1.2': 'node-1', '10.244.1.3': 'node-1' }),
@@ -283,7 +283,7 @@ t.test('a new endpoint changes one element, and adds chains', async (t) => {
 });
 
 t.test('UDP flows to removed endpoints are found', async (t) => {
-  const dns = service({
+  const dns = createService({
     ports: [{ name: 'http', port: 53, protocol: 'UDP', nodePort: 30_053 }],
     type: 'NodePort',
   });

@@ -257,7 +257,7 @@ async function openNodeRuntime(
     machine,
     runtime,
     serviceCidr,
-    dns: { service: clusterDns.servers, endpoints: clusterDns.endpoints },
+    dns: { serviceIps: clusterDns.servers, endpoints: clusterDns.endpoints },
     separateNode: config.network === 'interface' ? config.nodeName : undefined,
   });
   return { ...opened, faults: await openNodeFaults(world, config, opened.runtime) };

@@ -1,6 +1,6 @@
 import { ApiError, deploymentKind, type KubeObject, serviceKind } from '@kubelab/api';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
-import { deployment, service } from '../kubernetes/manifests.js';
+import { deployment, makeService } from '../kubernetes/manifests.js';
 import type { HistoryBug } from '../planted/bugs.js';
 import { importWith } from '../planted/load.adapter.js';
 import type { GroundTruth } from './checks.js';
@@ -51,7 +51,7 @@ export class Trial {
     await scene.advanceSeconds(2);
     for (const name of ['web', ...patchedServices]) {
       await scene.settle(client.for<KubeObject>(deploymentKind).create(workload(name)));
-      await scene.settle(client.for<KubeObject>(serviceKind).create(service(name, 'ClusterIP')));
+      await scene.settle(client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')));
     }
     await scene.advanceSeconds(8);
     const machines = [...scene.cluster.machines.values()];

@@ -36,10 +36,10 @@ export function initialObjects(): readonly (readonly [KindInfo, KubeObject])[] {
       kindNamed('policy', 'v1', 'PodDisruptionBudget'),
       { ...baseObject('policy/v1', 'PodDisruptionBudget', 'guarded'), spec: budgetSpec },
     ],
-    [serviceKind, service('web', 'NodePort')],
-    [serviceKind, service('api', 'ClusterIP')],
-    [serviceKind, service('guarded', 'ClusterIP')],
-    [serviceKind, service('db', 'ClusterIP', { clusterIP: 'None' })],
+    [serviceKind, makeService('web', 'NodePort')],
+    [serviceKind, makeService('api', 'ClusterIP')],
+    [serviceKind, makeService('guarded', 'ClusterIP')],
+    [serviceKind, makeService('db', 'ClusterIP', { clusterIP: 'None' })],
   ];
 }
 
@@ -83,7 +83,7 @@ function statefulSet(name: string, replicas: number, podManagementPolicy: string
   return { ...baseObject('apps/v1', 'StatefulSet', name), spec: { ...spec, ...extraSpec } };
 }
 
-export function service(
+export function makeService(
   name: string,
   type: string,
   extraSpec: object = {},

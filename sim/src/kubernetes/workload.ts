@@ -22,7 +22,7 @@ import {
   job,
   jobKind,
   defaultNamespace as namespace,
-  service,
+  makeService,
   sharedConfigMap,
   statefulSetKind,
 } from './manifests.js';
@@ -260,13 +260,13 @@ export class SimulatedUser {
       const metadata = { name };
       await this.#create(namespaceKind, { apiVersion: 'v1', kind: 'Namespace', metadata });
       await this.#create(deploymentKind, deployment(name, 2, surge, name));
-      await this.#create(serviceKind, service(name, 'NodePort', {}, name));
+      await this.#create(serviceKind, makeService(name, 'NodePort', {}, name));
       await this.#world.timers.sleep(deleteAfterMs);
       await this.#retry(() => this.#client.for(namespaceKind).delete({ name }));
       return;
     }
     await this.#create(deploymentKind, deployment(name, 2, surge));
-    await this.#create(serviceKind, service(name, 'NodePort'));
+    await this.#create(serviceKind, makeService(name, 'NodePort'));
     const client = this.#client.for(deploymentKind);
     const owners = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));
     const existingOwners = (await Promise.all(owners)).filter((owner) => owner !== undefined);

@@ -13,7 +13,7 @@ const makeObject = (type: string, name: string, spec: object, labels?: Labels) =
 };
 const makePod = (name: string, container: object, spec: object = {}) =>
   makeObject('v1 Pod', name, { containers: [{ name, ...container }], ...spec });
-const service = (name: string, selector: Labels, spec: object = {}) =>
+const makeService = (name: string, selector: Labels, spec: object = {}) =>
   makeObject('v1 Service', name, { selector, ports: [{ port: 80 }], ...spec }, selector);
 const workload = (kind: string, name: string, labels: Labels, container: object, spec: object = {}) =>
   makeObject(
@@ -122,10 +122,10 @@ const examples = new Map(
           resources: { requests: { cpu: '200m' }, limits: { cpu: '500m' } },
         },
       ),
-      service('php-apache', { run: 'php-apache' }),
+      makeService('php-apache', { run: 'php-apache' }),
     ],
     'application/web/web': [
-      service('nginx', { app: 'nginx' }, { clusterIP: 'None' }),
+      makeService('nginx', { app: 'nginx' }, { clusterIP: 'None' }),
       workload('StatefulSet', 'web', { app: 'nginx' }, nginxWithVolume('www'), {
         replicas: 2,
         serviceName: 'nginx',
@@ -135,7 +135,7 @@ const examples = new Map(
     'service/networking/run-my-nginx': workload('Deployment', 'my-nginx', { run: 'my-nginx' }, nginx(), {
       replicas: 2,
     }),
-    'service/networking/nginx-svc': service('my-nginx', { run: 'my-nginx' }),
+    'service/networking/nginx-svc': makeService('my-nginx', { run: 'my-nginx' }),
     'service/networking/nginx-policy': makeObject('networking.k8s.io/v1 NetworkPolicy', 'access-nginx', {
       podSelector: { matchLabels: { app: 'nginx' } },
       ingress: [{ from: [{ podSelector: { matchLabels: { access: 'true' } } }] }],

@@ -20,7 +20,7 @@ export interface ServicesOptions {
  * Prints the URLs of Services and Ingresses. Returns exit code 1 if `name` is given and that object has no
  * URL.
  */
-export async function services(
+export async function printServiceUrls(
   host: CommandHost,
   dataDirectory: string,
   options: ServicesOptions,

@@ -63,12 +63,12 @@ export function networkCommands(
     const isValid = containsRange(podRange, cidr) && parseCidr(`${via}/32`)?.address.version === 4;
     return isValid && (gateway === undefined || hasForeignKubelet(node)) ? [`${cidr} via ${via}`] : [];
   });
-  const services = loadBalancerCidr === undefined ? serviceCidr : `${serviceCidr},${loadBalancerCidr}`;
+  const serviceRanges = loadBalancerCidr === undefined ? serviceCidr : `${serviceCidr},${loadBalancerCidr}`;
   return [
     ...(gateway === undefined ? [`ip route replace unreachable ${podRange}`] : []),
     // Reject only the packets to Service IPs that kube-proxy has not translated. An unreachable route would
     // block all Service traffic.
-    ...['OUTPUT', 'FORWARD'].map((chain) => `iptables -I ${chain} -d ${services} ! -o lo -j REJECT`),
+    ...['OUTPUT', 'FORWARD'].map((chain) => `iptables -I ${chain} -d ${serviceRanges} ! -o lo -j REJECT`),
     ...(machinesRange === undefined ? [] : [ttlLimitCommand(machinesRange)]),
     'sysctl -w net.ipv4.ip_forward=1',
     ...[...(gateway === undefined ? [] : [`${podRange} via ${gateway}`]), ...routes].map(

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario, Session } from '../../contract.js';
-import { manifest, makePod, requesting, service, storageFactories } from './objects.js';
+import { manifest, makePod, requesting, makeService, storageFactories } from './objects.js';
 import { prepare, remove, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
 
 const quota = (name: string, hard: object, spec: object = {}) =>
@@ -145,7 +145,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       for (const name of ['a', 'b'])
         await session.create(
           manifest('v1', 'ConfigMap', name),
-          service(name, { type: 'NodePort', selector: undefined }),
+          makeService(name, { type: 'NodePort', selector: undefined }),
           claim(name),
           manifest('rbac.authorization.k8s.io/v1', 'Role', name),
         );
@@ -248,7 +248,7 @@ export const namespaceScenarios: readonly Scenario[] = [
         session,
         quota('none', { 'count/endpoints': 0, 'count/endpointslices.discovery.k8s.io': 0 }),
       );
-      await session.create(service('web'));
+      await session.create(makeService('web'));
       await session.snapshot('refused');
     },
   },

@@ -3,7 +3,7 @@
 
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { appMetadata, manifest, makePod, requesting, service } from './objects.js';
+import { appMetadata, manifest, makePod, requesting, makeService } from './objects.js';
 import { prepare, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 const tolerant = { tolerations: [{ operator: 'Exists' }] };
@@ -80,7 +80,7 @@ export const nodeScenarios: readonly Scenario[] = [
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
       await schedule(session, makePod(appMetadata('web'), { nodeName: 'a', ...tolerant }));
-      await session.create(service('web'));
+      await session.create(makeService('web'));
       const seenMs = Date.now() + 6_000;
       await session.until('the controller has seen the node ready', async () => Date.now() > seenMs);
       await session.kubelet.setNode('a', 'unready');

@@ -25,7 +25,7 @@ export const requesting = (requests: object) => container({ resources: { request
 export const makePod = (identity: NameOrMetadata, spec: object = {}) =>
   manifest('v1', 'Pod', identity, { spec: { ...container({}), ...spec } });
 
-export const service = (identity: NameOrMetadata, spec: object = {}) =>
+export const makeService = (identity: NameOrMetadata, spec: object = {}) =>
   manifest('v1', 'Service', identity, { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
 
 export const mounting = (...claims: string[]) => ({

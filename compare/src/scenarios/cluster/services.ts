@@ -2,7 +2,7 @@
 // are compared.
 
 import type { Scenario } from '../../contract.js';
-import { appMetadata, container, inZone, manifest, makePod, service } from './objects.js';
+import { appMetadata, container, inZone, manifest, makePod, makeService } from './objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
 
 const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
@@ -31,7 +31,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-lifecycle',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await session.create(service(appMetadata('web')));
+      await session.create(makeService(appMetadata('web')));
       await session.snapshot('no pods');
       await schedule(session, makePod(appMetadata('a'), unready));
       await session.snapshot('not ready');
@@ -59,13 +59,13 @@ export const serviceScenarios: readonly Scenario[] = [
         podWithPorts('c', { http: 81, admin: 90 }, 'unready'),
       );
       await session.create(
-        service('named', {
+        makeService('named', {
           ports: [
             { name: 'http', port: 80, targetPort: 'http', appProtocol: 'http' },
             { name: 'admin', port: 90, targetPort: 'admin' },
           ],
         }),
-        service('mistyped', { ports: [{ port: 80, targetPort: 'htpp' }] }),
+        makeService('mistyped', { ports: [{ port: 80, targetPort: 'htpp' }] }),
       );
       await session.snapshot('resolved', ignoreTriggerTimes);
       await session.patch('services/mistyped', { spec: { ports: [{ port: 80, targetPort: 80 }] } });
@@ -82,9 +82,9 @@ export const serviceScenarios: readonly Scenario[] = [
         makePod(appMetadata('done'), { restartPolicy: 'Never', ...container({ image: 'succeeded' }) }),
       );
       await session.create(
-        service('peers', { clusterIP: 'None', publishNotReadyAddresses: true }),
-        service('portless', { clusterIP: 'None', ports: [] }),
-        service('external', { type: 'ExternalName', externalName: 'example.com' }),
+        makeService('peers', { clusterIP: 'None', publishNotReadyAddresses: true }),
+        makeService('portless', { clusterIP: 'None', ports: [] }),
+        makeService('external', { type: 'ExternalName', externalName: 'example.com' }),
       );
       await session.snapshot('published', ignoreTriggerTimes);
       await session.kubelet.holdTermination(true);
@@ -98,7 +98,7 @@ export const serviceScenarios: readonly Scenario[] = [
     covers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
     async run(session) {
       await schedule(session, makePod(appMetadata('a')), makePod(appMetadata('b', 'db')));
-      await prepare(session, service('web'), service('alias'));
+      await prepare(session, makeService('web'), makeService('alias'));
       await session.patch('services/web', { metadata: { labels: { team: 'red' } } });
       await session.snapshot('labelled');
       await session.patch('services/web', { spec: { selector: { app: 'db' } } });
@@ -117,7 +117,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'service-external-name',
     divergence: '`internalTrafficPolicy` of an ExternalName Service',
     async run(session) {
-      await prepare(session, service('alias'));
+      await prepare(session, makeService('alias'));
       await session.patch('services/alias', { spec: { type: 'ExternalName', externalName: 'example.com' } });
       await session.snapshot('as a watch shows it');
     },
@@ -126,10 +126,10 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-orphaned',
     covers: ['endpointslice', 'garbage-collector'],
     async run(session) {
-      await prepare(session, service('web'));
+      await prepare(session, makeService('web'));
       await session.delete('services/web', { propagationPolicy: 'Orphan' });
       await session.snapshot('orphaned');
-      await session.create(service('web'));
+      await session.create(makeService('web'));
       await session.snapshot('created again');
     },
   },
@@ -138,7 +138,7 @@ export const serviceScenarios: readonly Scenario[] = [
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
       await schedule(session, makePod(appMetadata('a')));
-      await prepare(session, service('web'));
+      await prepare(session, makeService('web'));
       await session.delete('endpoints/web');
       await session.kubectl('delete endpointslices --all --wait=false');
       await session.until('a new slice', async () => (await session.list('endpointslices')).length);
@@ -160,7 +160,7 @@ export const serviceScenarios: readonly Scenario[] = [
         },
       ];
       await session.create(
-        service('db', { selector: undefined, ports }),
+        makeService('db', { selector: undefined, ports }),
         manifest('v1', 'Endpoints', { ...appMetadata('db'), annotations: { note: 'kept' } }, { subsets }),
       );
       await session.snapshot('mirrored');
@@ -188,7 +188,7 @@ export const serviceScenarios: readonly Scenario[] = [
         makePod(appMetadata('c'), { nodeName: 'a', ...unready }),
       );
       for (const trafficDistribution of ['PreferClose', 'PreferSameZone', 'PreferSameNode'])
-        await session.create(service(trafficDistribution.toLowerCase(), { trafficDistribution }));
+        await session.create(makeService(trafficDistribution.toLowerCase(), { trafficDistribution }));
       await session.snapshot('hints');
       await session.patch('services/preferclose', { spec: { trafficDistribution: null } });
       await session.snapshot('no hints');
@@ -203,7 +203,7 @@ export const serviceScenarios: readonly Scenario[] = [
       await schedule(session, makePod(appMetadata('a'), { nodeName: 'a' }));
       const ignoreEventCounts = { random: ['Event.count'] };
       await session.create(
-        service({ name: 'web', annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } }),
+        makeService({ name: 'web', annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } }),
       );
       await session.snapshot('too few endpoints', ignoreEventCounts);
       await schedule(session, makePod(appMetadata('b'), { nodeName: 'b' }));
@@ -229,7 +229,7 @@ export const serviceScenarios: readonly Scenario[] = [
         grpc: 8000,
       }).map(([name, port]) => ({ name, port }));
       await session.create(
-        service('web', {
+        makeService('web', {
           ports: [
             ...ports,
             { name: 'dns', port: 53, protocol: 'UDP' },
@@ -244,7 +244,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-without-node',
     covers: ['endpointslice'],
     async run(session) {
-      await prepare(session, service('web'));
+      await prepare(session, makeService('web'));
       await session.create(makePod(appMetadata('a'), { nodeName: 'nowhere' }));
       await session.kubelet.setPod('a', 'ready');
       await untilEvent(session, 'FailedToUpdateEndpointSlices');
@@ -267,7 +267,7 @@ export const serviceScenarios: readonly Scenario[] = [
           spec: { cidrs: ['10.97.0.0/24'] },
         }),
       );
-      await session.create(service('web', { clusterIP: '10.97.0.9', selector: undefined }));
+      await session.create(makeService('web', { clusterIP: '10.97.0.9', selector: undefined }));
       await session.snapshot('ready');
       await session.delete(target);
       await session.snapshot('in use');

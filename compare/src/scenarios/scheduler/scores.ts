@@ -9,7 +9,7 @@ import {
   inZone,
   makePod,
   requesting,
-  service,
+  makeService,
   withCapacity,
   withLabel,
   zoneLabel,
@@ -90,7 +90,7 @@ export const scoreScenarios: readonly Scenario[] = [
         whenUnsatisfiable: 'ScheduleAnyway',
         labelSelector,
       };
-      await prepare(session, service('cache', { selector: { app: 'cache' } }));
+      await prepare(session, makeService('cache', { selector: { app: 'cache' } }));
       await schedule(
         session,
         makePod(appMetadata('web')),

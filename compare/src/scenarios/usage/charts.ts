@@ -14,8 +14,8 @@ const scaffold = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, 
         `nodeSelector: {}, tolerations: [], affinity: {podAffinity: null}, hostNetwork: false, priorityClassName: '',
       volumes: [{name: a, emptyDir: null}, {name: b, configMap: {name: b}}]`,
       )}}}`;
-const service = (spec: string) => `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
-const emptyService = service("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
+const serviceYaml = (spec: string) => `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
+const emptyService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
 const scaledToZero = (spec: string) => `{${web}, spec: {replicas: 0, ${selector}, ${spec}}}`;
 const database = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
       ${selector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
@@ -94,10 +94,10 @@ export const chartScenarios: readonly Scenario[] = [
     ${applyWeb}=other&dryRun=All ${scaledToZero(podTemplate('env: [{name: B, value: b}]'))}
     ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(podTemplate('env: [{name: A, value: c}]'))}
     kubectl apply -f - < ${scaledToZero(podTemplate('env: [{name: A, value: b}]'))}
-    kubectl apply -f - < ${service('ports: [{name: tcp, port: 53}]')}
-    kubectl apply -f - < ${service(bothProtocols)}
+    kubectl apply -f - < ${serviceYaml('ports: [{name: tcp, port: 53}]')}
+    kubectl apply -f - < ${serviceYaml(bothProtocols)}
     GET v1/services/web
-    APPLY v1/services/web?fieldManager=helm&force=true ${service(bothProtocols)}
+    APPLY v1/services/web?fieldManager=helm&force=true ${serviceYaml(bothProtocols)}
     snapshot end`,
   ),
   scripted(
@@ -109,7 +109,7 @@ export const chartScenarios: readonly Scenario[] = [
     create {${header('v1', 'PersistentVolumeClaim', 'data-db-0')}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data-db-0 Bound
-    create ${service('clusterIP: None, publishNotReadyAddresses: true, ports: [{port: 5432}]')}
+    create ${serviceYaml('clusterIP: None, publishNotReadyAddresses: true, ports: [{port: 5432}]')}
     APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('1Gi')}
     ready
     APPLY apps/v1/statefulsets/db?fieldManager=helm ${database('1024Mi')}
@@ -124,12 +124,12 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-service-types',
     `
-    APPLY v1/services/web?fieldManager=helm ${service(`type: LoadBalancer, loadBalancerClass: example.com/a,
+    APPLY v1/services/web?fieldManager=helm ${serviceYaml(`type: LoadBalancer, loadBalancerClass: example.com/a,
       externalTrafficPolicy: Local, sessionAffinity: ClientIP, ports: [{port: 80}]`)}
     MERGE v1/services/web/status {status: {loadBalancer: {ingress: [{ip: 192.0.2.9}, {hostname: example.com}]}}}
     GET v1/services table
-    APPLY v1/services/web?fieldManager=helm ${service('type: NodePort, ports: [{port: 81}]')}
-    PUT v1/services/web?fieldManager=helm ${service('ports: [{port: 80}]')}
+    APPLY v1/services/web?fieldManager=helm ${serviceYaml('type: NodePort, ports: [{port: 81}]')}
+    PUT v1/services/web?fieldManager=helm ${serviceYaml('ports: [{port: 80}]')}
     MERGE v1/services/web {spec: {clusterIP: None}}
     settle
     MERGE v1/services/web {spec: {type: ExternalName, externalName: example.com, internalTrafficPolicy: null}}

@@ -17,7 +17,7 @@ const rule = {
     operations: ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'],
   },
 };
-const service = { defaults: { port: 443 } } as const;
+const serviceReferenceRules = { defaults: { port: 443 } } as const;
 
 /** Defaults and enum values for admissionregistration, apiextensions, apiregistration and flowcontrol. */
 export const extensionRules: RuleTable = {
@@ -34,7 +34,7 @@ export const extensionRules: RuleTable = {
   'admissionregistration.v1.Validation': {
     enums: { reason: ['Forbidden', 'Invalid', 'RequestEntityTooLarge'] },
   },
-  'admissionregistration.v1.ServiceReference': service,
+  'admissionregistration.v1.ServiceReference': serviceReferenceRules,
   'admissionregistration.v1.MatchResources': {
     defaults: selectors,
     enums: { matchPolicy: matchPolicies },
@@ -59,11 +59,11 @@ export const extensionRules: RuleTable = {
     enums: { scope: ['Cluster', 'Namespaced'] },
   },
   'apiextensions.v1.CustomResourceConversion': { enums: { strategy: ['None', 'Webhook'] } },
-  'apiextensions.v1.ServiceReference': service,
+  'apiextensions.v1.ServiceReference': serviceReferenceRules,
   'apiextensions.v1.CustomResourceColumnDefinition': {
     enums: { type: ['boolean', 'date', 'integer', 'number', 'string'] },
   },
-  'apiregistration.v1.ServiceReference': service,
+  'apiregistration.v1.ServiceReference': serviceReferenceRules,
   'flowcontrol.v1.FlowSchemaSpec': {
     defaults: { matchingPrecedence: 1000 },
   },

@@ -162,11 +162,11 @@ t.test("validation of the load balancer addresses in a Service's status", async 
     ingress: readonly object[],
     { type = 'LoadBalancer', old = [] as readonly object[] } = {},
   ) => {
-    const service = (addresses: readonly object[]) => ({
+    const serviceWithIngress = (addresses: readonly object[]) => ({
       spec: { type, ports: [{ port: 80 }] },
       status: { loadBalancer: { ingress: addresses } },
     });
-    return errorsOf(serviceKind, service(ingress), service(old), 'status').map(shorten);
+    return errorsOf(serviceKind, serviceWithIngress(ingress), serviceWithIngress(old), 'status').map(shorten);
   };
   const field = 'status.loadBalancer.ingress';
   t.strictSame(
@@ -352,12 +352,12 @@ t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot chang
 });
 
 t.test("validation of a Service's ports, type, external name and cluster IPs", async (t) => {
-  const service = (spec: object, old?: object) =>
+  const serviceErrors = (spec: object, old?: object) =>
     errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsExplanationPattern, '$1'));
-  t.strictSame(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
-  t.strictSame(service({}), ['spec.ports: Required value']);
-  t.strictSame(service({ clusterIP: 'None' }), [], 'a headless Service needs no ports');
-  t.strictSame(service({ ports: [{ name: 'a', port: 1 }, { port: 2 }, { name: 'a', port: 3 }] }), [
+  t.strictSame(serviceErrors({ ports: [{ port: 80, targetPort: 'web' }] }), []);
+  t.strictSame(serviceErrors({}), ['spec.ports: Required value']);
+  t.strictSame(serviceErrors({ clusterIP: 'None' }), [], 'a headless Service needs no ports');
+  t.strictSame(serviceErrors({ ports: [{ name: 'a', port: 1 }, { port: 2 }, { name: 'a', port: 3 }] }), [
     'spec.ports[1].name: Required value',
     'spec.ports[2].name: Duplicate value: "a"',
   ]);
@@ -366,10 +366,10 @@ t.test("validation of a Service's ports, type, external name and cluster IPs", a
     { name: 'b', port: 1, protocol: 'UDP' },
     { name: 'c', port: 1 },
   ];
-  t.strictSame(service({ ports: twice }), [
+  t.strictSame(serviceErrors({ ports: twice }), [
     'spec.ports[2]: Duplicate value: {"Name":"","Protocol":"TCP","AppProtocol":null,"Port":1,"TargetPort":0,"NodePort":0}',
   ]);
-  t.strictSame(service({ ports: [{}, { name: 'B', port: 70000, targetPort: '-', protocol: 'x' }] }), [
+  t.strictSame(serviceErrors({ ports: [{}, { name: 'B', port: 70000, targetPort: '-', protocol: 'x' }] }), [
     'spec.ports[0].name: Required value',
     'spec.ports[0].port: Invalid value: 0: must be between 1 and 65535, inclusive',
     'spec.ports[0].targetPort: Invalid value: 0: must be between 1 and 65535, inclusive',
@@ -379,22 +379,22 @@ t.test("validation of a Service's ports, type, external name and cluster IPs", a
     'spec.ports[1].targetPort: Invalid value: "-": must contain at least one letter (a-z)',
     'spec.ports[1].targetPort: Invalid value: "-": must not begin or end with a hyphen',
   ]);
-  t.strictSame(service({ type: 'Magic', sessionAffinity: 'Always', ports: [{ port: 1 }] }), [
+  t.strictSame(serviceErrors({ type: 'Magic', sessionAffinity: 'Always', ports: [{ port: 1 }] }), [
     'spec.sessionAffinity: Unsupported value: "Always": supported values: "ClientIP", "None"',
     'spec.type: Unsupported value: "Magic": supported values: "ClusterIP", "ExternalName", "LoadBalancer", "NodePort"',
   ]);
-  t.strictSame(service({ type: 'ExternalName' }), ['spec.externalName: Required value']);
-  t.strictSame(service({ type: 'ExternalName', externalName: 'A' }), [
+  t.strictSame(serviceErrors({ type: 'ExternalName' }), ['spec.externalName: Required value']);
+  t.strictSame(serviceErrors({ type: 'ExternalName', externalName: 'A' }), [
     'spec.externalName: Invalid value: "A"',
   ]);
   const retained = { type: 'ExternalName', externalName: 'a.b', ipFamilies: ['IPv4'] };
   t.strictSame(
-    service(retained, retained),
+    serviceErrors(retained, retained),
     [],
     'an ExternalName Service may keep the ipFamilies of an earlier release',
   );
   const specWithClusterIp = { ports: [{ port: 1 }], clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'] };
-  t.strictSame(service({ ...specWithClusterIp, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, specWithClusterIp), [
+  t.strictSame(serviceErrors({ ...specWithClusterIp, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, specWithClusterIp), [
     'spec.clusterIPs[0]: Invalid value: ["10.96.0.8"]: may not change once set',
   ]);
 });

@@ -27,7 +27,7 @@ const workload = (status: object) => ({
 });
 const configMap = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
 const badHeader = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
-const service = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
+const serviceWith = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
 const event = (overrides: object) => ({
   metadata: { name: 'e', namespace: 'default' },
   eventTime: '2026-01-01T00:00:00.000000Z',
@@ -99,8 +99,8 @@ const rows: readonly Row[] = [
   [
     'a ClusterIP Service may not get a node port',
     'svc',
-    service({}),
-    service({ ports: [{ port: 80, nodePort: 30_001 }] }),
+    serviceWith({}),
+    serviceWith({ ports: [{ port: 80, nodePort: 30_001 }] }),
     "spec.ports[0].nodePort: Forbidden: may not be used when `type` is 'ClusterIP'",
   ],
   [

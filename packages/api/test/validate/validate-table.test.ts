@@ -6,7 +6,7 @@ import { ipText as ip, type Row, type Table, testTables } from '../table-support
 const invalidCidrMessage = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 
 const ports = [{ port: 80 }];
-const services: readonly Row[] = [
+const serviceRows: readonly Row[] = [
   [{ ports }],
   [
     { ports, type: 'NodePort', clusterIP: 'None' },
@@ -391,7 +391,7 @@ const limitRanges: readonly Row[] = [
 
 const spec = (fields: object) => ({ metadata: { name: 'x' }, spec: fields });
 const tables: readonly Table[] = [
-  ['services', services, spec],
+  ['services', serviceRows, spec],
   ['jobs', jobs, spec],
   ['hpa', autoscalers, spec],
   ['ingresses', ingresses, spec],

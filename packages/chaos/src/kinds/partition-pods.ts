@@ -7,7 +7,7 @@ import { proxyCuts, requireLookupResults, uncutPodWarnings, unsupportedReason } 
 
 type Groups = readonly (readonly string[])[];
 
-const services: readonly { readonly service: ClusterService; readonly kind: string }[] = [
+const clusterServices: readonly { readonly service: ClusterService; readonly kind: string }[] = [
   { service: 'api', kind: 'apiserver' },
   { service: 'dns', kind: 'dns' },
 ];
@@ -42,7 +42,7 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: Resolve
       const problem = unsupportedReason(cluster, node, 'cut');
       if (problem !== undefined) return [`the pods of ${node} keep their direct connections: ${problem}`];
       const separatedNames = separatedInstances(groups, index, oneWay);
-      const reachable = services
+      const reachable = clusterServices
         .filter(({ kind }) => ofKind(separatedNames, kind).length > 0)
         .filter(
           ({ service, kind }) =>
@@ -78,7 +78,7 @@ function rangesOf(instances: readonly string[], cluster: Resolver): string[] {
  * each have one Service address, which is blocked only if `instances` contains all instances behind it.
  */
 function peersOf(instances: readonly string[], cluster: Resolver): Peer[] {
-  const lost = services.filter(({ kind }) => hasAllOfKind(instances, kind, cluster));
+  const lost = clusterServices.filter(({ kind }) => hasAllOfKind(instances, kind, cluster));
   return [
     ...rangesOf(instances, cluster).map((range) => ({ range })),
     ...lost.flatMap(({ service }) => requireLookupResults(cluster).peers(service)),

@@ -10,7 +10,7 @@ export interface Method<Request, RequestInput, Response, ResponseInput> {
   readonly response: MessageType<Response, ResponseInput>;
 }
 
-function service(prefix: string) {
+function createMethodFactory(prefix: string) {
   return <Request, RequestInput, Response, ResponseInput>(
     method: string,
     request: MessageType<Request, RequestInput>,
@@ -22,7 +22,7 @@ function service(prefix: string) {
   });
 }
 
-const kv = service('etcdserverpb.KV');
+const kv = createMethodFactory('etcdserverpb.KV');
 export const kvMethods = {
   range: kv('Range', m.rangeRequest, m.rangeResponse),
   put: kv('Put', m.putRequest, m.putResponse),
@@ -32,9 +32,9 @@ export const kvMethods = {
 };
 
 /** A bidirectional stream. */
-export const watchMethod = service('etcdserverpb.Watch')('Watch', m.watchRequest, m.watchResponse);
+export const watchMethod = createMethodFactory('etcdserverpb.Watch')('Watch', m.watchRequest, m.watchResponse);
 
-const lease = service('etcdserverpb.Lease');
+const lease = createMethodFactory('etcdserverpb.Lease');
 export const leaseMethods = {
   grant: lease('LeaseGrant', m.leaseGrantRequest, m.leaseGrantResponse),
   revoke: lease('LeaseRevoke', m.leaseId, m.headerOnly),
@@ -44,7 +44,7 @@ export const leaseMethods = {
 /** A bidirectional stream. */
 export const leaseKeepAliveMethod = lease('LeaseKeepAlive', m.leaseId, m.leaseKeepAliveResponse);
 
-const cluster = service('etcdserverpb.Cluster');
+const cluster = createMethodFactory('etcdserverpb.Cluster');
 export const clusterMethods = {
   memberAdd: cluster('MemberAdd', m.memberAddRequest, m.memberAddResponse),
   memberRemove: cluster('MemberRemove', m.memberId, m.membersResponse),
@@ -53,7 +53,7 @@ export const clusterMethods = {
   memberPromote: cluster('MemberPromote', m.memberId, m.membersResponse),
 };
 
-const maintenance = service('etcdserverpb.Maintenance');
+const maintenance = createMethodFactory('etcdserverpb.Maintenance');
 export const maintenanceMethods = {
   alarm: maintenance('Alarm', m.alarmRequest, m.alarmResponse),
   status: maintenance('Status', m.empty, m.statusResponse),
@@ -65,7 +65,7 @@ export const maintenanceMethods = {
 /** The response is a stream. */
 export const snapshotMethod = maintenance('Snapshot', m.empty, m.snapshotResponse);
 
-const auth = service('etcdserverpb.Auth');
+const auth = createMethodFactory('etcdserverpb.Auth');
 export const authMethods = {
   enable: auth('AuthEnable', m.empty, m.headerOnly),
   disable: auth('AuthDisable', m.empty, m.headerOnly),
@@ -86,13 +86,13 @@ export const authMethods = {
   roleRevokePermission: auth('RoleRevokePermission', m.roleRevokePermissionRequest, m.headerOnly),
 };
 
-const lock = service('v3lockpb.Lock');
+const lock = createMethodFactory('v3lockpb.Lock');
 export const lockMethods = {
   lock: lock('Lock', m.lockRequest, m.lockResponse),
   unlock: lock('Unlock', m.unlockRequest, m.headerOnly),
 };
 
-const election = service('v3electionpb.Election');
+const election = createMethodFactory('v3electionpb.Election');
 export const electionMethods = {
   campaign: election('Campaign', m.campaignRequest, m.campaignResponse),
   proclaim: election('Proclaim', m.proclaimRequest, m.headerOnly),
@@ -102,5 +102,5 @@ export const electionMethods = {
 /** The response is a stream. */
 export const observeMethod = election('Observe', m.leaderRequest, m.leaderResponse);
 
-const health = service('grpc.health.v1.Health');
+const health = createMethodFactory('grpc.health.v1.Health');
 export const healthMethods = { check: health('Check', m.healthCheckRequest, m.healthCheckResponse) };

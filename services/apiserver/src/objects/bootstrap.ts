@@ -255,12 +255,12 @@ export class Bootstrap {
       ...admissionObjects,
       ...(extraObjects === 'all' ? objectsForPods : []),
     ]);
-    await this.#systemObjects.ensure(serviceKind, this.#service());
+    await this.#systemObjects.ensure(serviceKind, this.#buildKubernetesService());
     const { storage } = this.#dependencies.apiObjects;
     await Promise.all([namespaceKind, ...roles.map(([kind]) => kind)].map((kind) => storage.fresh(kind)));
   }
 
-  #service(): KubeObject {
+  #buildKubernetesService(): KubeObject {
     return {
       apiVersion: 'v1',
       kind: 'Service',
@@ -292,7 +292,7 @@ export class Bootstrap {
     };
     if ([...flowControlObjects, ...defaultServiceCidr(serviceCidrs)].some(isMissing))
       await this.#createDeferredObjects();
-    const desiredObjects: DesiredObjects = [...namespaces, ...admissionObjects, [serviceKind, this.#service()]];
+    const desiredObjects: DesiredObjects = [...namespaces, ...admissionObjects, [serviceKind, this.#buildKubernetesService()]];
     await this.#systemObjects.createMissing(desiredObjects.filter(isMissing));
   }
 

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap';
 import { objectKey } from '../../src/storage/keys.js';
 import { type ApiResult, eventually, readyServer, type TestServer } from '../harness.js';
 
-const services = '/api/v1/namespaces/default/services';
+const servicesPath = '/api/v1/namespaces/default/services';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const selector = { app: 'a' };
 const headless = { clusterIP: 'None' };
@@ -85,7 +85,7 @@ const messageOf = (response: ApiResult) =>
 async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promise<void> {
   for (const [index, [spec, expected]] of rows.entries()) {
     const body = { metadata: { name: `s${index}` }, spec: { ports: [{ port: 80 }], ...spec } };
-    const response = await call('POST', services, { body });
+    const response = await call('POST', servicesPath, { body });
     const actualResult = response.code === 201 ? familiesOf(response) : messageOf(response);
     t.strictSame(actualResult, expected, JSON.stringify(spec));
     if (response.code !== 201) continue;
@@ -93,7 +93,7 @@ async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promi
     // Skip the PUT if the spec sets ipFamilies: sending a single family again would release the second
     // family.
     if ('ipFamilies' in spec) continue;
-    const again = await call('PUT', `${services}/s${index}`, { body });
+    const again = await call('PUT', `${servicesPath}/s${index}`, { body });
     t.strictSame(again.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
   }
 }
@@ -105,7 +105,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
 
   await t.test('a stored Service with only `clusterIP` keeps its address', async (t) => {
     const { call, store } = server;
-    const created = await call('POST', services, {
+    const created = await call('POST', servicesPath, {
       body: { metadata: { name: 'old' }, spec: { ports: [{ port: 80 }] } },
     });
     const key = objectKey(serviceKind, 'default', 'old');
@@ -115,7 +115,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
     const value = Buffer.from(JSON.stringify(stored));
     await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
     const body = { metadata: { labels: { a: 'b' } } };
-    const changed = await call('PATCH', `${services}/old`, { body, headers: merge });
+    const changed = await call('PATCH', `${servicesPath}/old`, { body, headers: merge });
     t.equal(changed.at('spec.clusterIP'), created.at('spec.clusterIP'), changed.text);
   });
 });
@@ -126,9 +126,9 @@ t.test('in a dual-stack cluster', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const patch = (name: string, spec: object) =>
-    call('PATCH', `${services}/${name}`, { body: { spec }, headers: merge });
+    call('PATCH', `${servicesPath}/${name}`, { body: { spec }, headers: merge });
   const create = (name: string, spec: object) =>
-    call('POST', services, {
+    call('POST', servicesPath, {
       body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
     });
 
@@ -175,7 +175,7 @@ t.test('in a dual-stack cluster', async (t) => {
     const prefers = await create('prefers', { ipFamilyPolicy: 'PreferDualStack' });
     const later = await readyServer(server.store, 'apiserver-1', server.tokens);
     t.teardown(() => later.stop());
-    const path = `${services}/prefers`;
+    const path = `${servicesPath}/prefers`;
     const body = { spec: { selector: { app: 'b' } } };
     const changed = await later.call('PATCH', path, { body, headers: merge });
     t.strictSame(changed.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), changed.text);

@@ -4,7 +4,7 @@ import { type ApiResult, readyServer } from '../harness.js';
 
 const podsPath = '/api/v1/namespaces/default/pods';
 const configMaps = '/api/v1/namespaces/default/configmaps';
-const services = '/api/v1/namespaces/default/services';
+const servicesPath = '/api/v1/namespaces/default/services';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 
 const makePod = (name: string, overrides: object = {}) => ({
@@ -19,7 +19,7 @@ const deployment = (name: string) => ({
     template: { metadata: { labels: { app: name } }, spec: makePod(name).spec },
   },
 });
-const service = (name: string, spec: object = {}) => ({
+const makeService = (name: string, spec: object = {}) => ({
   metadata: { name },
   spec: { ports: [{ port: 80 }], ...spec },
 });
@@ -183,24 +183,24 @@ t.test('objects', async (t) => {
   });
 
   t.test('addresses and node ports are unique, kept by updates and released by deletions', async (t) => {
-    const created = await call('POST', services, { body: service('one', { type: 'NodePort' }) });
+    const created = await call('POST', servicesPath, { body: makeService('one', { type: 'NodePort' }) });
     const [ip, port] = [created.at('spec.clusterIP'), created.at('spec.ports.0.nodePort')];
     t.match(ip, /^127\.96\./);
-    const same = await call('POST', services, { body: service('two', { clusterIP: ip }) });
+    const same = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
     t.match(statusOf(same), { code: 422, message: /provided IP is already allocated/ });
     const dryRun = (spec: unknown) =>
-      call('POST', services, { body: { metadata: { name: 'two' }, spec }, query: { dryRun: 'All' } });
+      call('POST', servicesPath, { body: { metadata: { name: 'two' }, spec }, query: { dryRun: 'All' } });
     t.equal((await dryRun({ clusterIP: ip, ports: [{ port: 80 }] })).code, 201);
     t.match(statusOf(await dryRun(created.at('spec'))), {
       code: 422,
       message: /provided port is already allocated/,
     });
-    const put = await call('PUT', `${services}/one`, {
-      body: service('one', { type: 'NodePort', selector: { a: 'b' } }),
+    const put = await call('PUT', `${servicesPath}/one`, {
+      body: makeService('one', { type: 'NodePort', selector: { a: 'b' } }),
     });
     t.strictSame([put.at('spec.clusterIP'), put.at('spec.ports.0.nodePort')], [ip, port]);
-    await call('DELETE', `${services}/one`);
-    const freed = await call('POST', services, { body: service('two', { clusterIP: ip }) });
+    await call('DELETE', `${servicesPath}/one`);
+    const freed = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
     t.equal(freed.code, 201);
   });
 
@@ -209,13 +209,13 @@ t.test('objects', async (t) => {
       { name: 'a', port: 53, protocol: 'UDP' },
       { name: 'b', port: 53 },
     ];
-    const body = service('dns', { type: 'NodePort', ports });
-    const created = await call('POST', services, { body });
+    const body = makeService('dns', { type: 'NodePort', ports });
+    const created = await call('POST', servicesPath, { body });
     const number = created.at('spec.ports.0.nodePort');
     t.equal(created.code, 201, created.text);
     t.equal(created.at('spec.ports.1.nodePort'), number, 'both protocols get the same node port');
     const merge = { 'content-type': 'application/merge-patch+json' };
-    const asClusterIp = await call('PATCH', `${services}/dns`, {
+    const asClusterIp = await call('PATCH', `${servicesPath}/dns`, {
       body: { spec: { type: 'ClusterIP' } },
       headers: merge,
     });
@@ -225,30 +225,30 @@ t.test('objects', async (t) => {
       [undefined, undefined],
     );
     const spec = { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false };
-    const loadBalancer = await call('POST', services, { body: service('balanced', spec) });
+    const loadBalancer = await call('POST', servicesPath, { body: makeService('balanced', spec) });
     t.equal(loadBalancer.at('spec.ports.0.nodePort'), undefined);
     const policy = (externalTrafficPolicy: string, overrides = {}) => ({
       body: { spec: { externalTrafficPolicy, ...overrides } },
       headers: merge,
     });
-    const local = await call('PATCH', `${services}/balanced`, policy('Local'));
+    const local = await call('PATCH', `${servicesPath}/balanced`, policy('Local'));
     const health = Number(local.at('spec.healthCheckNodePort'));
     t.ok(health >= 30_000 && health <= 32_767, 'the policy Local allocates a healthCheckNodePort');
     t.match(
-      statusOf(await call('PATCH', `${services}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
+      statusOf(await call('PATCH', `${servicesPath}/balanced`, policy('Local', { healthCheckNodePort: 30_000 }))),
       { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },
     );
-    const taken = service('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: health }] });
-    t.match(statusOf(await call('POST', services, { body: taken })), { message: /already allocated/ });
-    const clusterPolicy = await call('PATCH', `${services}/balanced`, policy('Cluster'));
+    const taken = makeService('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: health }] });
+    t.match(statusOf(await call('POST', servicesPath, { body: taken })), { message: /already allocated/ });
+    const clusterPolicy = await call('PATCH', `${servicesPath}/balanced`, policy('Cluster'));
     t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
-    t.equal((await call('POST', services, { body: taken })).code, 201, 'the port is free again');
+    t.equal((await call('POST', servicesPath, { body: taken })).code, 201, 'the port is free again');
     const external = { spec: { type: 'ExternalName', externalName: 'a.b' } };
-    const asExternalName = await call('PATCH', `${services}/balanced`, { body: external, headers: merge });
+    const asExternalName = await call('PATCH', `${servicesPath}/balanced`, { body: external, headers: merge });
     t.equal(asExternalName.code, 200, asExternalName.text);
     t.match(
       statusOf(
-        await call('POST', services, { body: service('dual', { ipFamilyPolicy: 'RequireDualStack' }) }),
+        await call('POST', servicesPath, { body: makeService('dual', { ipFamilyPolicy: 'RequireDualStack' }) }),
       ),
       { code: 422, message: /spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not/ },
     );
@@ -290,7 +290,7 @@ t.test('objects', async (t) => {
     const headers = { 'content-type': 'application/apply-patch+yaml' };
     const query = { fieldManager: 'm', force: 'True' };
     const rows = [
-      [services, { apiVersion: 'v1', kind: 'Service', ...service('same', { sessionAffinity: '' }) }],
+      [servicesPath, { apiVersion: 'v1', kind: 'Service', ...makeService('same', { sessionAffinity: '' }) }],
       ['/api/v1/namespaces/default/configmaps', { kind: 'ConfigMap', data: {}, binaryData: {} }],
       [
         '/api/v1/namespaces/default/serviceaccounts',
@@ -368,10 +368,10 @@ t.test('two apiservers with the same store never assign an address twice', async
   const firstServer = await readyServer();
   const secondServer = await readyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => Promise.all([firstServer.stop(), secondServer.stop()]));
-  const body = (name: string) => service(name, { clusterIP: '127.96.0.77' });
+  const body = (name: string) => makeService(name, { clusterIP: '127.96.0.77' });
   const responses = await Promise.all([
-    firstServer.call('POST', services, { body: body('a') }),
-    secondServer.call('POST', services, { body: body('b') }),
+    firstServer.call('POST', servicesPath, { body: body('a') }),
+    secondServer.call('POST', servicesPath, { body: body('b') }),
   ]);
   t.strictSame(responses.map((response) => response.code).sort(), [201, 422]);
 });

@@ -76,13 +76,13 @@ t.test('a retried apply owns only the fields that it sent', async (t) => {
   const otherServer = await readyServer(stale.store, 'apiserver-1');
   t.teardown(() => otherServer.stop());
   const spec = { ports: [{ name: 'a', port: 80 }], selector: { app: 'a' } };
-  const services = '/api/v1/namespaces/default/services';
-  await stale.call('POST', services, { body: { metadata: { name: 'web' }, spec } });
-  await stale.call('GET', services);
+  const servicesPath = '/api/v1/namespaces/default/services';
+  await stale.call('POST', servicesPath, { body: { metadata: { name: 'web' }, spec } });
+  await stale.call('GET', servicesPath);
   stale.store.watchDelayMs = 4_000;
   const labels = { changed: 'yes' };
-  await otherServer.call('PATCH', `${services}/web`, { body: { metadata: { labels } }, headers: merge });
-  const applied = await stale.call('PATCH', `${services}/web`, {
+  await otherServer.call('PATCH', `${servicesPath}/web`, { body: { metadata: { labels } }, headers: merge });
+  const applied = await stale.call('PATCH', `${servicesPath}/web`, {
     body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'applier' },

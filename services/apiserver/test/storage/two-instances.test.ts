@@ -3,7 +3,7 @@ import t from 'tap';
 import { type ApiResult, pick, readyServer } from '../harness.js';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
-const services = '/api/v1/namespaces/default/services';
+const servicesPath = '/api/v1/namespaces/default/services';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 function items(response: ApiResult): readonly unknown[] {
@@ -75,7 +75,7 @@ t.test('two apiservers that share a store', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
     const created = await Promise.all(
       Array.from({ length: 40 }, (_, index) =>
-        instance(index).call('POST', services, { body: { metadata: { name: `s${index}` }, spec } }),
+        instance(index).call('POST', servicesPath, { body: { metadata: { name: `s${index}` }, spec } }),
       ),
     );
     t.strictSame(new Set(created.map(({ code }) => code)), new Set([201]));
@@ -88,7 +88,7 @@ t.test('two apiservers that share a store', async (t) => {
     const fixedPortSpec = { ...spec, ports: [{ port: 80, nodePort }] };
     const raced = await Promise.all(
       Array.from({ length: 10 }, (_, index) =>
-        instance(index).call('POST', services, { body: { metadata: { name: `r${index}` }, spec: fixedPortSpec } }),
+        instance(index).call('POST', servicesPath, { body: { metadata: { name: `r${index}` }, spec: fixedPortSpec } }),
       ),
     );
     t.equal(raced.filter(({ code }) => code === 201).length, 1);

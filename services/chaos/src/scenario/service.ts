@@ -53,7 +53,7 @@ export class Scenarios {
     );
   }
 
-  service(): WireService {
+  createWireService(): WireService {
     const toResponse = (head: unknown) => ({ head, payload: noBytes });
     const idOf = (head: unknown) => (isRecord(head) ? head.id : undefined);
     return {

@@ -124,7 +124,7 @@ export class ControllersVerdict {
     );
   }
 
-  service(key: string): Service | undefined {
+  getService(key: string): Service | undefined {
     return this.#informers.services.get(key);
   }
 

@@ -135,7 +135,7 @@ export class LiveVerdict {
       request: this.#dependencies.httpFailure ?? httpFailure,
       // Only kubelab's own nodes: others, such as one that joined by kubeadm, may have no kube-proxy.
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentOf(components))),
-      service: (key) => controllers.service(key),
+      getService: (key) => controllers.getService(key),
       // While no watch works, the known endpoints may be stale.
       readyEndpoints: (key) => (watches.isOpen() ? 0 : controllers.readyEndpoints(key)),
       missingKinds: () => this.#missing(neededForServices),

@@ -35,7 +35,7 @@ export interface ServiceVerdictDependencies {
     timeoutMs: number,
   ) => Promise<string | undefined>;
   readonly nodeAddresses: () => readonly string[];
-  readonly service: (key: string) => Service | undefined;
+  readonly getService: (key: string) => Service | undefined;
   /** Number of the Service's ready endpoints according to the API, or 0 if the API cannot be read. */
   readonly readyEndpoints: (key: string) => number;
   /** The kinds of components that the Service needs and the cluster does not have. Default: none. */
@@ -92,7 +92,7 @@ export class ServiceVerdict {
       client.for<Deployment>(deploymentKind).create(deployment(namespace), { signal }),
     );
     await this.#createWithRetry(() =>
-      client.for<Service>(serviceKind).create(service(namespace), { signal }),
+      client.for<Service>(serviceKind).create(buildService(namespace), { signal }),
     );
     if (signal.aborted) return;
     this.#timer = world.timers.setInterval(() => void this.#probeAndRecord(), requestIntervalMs);
@@ -191,7 +191,7 @@ export class ServiceVerdict {
   }
 
   #target(): { host: string; port: number; path: string } | undefined {
-    const { nodeAddresses, service: find, namespace } = this.#dependencies;
+    const { nodeAddresses, getService: find, namespace } = this.#dependencies;
     const hosts = nodeAddresses();
     this.#nodeIndex += 1;
     const host = hosts[this.#nodeIndex % Math.max(1, hosts.length)];
@@ -248,7 +248,7 @@ function deployment(namespace: string): Deployment {
   };
 }
 
-function service(namespace: string): Service {
+function buildService(namespace: string): Service {
   return {
     apiVersion: 'v1',
     kind: 'Service',

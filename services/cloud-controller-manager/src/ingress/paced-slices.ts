@@ -36,9 +36,9 @@ export class PacedSlices {
     this.#slices.handle({ changed, deleted: changed });
   }
 
-  /** `service` is `NAMESPACE/NAME`. */
-  get(service: string): readonly EndpointSlice[] {
-    return (this.#snapshot ?? this.#index).get(service) ?? [];
+  /** `serviceKey` is `NAMESPACE/NAME`. */
+  get(serviceKey: string): readonly EndpointSlice[] {
+    return (this.#snapshot ?? this.#index).get(serviceKey) ?? [];
   }
 
   stop(): void {
@@ -46,7 +46,7 @@ export class PacedSlices {
   }
 
   #takeSnapshot(): Snapshot {
-    const services = this.#slices.list().map(serviceOf);
-    return new Map(services.map((service) => [service, [...this.#index.get(service)]]));
+    const serviceKeys = this.#slices.list().map(serviceOf);
+    return new Map(serviceKeys.map((serviceKey) => [serviceKey, [...this.#index.get(serviceKey)]]));
   }
 }

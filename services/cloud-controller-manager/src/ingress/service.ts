@@ -48,7 +48,7 @@ export async function publishServer(
   server: ServerAddress,
   callContext: CallContext,
 ): Promise<void> {
-  if (existingService === undefined) await client.for<Service>(serviceKind).create(service(), callContext);
+  if (existingService === undefined) await client.for<Service>(serviceKind).create(buildService(), callContext);
   const slices = client.for<EndpointSlice>(endpointSliceKind);
   const desiredSlice = slice(server);
   try {
@@ -102,7 +102,7 @@ export async function withdrawServer(client: Client, callContext: CallContext): 
     }
 }
 
-function service(): Service {
+function buildService(): Service {
   return {
     apiVersion: 'v1',
     kind: 'Service',

@@ -122,16 +122,16 @@ function answerTargets(
   }
   if (type !== 'SRV') return noData;
   const weight = Math.max(1, Math.floor(100 / targets.length));
-  const services = new Map<string, ResourceRecord>();
+  const srvRecords = new Map<string, ResourceRecord>();
   const hosts = new Map<string, ResourceRecord>();
   for (const { labels: labels, address, port } of targets) {
     if (port === undefined) continue;
     const target = isIP(address) === 0 ? address : `${labels.join('.')}.svc.${zone}`;
     const data = { priority: 0, weight, port, target };
-    services.set(`${target} ${port}`, { type: 'SRV', name, ttl: ttlSeconds, data });
+    srvRecords.set(`${target} ${port}`, { type: 'SRV', name, ttl: ttlSeconds, data });
     for (const host of addressRecord(target, address)) hosts.set(`${target} ${address}`, host);
   }
-  return records([...services.values()], [...hosts.values()]);
+  return records([...srvRecords.values()], [...hosts.values()]);
 }
 
 /**

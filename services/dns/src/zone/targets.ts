@@ -79,13 +79,13 @@ function normalizeDomain(text: string): string | undefined {
 }
 
 function clusterIpTargets(
-  service: Service,
+  serviceLabels: Service,
   requested: PortName | undefined,
   labels: readonly string[],
 ): Target[] {
-  return (service.spec?.ports ?? [])
+  return (serviceLabels.spec?.ports ?? [])
     .filter((port) => isRequested(port, requested))
-    .flatMap(({ port }) => clusterIpsOf(service).map((address) => ({ labels, address, port })));
+    .flatMap(({ port }) => clusterIpsOf(serviceLabels).map((address) => ({ labels, address, port })));
 }
 
 function sliceTargets(

@@ -128,7 +128,7 @@ function clusterEvidenceFrom(
   const { folder, gaps, sources } = context;
   return async (period) => ({
     services: [],
-    ...(await otherRecorders.find((recorder) => recorder.services)?.services?.(period)),
+    ...(await otherRecorders.find((recorder) => recorder.readServiceMeasurements)?.readServiceMeasurements?.(period)),
     gaps: await gaps.find({ sinceMs: period.sinceMs }, ({ lane }) => lane === 'steps'),
     notStoringSinceMs: folder.notStoringSinceMs(),
     recordingSinceMs: folder.createdMs,

@@ -116,7 +116,7 @@ export async function recordServices(
         return traffic.of(readString(fields, 'service') ?? '');
       },
     },
-    services: async (period) => measurementsIn(period, { endpoints, backends, connections }),
+    readServiceMeasurements: async (period) => measurementsIn(period, { endpoints, backends, connections }),
     close: () => feeding.then(() => reachability.ended),
   };
 }

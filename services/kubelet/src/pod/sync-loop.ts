@@ -72,7 +72,7 @@ export class PodSyncLoop {
   readonly manager: PodManager;
   readonly #options: PodSyncLoopOptions;
   readonly #podInformer: Informer<Pod>;
-  readonly #services: Informer<Service>;
+  readonly #serviceInformer: Informer<Service>;
   readonly #queue: WorkQueue;
   readonly #staticPods: StaticPods;
   readonly #nodeLogs: NodeLogs | undefined;
@@ -92,9 +92,9 @@ export class PodSyncLoop {
       log,
       fieldSelector: `spec.nodeName=${nodeName}`,
     });
-    this.#services = new Informer<Service>(client, serviceKind, { world, log });
+    this.#serviceInformer = new Informer<Service>(client, serviceKind, { world, log });
     this.#queue = new WorkQueue(world);
-    const [pods, services, queue] = [this.#podInformer, this.#services, this.#queue];
+    const [pods, services, queue] = [this.#podInformer, this.#serviceInformer, this.#queue];
     const changed = (key: string) => queue.add(key);
     this.#staticPods = new StaticPods({ ...options, directory: options.manifestDirectory, pods, changed });
     this.manager = new PodManager({ ...options, pods: this.#staticPods, services, queue });
@@ -112,11 +112,11 @@ export class PodSyncLoop {
   }
 
   get synced(): boolean {
-    return this.#podInformer.synced && this.#services.synced;
+    return this.#podInformer.synced && this.#serviceInformer.synced;
   }
 
   inspection(): WireService {
-    return inspectionService(this.#options, (key) => this.#services.get(key));
+    return inspectionService(this.#options, (key) => this.#serviceInformer.get(key));
   }
 
   /** The pods as read from the API. */
@@ -146,9 +146,9 @@ export class PodSyncLoop {
     const { world, log, runtime, tracer } = this.#options;
     const traced = tracer === undefined ? {} : { tracer };
     this.#podInformer.start();
-    this.#services.start();
+    this.#serviceInformer.start();
     this.#staticPods.start();
-    void Promise.all([this.#podInformer.whenSynced(), this.#services.whenSynced()]).then(async () => {
+    void Promise.all([this.#podInformer.whenSynced(), this.#serviceInformer.whenSynced()]).then(async () => {
       for (const { namespace, name } of await runtime.ListPodSandbox())
         this.#queue.add(`${namespace}/${name}`);
     });
@@ -173,7 +173,7 @@ export class PodSyncLoop {
     this.#timer?.cancel();
     this.#queue.stop();
     this.#podInformer.stop();
-    this.#services.stop();
+    this.#serviceInformer.stop();
     this.#staticPods.stop();
     return this.manager.close();
   }

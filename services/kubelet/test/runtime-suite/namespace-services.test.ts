@@ -20,7 +20,7 @@ import {
   killHosts,
   networkOf,
   makeNode,
-  service,
+  makeService,
   slice,
   startHost,
   startMachine,
@@ -57,7 +57,7 @@ interface Addresses {
   readonly family: 'IPv4' | 'IPv6';
   /** Converts the IPv4 address of a node or pod to its address in this family. */
   readonly of: (address: string) => string;
-  readonly service: string;
+  readonly clusterIp: string;
   readonly outside: string;
   readonly external: string;
   readonly balancer: string;
@@ -67,7 +67,7 @@ interface Addresses {
 const ipv4: Addresses = {
   family: 'IPv4',
   of: (address) => address,
-  service: '10.95.0.1',
+  clusterIp: '10.95.0.1',
   outside: '203.0.113.2',
   external: '198.51.100.1',
   balancer: '198.51.100.2',
@@ -76,7 +76,7 @@ const ipv4: Addresses = {
 const ipv6: Addresses = {
   family: 'IPv6',
   of: ipv6Of,
-  service: 'fd00:95::1',
+  clusterIp: 'fd00:95::1',
   outside: 'fd00:203::2',
   external: '2001:db8::1',
   balancer: '2001:db8::2',
@@ -94,7 +94,7 @@ async function startSharedMachine(t: Test) {
   const networks = [networkOf(1, serviceCidr), networkOf(2, serviceCidr)] as const;
   for (const network of networks) await setUpPodNetwork(machine.world, network);
   // kube-proxy sets the IPv6 addresses of Services on an interface (services/kube-proxy/src/addresses.ts).
-  await runScript(machine.world, 'ip addr add "$1/128" dev lo nodad', [ipv6.service]);
+  await runScript(machine.world, 'ip addr add "$1/128" dev lo nodad', [ipv6.clusterIp]);
   const [a, b, c] = await Promise.all([
     startPod(machine, networks[0], 11),
     startPod(machine, networks[0], 12),
@@ -160,9 +160,9 @@ async function testSharedMachine(t: Test): Promise<void> {
   const { machine, b, apply, networks, stop } = lab;
 
   await t.test('rules that another program removes are restored', async (t) => {
-    await apply([service('web', { clusterIP: ipv4.service })], { web: [ipA] });
+    await apply([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
     await runScript(machine.world, 'nft flush ruleset');
-    const response = () => b.request(hostPort(ipv4.service, 80), shortWait);
+    const response = () => b.request(hostPort(ipv4.clusterIp, 80), shortWait);
     const expected = `${ipA} ${ipB}`;
     for (let attempt = 0; attempt < 200 && (await response()) !== expected; attempt += 1)
       await world.timers.sleep(100);
@@ -180,8 +180,8 @@ async function testSharedMachine(t: Test): Promise<void> {
 async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void> {
   const { machine, a, b, c, outside, apply } = lab;
   const { family, of } = addresses;
-  const web = service('web', { clusterIP: addresses.service, type: 'NodePort', ports: nodePorts });
-  const serviceAddress = hostPort(addresses.service, 80);
+  const web = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
+  const serviceAddress = hostPort(addresses.clusterIp, 80);
   const [nodePort1, nodePort2] = ['10.94.1.1', '10.94.2.1'].map((address) =>
     hostPort(of(address), 30_080),
   ) as [string, string];
@@ -214,7 +214,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   });
 
   await t.test('traffic policy Local: each node has its own rules', async (t) => {
-    const local = service('web', {
+    const local = makeService('web', {
       ...web.spec,
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
@@ -228,7 +228,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   });
 
   await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
-    const sticky = service('web', { ...web.spec, sessionAffinity: 'ClientIP' });
+    const sticky = makeService('web', { ...web.spec, sessionAffinity: 'ClientIP' });
     await apply([sticky], { web: [ipA, ipC] });
     const firstResponse = await b.request(serviceAddress);
     for (let attempt = 0; attempt < 12; attempt += 1) t.equal(await b.request(serviceAddress), firstResponse);
@@ -248,10 +248,10 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   });
 
   await t.test('loadBalancerSourceRanges and externalIPs', async (t) => {
-    const balancer = service(
+    const balancer = makeService(
       'web',
       {
-        clusterIP: addresses.service,
+        clusterIP: addresses.clusterIp,
         type: 'LoadBalancer',
         externalIPs: [addresses.external],
         loadBalancerSourceRanges: [addresses.cluster],
@@ -332,7 +332,7 @@ async function testTwoMachines(t: Test): Promise<void> {
     proxy.apply(
       {
         services: [
-          service('web', { clusterIP: '10.95.0.1', type: 'NodePort', ports, externalTrafficPolicy: policy }),
+          makeService('web', { clusterIP: '10.95.0.1', type: 'NodePort', ports, externalTrafficPolicy: policy }),
         ],
         slices: [slice('web', endpoints)],
       },

@@ -19,7 +19,7 @@ const dnsConfig: DnsConfig = {
   searches: ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local', 'lan'],
   options: ['ndots:5'],
 };
-const servers = { service: ['10.96.0.10'], endpoints: ['127.0.0.1:10053'] };
+const servers = { serviceIps: ['10.96.0.10'], endpoints: ['127.0.0.1:10053'] };
 
 function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
   const namespaceOptions = { pid: 'CONTAINER', ipc: 'POD', userns: 'NODE' } as const;
@@ -55,7 +55,7 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
 });
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
-  const dnsSetup = new PodDnsSetup(world, { service: [], endpoints: [] });
+  const dnsSetup = new PodDnsSetup(world, { serviceIps: [], endpoints: [] });
   t.strictSame(await dnsSetup.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
 });
 

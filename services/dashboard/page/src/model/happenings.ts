@@ -103,7 +103,7 @@ export class ActivityLog {
   }
 
   /** Reports the Services that have lost or regained their ready endpoints since the last call. */
-  services(serving: ReadonlyMap<string, boolean>, atMs: number): void {
+  recordServices(serving: ReadonlyMap<string, boolean>, atMs: number): void {
     for (const [service, served] of this.#serving) {
       const [name, serves, sinceMs] = [
         `Service ${service}`,

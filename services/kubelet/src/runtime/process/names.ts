@@ -7,7 +7,7 @@ import { writeScratch } from './files.js';
 /** The DNS servers of the cluster. */
 export interface DnsServers {
   /** Addresses of the Service `kube-dns`, with port 53. */
-  readonly service: readonly string[];
+  readonly serviceIps: readonly string[];
   /** `HOST:PORT` of that Service's endpoints, for machines where kube-proxy may not listen on port 53. */
   readonly endpoints: MayChange<readonly string[]>;
 }
@@ -54,9 +54,9 @@ export class PodDnsSetup {
 
   /** Returns the KUBELAB_DNS environment variable, or nothing if the pod does not use cluster DNS. */
   variables({ linux }: PodSandbox): Readonly<Record<string, string>> {
-    const { service, endpoints } = this.#servers;
+    const { serviceIps, endpoints } = this.#servers;
     const { servers = [], searches, options } = linux?.dnsConfig ?? {};
-    if (!servers.some((server) => service.includes(server))) return {};
+    if (!servers.some((server) => serviceIps.includes(server))) return {};
     const allServers = [...servers, ...currentOf(endpoints)];
     return { KUBELAB_DNS: JSON.stringify({ servers: allServers, searches, options }) };
   }
@@ -75,7 +75,7 @@ export class PodDnsSetup {
    * resolv.conf would be useless.
    */
   #mayBind(): Promise<boolean> {
-    this.#canBind ??= this.#servers.service.length === 0 ? Promise.resolve(false) : this.#tryBind();
+    this.#canBind ??= this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBind();
     return this.#canBind;
   }
 

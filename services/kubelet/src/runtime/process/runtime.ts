@@ -97,7 +97,7 @@ export class ProcessRuntime implements ContainerRuntime {
       node: options.nodePath,
     });
     this.#logs = options.shared?.logs ?? new LogWriterProcess(options);
-    this.#dns = new PodDnsSetup(options.world, options.dns ?? { service: [], endpoints: [] });
+    this.#dns = new PodDnsSetup(options.world, options.dns ?? { serviceIps: [], endpoints: [] });
     this.#inventory = new Inventory(options, (id, file) => this.#observe(id, file));
   }
 

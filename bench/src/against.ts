@@ -72,13 +72,13 @@ function chooseParts(only: string | undefined): Benchmark[] {
  */
 export async function benchAgainst(options: Options): Promise<void> {
   const { root, commit, rounds, json } = options;
-  const chosen = chooseParts(options.only);
+  const selectedBenchmarks = chooseParts(options.only);
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-against-'));
   try {
     cloneCommit({ root, commit, folder });
     const currentResults: Metrics[] = [];
     const baselineResults: Metrics[] = [];
-    for (const prepare of chosen) {
+    for (const prepare of selectedBenchmarks) {
       const sides = [
         { measure: await prepare(root, options), results: currentResults },
         { measure: await prepare(folder, options), results: baselineResults },

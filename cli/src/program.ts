@@ -31,7 +31,7 @@ export function createProgram(baseHost: CommandHost, exit: (code: number) => voi
     // Usage errors exit with 2, like every UsageError about arguments.
     .exitOverride(({ exitCode: code }) => exit(code === 0 ? 0 : 2));
   let exitCode = 0;
-  const data = () => chosenDirectory(baseHost, program.opts());
+  const data = () => resolveDataDirectory(baseHost, program.opts());
   const host = withHints(baseHost, data);
   const withCode = async (work: Promise<number>) => {
     exitCode = await work;
@@ -65,7 +65,7 @@ interface ClusterChoice {
   readonly name?: string;
 }
 
-function chosenDirectory(host: CommandHost, { data, name }: ClusterChoice): string {
+function resolveDataDirectory(host: CommandHost, { data, name }: ClusterChoice): string {
   if (name === undefined) return data === undefined ? host.dataDirectory : host.resolvePath(data);
   if (data === stateDirectory)
     throw new UsageError('in docker compose, COMPOSE_PROJECT_NAME selects the cluster instead of --name', 2);
@@ -78,7 +78,7 @@ function chosenDirectory(host: CommandHost, { data, name }: ClusterChoice): stri
 /** Adds helpful commands to an error, for example if the user may have selected the wrong cluster. */
 async function withRemedies(host: CommandHost, choice: ClusterChoice, cause: unknown): Promise<unknown> {
   const isValid = choice.name === undefined || (choice.data === undefined && isClusterName(choice.name));
-  const directory = isValid ? chosenDirectory(host, choice) : host.dataDirectory;
+  const directory = isValid ? resolveDataDirectory(host, choice) : host.dataDirectory;
   const hasContainers =
     directory === stateDirectory || (await host.world.disk.exists(clusterPaths(directory).compose));
   const isArgumentError = cause instanceof UsageError && cause.exitCode === 2;

@@ -27,7 +27,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { parse } from 'yaml';
 import { adaptQuotedCommands, withWrapper } from '../src/cluster/data-directory.js';
-import { chosenCluster } from '../src/cluster/running-cluster.js';
+import { selectCluster } from '../src/cluster/running-cluster.js';
 import { shellPathOnHost } from '../src/features/access/machine-paths.js';
 
 t.setTimeout(120_000);
@@ -149,7 +149,7 @@ t.test('commands prefer a running cluster (processes first), then the one starte
   await writeCluster(world, { ...(await loadCluster(`${out}/compose`)).cluster, published, startedAtMs: 2 });
   const chosen = async (startedAtMs: number) => {
     await writeCluster(world, { ...processes, port, startedAtMs });
-    return (await chosenCluster(world, out))?.cluster.containers === true ? 'compose' : 'processes';
+    return (await selectCluster(world, out))?.cluster.containers === true ? 'compose' : 'processes';
   };
   t.equal(await chosen(1), 'processes', 'both run');
   t.match(await kubelab(out, 'clusters'), /running +https:\/\/127.0.0.1:26443 +2 +\S+out\/compose\n/);

@@ -90,8 +90,8 @@ t.test(
       `--kubeconfig=${tempDirectory}/kubeconfig`,
       `--nodes-folder=${tempDirectory}/nodes`,
     ];
-    const runtimeAfter = async (chosen: string) => {
-      await kubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...flags, `--runtime=${chosen}`);
+    const runtimeAfter = async (runtimeFlag: string) => {
+      await kubelab('--data', `${tempDirectory}/state`, 'set-up-containers', ...flags, `--runtime=${runtimeFlag}`);
       return readFileSync(`${tempDirectory}/nodes/runtime`, 'utf8').trim();
     };
     t.equal(await runtimeAfter(''), 'namespace');

@@ -61,16 +61,16 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
 });
 
 t.test("a headless Service is chosen as the client's Service only if no other one matches", async (t) => {
-  const chosen = async (...clusterIps: string[]) => {
+  const chosenService = async (...clusterIps: string[]) => {
     const objects = clusterIps.map((clusterIP, index) =>
       makeObject(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
     );
     return (await inSession({ objects }, (session) => findService(session, makePod('web-0', 'web') as Pod)))
       ?.service;
   };
-  t.equal(await chosen('None', '10.0.0.1'), 'default/s1');
-  t.equal(await chosen('None'), 'default/s0');
-  t.equal(await chosen('10.0.0.1', '10.0.0.2'), undefined);
+  t.equal(await chosenService('None', '10.0.0.1'), 'default/s1');
+  t.equal(await chosenService('None'), 'default/s0');
+  t.equal(await chosenService('10.0.0.1', '10.0.0.2'), undefined);
 });
 
 t.test('a setup Job counts as successful only if its completion was observed', async (t) => {

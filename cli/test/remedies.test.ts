@@ -39,8 +39,8 @@ const remedies = (overrides: StatusOverrides): string[] => remediesOf(statuses(o
 const commands = (overrides: StatusOverrides): string[][] =>
   remedies(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
-const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...chosen: string[]): StatusOverrides =>
-  Object.fromEntries(chosen.map((name) => [name, { needsDocker: dockerAdvice(name, how, componentNames) }]));
+const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...failedNames: string[]): StatusOverrides =>
+  Object.fromEntries(failedNames.map((name) => [name, { needsDocker: dockerAdvice(name, how, componentNames) }]));
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
   t.strictSame(remedies({}), []);

@@ -62,11 +62,11 @@ function chooseScenarios(
   const matches = (area: string, name: string) =>
     selectors.length === 0 ||
     selectors.some((selector) => (Object.hasOwn(areas, selector) ? selector === area : name.includes(selector)));
-  const chosen = Object.entries(gates ? { gates: gateScenarios } : areas)
+  const chosenScenarios = Object.entries(gates ? { gates: gateScenarios } : areas)
     .flatMap(([area, scenarios]) => scenarios.filter(({ name }) => matches(area, name)))
     .filter(({ slow, alone }) => !brief || !(slow || alone));
-  if (chosen.length === 0) throw new Error(`no scenario matches '${selectors.join(' ')}'`);
-  return chosen;
+  if (chosenScenarios.length === 0) throw new Error(`no scenario matches '${selectors.join(' ')}'`);
+  return chosenScenarios;
 }
 
 function chooseSubjects(selectors: readonly string[]): readonly Subject[] {

@@ -92,12 +92,12 @@ if (!Number.isInteger(jobs) || jobs < 1 || jobs > 64)
 if (values.output !== undefined && !json) exitWithUsageError(`-o must be json, not ${values.output}`);
 if (values.area !== undefined && !areas.includes(values.area))
   exitWithUsageError(`there is no area '${values.area}'; there are: ${areas.join(', ')}`);
-const chosen = behaviours.filter(
+const selectedChecks = behaviours.filter(
   ({ area, title }) =>
     (values.area === undefined || area === values.area) &&
     (titleFilters.length === 0 || titleFilters.some((word) => title.toLowerCase().includes(word))),
 );
-if (chosen.length === 0) exitWithUsageError(`no check has ${positionals.join(' or ')} in its title`);
+if (selectedChecks.length === 0) exitWithUsageError(`no check has ${positionals.join(' or ')} in its title`);
 
 const startedMs = performance.now();
 const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
@@ -105,7 +105,7 @@ const startsClusters = kubeconfig === undefined || kubeconfig === '';
 if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
 else
   process.exitCode = finish(
-    startsClusters ? await runOnTemporaryClusters() : await check(kubeconfig, chosen),
+    startsClusters ? await runOnTemporaryClusters() : await check(kubeconfig, selectedChecks),
   );
 
 function recordedOutcomes(): Outcome[] {
@@ -131,12 +131,12 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
  * cluster.
  */
 async function runOnTemporaryClusters(): Promise<Result> {
-  const containerOutcomes = await runInContainers(chosen.filter(wantsContainers));
-  const remainingChecks = chosen.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
+  const containerOutcomes = await runInContainers(selectedChecks.filter(wantsContainers));
+  const remainingChecks = selectedChecks.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
   const { version, outcomes } = await check(cluster.kubeconfig.path, remainingChecks).finally(() => cluster.stop());
   const allOutcomes = [...containerOutcomes, ...outcomes];
-  return { version, outcomes: chosen.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []) };
+  return { version, outcomes: selectedChecks.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []) };
 }
 
 /** Returns no outcomes if this machine cannot run containers. */
@@ -175,8 +175,8 @@ async function check(kubeconfigPath: string, selected: readonly Behaviour[]): Pr
  * exit code.
  */
 async function checkKubernetes(kubeconfigPath: string): Promise<number> {
-  const { version, outcomes } = await check(kubeconfigPath, chosen);
-  if (chosen.length === behaviours.length)
+  const { version, outcomes } = await check(kubeconfigPath, selectedChecks);
+  if (selectedChecks.length === behaviours.length)
     writeFileSync(
       join(root, 'docs/design/conformance-kubernetes.md'),
       kubernetesRecordText(outcomes, version),
@@ -211,8 +211,8 @@ function finish({ version, outcomes }: Result): number {
 }
 
 function show({ area, title, state, note, tookMs }: Outcome): void {
-  if (state === 'passes' && chosen.length > 40) return;
-  if (state === 'not run' && chosen.length > 40) return;
+  if (state === 'passes' && selectedChecks.length > 40) return;
+  if (state === 'not run' && selectedChecks.length > 40) return;
   const time = tookMs === 0 ? '' : ` (${(tookMs / 1000).toFixed(1)} s)`;
   print(`${state.padEnd(10)} ${area}: ${title}${time}${note === '' ? '' : `\n        ${note}`}`);
 }

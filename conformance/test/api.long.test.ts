@@ -15,9 +15,9 @@ t.test('conformance checks that need no nodes have the results recorded in recor
   t.teardown(() => cluster.stop());
   const connection = await Connection.open(cluster.kubeconfig.path);
   t.teardown(() => connection.close());
-  const chosen = behaviours.filter(({ needs }) => needs.every((need) => need === 'webhooks'));
+  const apiChecks = behaviours.filter(({ needs }) => needs.every((need) => need === 'webhooks'));
   const facts = await detectClusterFacts(connection, { slow: false });
-  const outcomes = await runBehaviours(connection, facts, chosen, {
+  const outcomes = await runBehaviours(connection, facts, apiChecks, {
     jobs: 4,
     runId: 'test',
     report: () => undefined,

@@ -37,9 +37,9 @@ const faults: readonly {
  * A brief run tests only `stop` here. `faultObjectsTest` also injects every kind of fault, and the test of
  * the guided tour covers the kill, pause and partition commands.
  */
-const chosen = faults.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
+const selectedFaults = faults.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
 
-const commandTests = chosen.map(
+const commandTests = selectedFaults.map(
   ({ args, text, needsHealing }): ClusterTest => ({
     title: `chaos inject ${args.join(' ')}`,
     run: async (t, cluster) => {

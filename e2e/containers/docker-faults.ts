@@ -161,17 +161,17 @@ const everyKind = victimGroups.map(
   (group, index): ClusterTest => ({
     title: `Docker's faults on ${group.map(({ target }) => target).join(', ')}, under load`,
     run: async (t, cluster) => {
-      const chosen: ResolvedVictim[] = [];
+      const resolvedVictims: ResolvedVictim[] = [];
       for (const victim of group)
-        chosen.push({
+        resolvedVictims.push({
           ...victim,
           service: isRole(victim) ? await holderOf(cluster, victim.target) : victim.target,
         });
-      const hits = (name: string) => chosen.some(({ service }) => service === name);
+      const hits = (name: string) => resolvedVictims.some(({ service }) => service === name);
       const { writes, requests } = startLoad(cluster, `w${index}`);
       t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
       const outages: string[] = [];
-      for (const { title, harm, heal } of await dockerFaultsFor(cluster, chosen)) {
+      for (const { title, harm, heal } of await dockerFaultsFor(cluster, resolvedVictims)) {
         await harm();
         const injectedMs = performance.now();
         // endpoint-0 and load-balancer-0 hold the published ports and have no standby, so an outage is
@@ -179,7 +179,7 @@ const everyKind = victimGroups.map(
         if (!hits('endpoint-0')) await untilResumed(`after ${title}, writes`, writes, injectedMs);
         if (!hits('load-balancer-0')) await untilResumed(`after ${title}, requests`, requests, injectedMs);
         // Lease takeover is checked only after a kill: a hung holder takes 15 s, and sim/test covers that.
-        for (const { target, service } of chosen.filter(isRole))
+        for (const { target, service } of resolvedVictims.filter(isRole))
           if ((title === 'kill' || target === 'leader') && title !== 'restart')
             await untilTakenOver(cluster, target, service);
         await heal();

@@ -73,9 +73,9 @@ function rowsOf({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixR
       name: `${verb}-${kind}-${extent}`,
       inject: async (cluster) => {
         const one = role ? [(await cluster.kubelab('which', role)).trim()] : services.slice(0, 1);
-        const chosen = extent === 'all' ? services : one;
-        const subjects = chosen.map((service) => `component/${service.replace('machine', 'node')}`);
-        return { subjects, heal: await act(cluster, chosen) };
+        const targets = extent === 'all' ? services : one;
+        const subjects = targets.map((service) => `component/${service.replace('machine', 'node')}`);
+        return { subjects, heal: await act(cluster, targets) };
       },
     })),
   );

@@ -25,16 +25,16 @@ export async function verifyTranscripts(options: {
   const { transcripts, kubectls } = options;
   const supportedKubectls = findKubectls().filter((path) => kubectlMinor(path) <= newestMinor);
   const older = supportedKubectls.slice(0, -1).filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
-  const chosen = kubectls === 'newest' ? supportedKubectls.slice(-1) : older;
+  const selectedKubectls = kubectls === 'newest' ? supportedKubectls.slice(-1) : older;
   const requirement = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
   skipFileIf(missingKubectl());
-  skipFileIf(chosen.length === 0 ? `needs ${requirement} on PATH or in KUBECTL_DIRS` : undefined);
+  skipFileIf(selectedKubectls.length === 0 ? `needs ${requirement} on PATH or in KUBECTL_DIRS` : undefined);
   const cluster = embeddedCluster({ nodes: 2 });
   t.teardown(() => cluster.remove());
   await t.test('the cluster starts', () => cluster.up());
   if (kubectls === 'older') t.jobs = 2;
   for (const name of transcripts)
-    for (const path of chosen)
+    for (const path of selectedKubectls)
       t.test(`${name}, by kubectl 1.${kubectlMinor(path)}`, { buffered: kubectls === 'older' }, async (t) => {
         const namespace = `${name}-${kubectlMinor(path)}`;
         const shell = transcriptShell({ path, kubeconfig: cluster.kubeconfig, namespace });

@@ -18,7 +18,7 @@ import { briefNames, describe, type System, systems } from './table.js';
 const sessionSeconds = 600;
 const requestedNames = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
 const selectedNames = requestedNames.length === 0 && isBrief ? briefNames : requestedNames;
-const chosen = systems.filter(({ name }) => selectedNames.length === 0 || selectedNames.includes(name));
+const selectedSystems = systems.filter(({ name }) => selectedNames.length === 0 || selectedNames.includes(name));
 const unknown = selectedNames.filter((name) => !systems.some((system) => system.name === name));
 if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);
 
@@ -36,7 +36,7 @@ t.before(async () => {
   mkdirSync(supplies);
   copyFileSync(kubectl, join(supplies, 'kubectl'));
   await packKubelab(join(supplies, 'kubelab.tgz'));
-  const applications = chosen.some(({ hasApplications }) => hasApplications) ? applicationImages() : {};
+  const applications = selectedSystems.some(({ hasApplications }) => hasApplications) ? applicationImages() : {};
   writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...applications });
 });
 
@@ -50,7 +50,7 @@ function sessionArguments(system: System, root: string): string[] {
   return [...enter, system.traits.join(' '), 'env', '-i', ...env, ...session];
 }
 
-for (const system of chosen)
+for (const system of selectedSystems)
   t.test(describe(system), { timeout: 0 }, async (t) => {
     const root = join(directory, system.name);
     t.teardown(() => rmSync(root, { recursive: true, force: true }));

@@ -8,8 +8,8 @@ import { bootGuest, type Shell } from './guest.js';
 import { checkAppArmorProfile, checkPods, shellHelpers } from './pod-checks.js';
 
 const scenarios = { compose, rootless };
-const chosen = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
-if (!chosen.every((name) => Object.hasOwn(scenarios, name))) {
+const selectedScenarios = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
+if (!selectedScenarios.every((name) => Object.hasOwn(scenarios, name))) {
   throw new Error(`the scenarios are ${Object.keys(scenarios).join(', ')}`);
 }
 
@@ -71,7 +71,7 @@ t.test(
 );
 
 for (const [name, scenario] of Object.entries(scenarios)) {
-  if (chosen.length === 0 || chosen.includes(name)) t.test(name, { timeout: 0 }, scenario);
+  if (selectedScenarios.length === 0 || selectedScenarios.includes(name)) t.test(name, { timeout: 0 }, scenario);
 }
 
 t.test('AppArmor denied nothing', async (t) => {

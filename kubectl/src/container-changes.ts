@@ -29,9 +29,9 @@ export async function changeContainers(
   refuseAllWithSelector(session);
   const globParts = (session.args.allValues('containers').at(-1) ?? '*').split('*');
   const pattern = new RegExp(`^${globParts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
-  const chosen = await readSelectedObjects(session, { objectArgs });
+  const selectedObjects = await readSelectedObjects(session, { objectArgs });
   if (session.errors.length > 0) return;
-  await session.each(chosen, async (target) => {
+  await session.each(selectedObjects, async (target) => {
     const { kind, object } = target;
     const desired = deepClone(session.recorded(object));
     const { containers, initContainers } = podSpecOf({ kind, object: desired });

@@ -75,8 +75,8 @@ export async function resolvePods(
  * its first container.
  */
 export function containerOf(session: Session, pod: Pod): string {
-  const chosen = session.args.text('container');
-  if (chosen !== undefined) return chosen;
+  const requestedName = session.args.text('container');
+  if (requestedName !== undefined) return requestedName;
   const { containers = [], initContainers = [] } = pod.spec ?? {};
   const annotated = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
   if (annotated && [...containers, ...initContainers].some(({ name }) => name === annotated))

@@ -40,12 +40,12 @@ export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
   const validFilters: readonly string[] = [...benchmarks, ...sources];
   if (!filters.every((name) => validFilters.includes(name))) throw new Error(`--only takes ${validFilters.join(', ')}`);
-  const chosen = <T extends string>(choices: readonly T[], defaults = choices): readonly T[] =>
+  const selectByFilter = <T extends string>(choices: readonly T[], defaults = choices): readonly T[] =>
     choices.some((name) => filters.includes(name)) ? choices.filter((name) => filters.includes(name)) : defaults;
-  const rows = await withBenchImage({ ...options, sources: chosen(sources) }, async (image) => {
+  const rows = await withBenchImage({ ...options, sources: selectByFilter(sources) }, async (image) => {
     try {
       const candidates: Candidate[] = [];
-      for (const benchmark of chosen(benchmarks, ['first-use', 'rerun']))
+      for (const benchmark of selectByFilter(benchmarks, ['first-use', 'rerun']))
         candidates.push(...(await candidatesOf(benchmark, image, options)));
       return await measureAlternately(candidates, options.rounds);
     } finally {

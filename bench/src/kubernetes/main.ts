@@ -23,12 +23,12 @@ const suites = { apiserver: apiserverSuite, 'control plane': controlPlaneSuite }
 
 /** Measures kubelab and Kubernetes alternately, and prints how many times better kubelab is. */
 export async function benchKubernetes(options: Options): Promise<void> {
-  const chosen = Object.entries(suites).filter(([name]) => name.includes(options.only ?? ''));
-  if (chosen.length === 0) throw new Error('--only must be apiserver or plane');
+  const selectedSuites = Object.entries(suites).filter(([name]) => name.includes(options.only ?? ''));
+  if (selectedSuites.length === 0) throw new Error('--only must be apiserver or plane');
   const kubeApiserver = options.kubeApiserver ?? (await kubernetesProgram('kube-apiserver'));
   const ours: Measurement[] = [];
   const theirs: Measurement[] = [];
-  for (const [, suite] of chosen)
+  for (const [, suite] of selectedSuites)
     for (let round = 0; round < options.rounds; round += 1) {
       ours.push(...(await measure(suite, { ...options, kubeApiserver: undefined })));
       theirs.push(...(await measure(suite, { ...options, kubeApiserver })));

@@ -52,8 +52,8 @@ export function benchShake(options: Options): void {
       return row;
     });
   const share = (isCorrect: boolean) => {
-    const chosen = rows.filter(({ variant }) => (variant === 'correct') === isCorrect);
-    return `${chosen.filter(({ findings }) => findings.length > 0).length} of ${chosen.length}`;
+    const matchingRows = rows.filter(({ variant }) => (variant === 'correct') === isCorrect);
+    return `${matchingRows.filter(({ findings }) => findings.length > 0).length} of ${matchingRows.length}`;
   };
   print(`mistakes found: ${share(false)}; searches of correct operators with a finding: ${share(true)}`);
   if (json) process.stdout.write(`${JSON.stringify({ ...machine(root), jobs: Number(jobs), rows })}\n`);

@@ -48,11 +48,11 @@ export abstract class BenchCluster {
   }
 
   async stop(signal: NodeJS.Signals = 'SIGTERM', ...memberIndexes: readonly number[]): Promise<void> {
-    const chosen = [...this.#processes].filter(
+    const selectedProcesses = [...this.#processes].filter(
       ([member]) => memberIndexes.length === 0 || memberIndexes.includes(member),
     );
     await Promise.all(
-      chosen.map(async ([member, child]) => {
+      selectedProcesses.map(async ([member, child]) => {
         this.#processes.delete(member);
         if (child.exitCode !== null || child.signalCode !== null) return;
         const exited = new Promise((resolve) => child.once('exit', resolve));

@@ -64,7 +64,7 @@ export async function runningInCompose(
  * compose cluster. The running cluster is chosen. If both run, it is the process cluster; if neither runs,
  * the one started last.
  */
-export async function chosenCluster(world: World, dataDirectory: string): Promise<KnownCluster | undefined> {
+export async function selectCluster(world: World, dataDirectory: string): Promise<KnownCluster | undefined> {
   const processes = await loadKnownCluster(world, dataDirectory);
   const compose = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
   if (processes === undefined || compose === undefined) return processes ?? compose;
@@ -73,9 +73,9 @@ export async function chosenCluster(world: World, dataDirectory: string): Promis
   return isLater || (await isRunning(world, compose)) ? compose : processes;
 }
 
-/** Like `chosenCluster`, but throws an error that explains how to create a cluster if there is none. */
+/** Like `selectCluster`, but throws an error that explains how to create a cluster if there is none. */
 export async function requireCluster(world: World, dataDirectory: string): Promise<KnownCluster> {
-  const knownCluster = await chosenCluster(world, dataDirectory);
+  const knownCluster = await selectCluster(world, dataDirectory);
   if (knownCluster !== undefined) return knownCluster;
   if (dataDirectory === stateDirectory) throw new UsageError(containersAreDown);
   throw new UsageError(

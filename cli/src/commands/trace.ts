@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { InvalidArgumentError } from 'commander';
 import type { ActionHost } from '../actions/action-host.js';
-import { chosenNamespace, namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
+import { resolveNamespace, namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 import { duration, wholeNumber } from '../host/option-values.js';
@@ -113,7 +113,7 @@ const addApply: AddCommand<ActionHost> = (command, host, getDataDirectory, withE
     )
     .action(async ({ filename: file, timeout, ...options }: ApplyOptions) => {
       const { traceApply } = host.actions ?? (await import('../actions/trace/trace-apply.js'));
-      const namespace = await chosenNamespace(host, getDataDirectory(), options.namespace);
+      const namespace = await resolveNamespace(host, getDataDirectory(), options.namespace);
       await withExitCode(
         traceApply(host, getDataDirectory(), { ...options, namespace, file, timeoutMs: timeout * 1_000 }),
       );

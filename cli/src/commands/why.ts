@@ -1,6 +1,6 @@
 import type { ActionHost } from '../actions/action-host.js';
 import type { WhyQuery } from '../actions/why/why-question.js';
-import { chosenNamespace } from '../features/kubeconfig/chosen-namespace.js';
+import { resolveNamespace } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
@@ -41,7 +41,7 @@ export const addWhy: AddCommand<ActionHost> = (program, host, getDataDirectory, 
     )
     .action(async (object: string | undefined, options: WhyCommandOptions) => {
       const { answerWhy } = host.actions ?? (await import('../actions/why/why-question.js'));
-      const namespace = await chosenNamespace(host, getDataDirectory(), options.namespace);
+      const namespace = await resolveNamespace(host, getDataDirectory(), options.namespace);
       const isNamespaceImplicit = options.namespace === undefined;
       await withExitCode(
         answerWhy(host, getDataDirectory(), { ...options, object, namespace, isNamespaceImplicit }),

@@ -228,7 +228,7 @@ export function flagCases(): Case[] {
           .map((second) => [first, second]),
       ),
     );
-    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosen) => lineOf(title, chosen));
+    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) => lineOf(title, chosenFlags));
   });
   return [...new Set(lines)].map(caseOf);
 }

@@ -108,9 +108,9 @@ function allocationLines(
   allocatable: Readonly<Record<string, string>>,
   nowMs: number,
 ): Lines {
-  const requestAndLimitCells = (chosen: readonly Pod[], resource: string) =>
+  const requestAndLimitCells = (countedPods: readonly Pod[], resource: string) =>
     (['requests', 'limits'] as const).map((which) => {
-      const sum = chosen.reduce(
+      const sum = countedPods.reduce(
         (total, { spec }) => addQuantities(total, (spec && podResources(spec, which)[resource]) ?? '0'),
         '0',
       );

@@ -70,8 +70,8 @@ export async function describeDeployment(
   const rolling = spec?.strategy?.rollingUpdate;
   const sets = await listOwned<ReplicaSet>(session, replicaSetKind, metadata);
   const isNew = (set: ReplicaSet) => revisionOf(set.metadata) === revisionOf(metadata);
-  const formatReplicaSets = (chosen: readonly ReplicaSet[]) =>
-    chosen
+  const formatReplicaSets = (listedSets: readonly ReplicaSet[]) =>
+    listedSets
       .map(
         (set) => `${set.metadata.name} (${set.status?.replicas ?? 0}/${set.spec?.replicas} replicas created)`,
       )

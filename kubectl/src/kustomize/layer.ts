@@ -125,14 +125,14 @@ export async function applyPatches({ session, resources, pathOf }: Layer, list: 
         group = '',
         version = '',
       } = requireKnownKeys(target ?? defaultTarget, 'group version kind name');
-      const chosen = resources
+      const matchingResources = resources
         .filter(
           ({ object }) =>
             object.apiVersion.startsWith(`${group}`) && object.apiVersion.endsWith(`${version}`),
         )
         .filter((other) => (!kind || other.object.kind === kind) && (!name || hasName(other, name)));
-      if (chosen.length === 0) throw new RefusedError(`a patch for ${kind} ${name}, which matches no object`);
-      for (const resource of chosen) patchResource(resource, patchDocument);
+      if (matchingResources.length === 0) throw new RefusedError(`a patch for ${kind} ${name}, which matches no object`);
+      for (const resource of matchingResources) patchResource(resource, patchDocument);
     }
   }
 }
@@ -173,11 +173,11 @@ export function setMetadata({ settings, resources }: Layer): void {
 
 export function setReplicasAndImages({ settings, resources }: Layer): void {
   for (const { name, count } of entries(settings.replicas, 'name count')) {
-    const chosen = resources.filter(
+    const matchingResources = resources.filter(
       (other) => /^(Deployment|StatefulSet|Replica)/.test(other.object.kind) && hasName(other, name),
     );
-    if (chosen.length === 0) throw new KubectlError(`no object with replicas has the name ${name}`);
-    for (const { object } of chosen) mergeAt(object, 'spec', { replicas: count });
+    if (matchingResources.length === 0) throw new KubectlError(`no object with replicas has the name ${name}`);
+    for (const { object } of matchingResources) mergeAt(object, 'spec', { replicas: count });
   }
   for (const entry of entries(settings.images, 'name newName newTag digest'))
     for (const { object } of resources) setImage(object, entry);

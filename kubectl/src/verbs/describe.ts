@@ -16,8 +16,8 @@ export const describe: Verb = {
   usage: '(TYPE [NAME_PREFIX] | TYPE/NAME... | -f FILE)',
   flags: [...selectorFlags, ...treeFlags, '-A, --all-namespaces', '--show-events'],
   async run(session) {
-    const chosen = await resolveTargets(session, { allowsBareType: true, trustsFiles: true });
-    const targets = chosen.map(({ manifest: _unused, ...target }) => target);
+    const resolvedTargets = await resolveTargets(session, { allowsBareType: true, trustsFiles: true });
+    const targets = resolvedTargets.map(({ manifest: _unused, ...target }) => target);
     const byPrefix = await prefixedObjects(session, targets);
     const objects = byPrefix.length > 0 ? byPrefix : await readObjects(session, targets);
     if (objects.length === 0) reportNoResources(session);

@@ -91,8 +91,8 @@ function containersOf(session: Session, pod: Pod): string[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const containerNames = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name);
   if (session.args.has('all-containers')) return containerNames;
-  const chosen = session.args.positionals[1] ?? containerOf(session, pod);
-  if (!containerNames.includes(chosen))
-    throw new KubectlError(`container ${chosen} is not valid for pod ${pod.metadata.name}`);
-  return [chosen];
+  const selectedName = session.args.positionals[1] ?? containerOf(session, pod);
+  if (!containerNames.includes(selectedName))
+    throw new KubectlError(`container ${selectedName} is not valid for pod ${pod.metadata.name}`);
+  return [selectedName];
 }

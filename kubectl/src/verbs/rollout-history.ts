@@ -18,14 +18,14 @@ export const rolloutHistory: Verb = {
       requireRollouts(workload, 'history viewer');
       const revisions = await revisionsOf(session, workload);
       const revisionNumber = session.args.integer('revision') ?? 0;
-      const chosen = revisions.find(({ number }) => number === revisionNumber);
-      if (revisionNumber !== 0 && revisions.length > 0 && !chosen)
+      const selectedRevision = revisions.find(({ number }) => number === revisionNumber);
+      if (revisionNumber !== 0 && revisions.length > 0 && !selectedRevision)
         throw new KubectlError('unable to find the specified revision');
       session.print(
         `${typeName(workload.kind)}/${workload.object.metadata.name} ${revisionNumber ? `with revision #${revisionNumber}` : ''}`,
       );
       if (revisions.length === 0) return session.print('No rollout history found.');
-      if (chosen) return session.print(`${flat(templateLines(templateOf(workload, chosen))).join('\n')}\n`);
+      if (selectedRevision) return session.print(`${flat(templateLines(templateOf(workload, selectedRevision))).join('\n')}\n`);
       session.print('REVISION  CHANGE-CAUSE');
       for (const { number, object } of revisions)
         session.print(

@@ -19,10 +19,10 @@ export const rolloutResume: Verb = {
 };
 
 async function setPaused(session: Session, paused: boolean): Promise<void> {
-  const chosen = await readSelectedObjects(session, { allowsBareType: true });
-  if (chosen.length === 0) reportNoResources(session);
+  const workloads = await readSelectedObjects(session, { allowsBareType: true });
+  if (workloads.length === 0) reportNoResources(session);
   if (!paused) session.shortenErrors();
-  await session.each(chosen, async (workload) => {
+  await session.each(workloads, async (workload) => {
     const { metadata, spec }: Deployment = workload.object;
     const errorPrefix = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
     if (workload.kind !== deploymentKind)

@@ -12,9 +12,9 @@ export const rolloutRestart: Verb = {
   usage: 'TYPE/NAME',
   flags: selectorFlags,
   async run(session) {
-    const chosen = await readSelectedObjects(session, { allowsBareType: true });
-    if (chosen.length === 0) reportNoResources(session);
-    await session.each(chosen, async (workload) => {
+    const workloads = await readSelectedObjects(session, { allowsBareType: true });
+    if (workloads.length === 0) reportNoResources(session);
+    await session.each(workloads, async (workload) => {
       const { metadata, spec }: Deployment = workload.object;
       const subject = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
       if (!hasRollouts(workload.kind)) throw new KubectlError(`${subject} restarting is not supported`);

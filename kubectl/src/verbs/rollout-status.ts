@@ -12,9 +12,9 @@ export const rolloutStatus: Verb = {
   flags: ['--timeout=DURATION', '-w, --watch', ...selectorFlags],
   async run(session) {
     const watches = session.args.has('watch', true);
-    const chosen = await readSelectedObjects(session, { allowsBareType: true });
-    if (chosen.length === 0) reportNoResources(session);
-    await session.each(chosen, async (workload) => {
+    const workloads = await readSelectedObjects(session, { allowsBareType: true });
+    if (workloads.length === 0) reportNoResources(session);
+    await session.each(workloads, async (workload) => {
       requireRollouts(workload, 'status viewer');
       let lastProgress = '';
       const isDone = await watchUntil(session, workload, deadlineOf(session), (object) => {

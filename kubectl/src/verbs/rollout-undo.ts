@@ -20,10 +20,10 @@ export const rolloutUndo: Verb = {
   flags: ['--to-revision=NUMBER', ...selectorFlags, ...writeFlags],
   fieldManager: 'kubectl',
   async run(session) {
-    const chosen = await readSelectedObjects(session, { allowsBareType: true });
+    const workloads = await readSelectedObjects(session, { allowsBareType: true });
     session.shortenErrors();
     const readErrors = session.errors.splice(0);
-    await session.each(chosen, async (workload) => session.report(workload, await undo(session, workload)));
+    await session.each(workloads, async (workload) => session.report(workload, await undo(session, workload)));
     session.errors.push(...readErrors);
   },
 };

@@ -18,16 +18,16 @@ export const scale: Verb = {
       throw new KubectlError(
         'The --replicas=COUNT flag is required, and COUNT must be greater than or equal to 0',
       );
-    const chosen = await readSelectedObjects(session, { trustsFiles: true });
-    if (chosen.length === 0) {
+    const workloads = await readSelectedObjects(session, { trustsFiles: true });
+    if (workloads.length === 0) {
       const causes = session.errors.splice(0).map(({ message }) => message);
       throw new KubectlError(
         `no objects passed to scale${causes.length > 0 ? ` ${joinErrors(causes)}` : ''}`,
       );
     }
-    if (chosen.length > 1 && session.args.text('current-replicas'))
+    if (workloads.length > 1 && session.args.text('current-replicas'))
       throw new RefusedError('--current-replicas for several objects');
-    for (const workload of chosen) {
+    for (const workload of workloads) {
       if (session.dryRun !== 'client') await setReplicas(session, workload, replicas);
       // Like kubectl, prints the object as it was before.
       session.report(workload, 'scaled');

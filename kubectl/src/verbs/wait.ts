@@ -19,10 +19,10 @@ export const wait: Verb = {
     const timeoutMs = args.durationMs('timeout') ?? timeoutMsDefault;
     const deadlineMs = timeoutMs < 0 ? Number.POSITIVE_INFINITY : context.clock.monotonicMs() + timeoutMs;
     if (conditionText.toLowerCase() === 'create') await untilCreated(session, deadlineMs);
-    const chosen = await readSelectedObjects(session, { ignoresMissing: isMet === undefined });
-    if (isMet !== undefined && chosen.length === 0 && session.errors.length === 0)
+    const selectedObjects = await readSelectedObjects(session, { ignoresMissing: isMet === undefined });
+    if (isMet !== undefined && selectedObjects.length === 0 && session.errors.length === 0)
       throw new KubectlError('no matching resources found');
-    await session.each(chosen, async (target) => {
+    await session.each(selectedObjects, async (target) => {
       if (timeoutMs === 0 && !isMet?.(target.object))
         throw new KubectlError(`condition not met for ${target.kind.resource}/${target.object.metadata.name}`);
       // As in kubectl, the remaining objects time out without being checked once the deadline has passed.

@@ -27,7 +27,7 @@ export interface TimelineLinks {
   /** Links to other views, such as the logs around a step. */
   beside(step: IncidentStep): readonly { readonly text: string; readonly href: string }[];
   /** The number of the step that the URL selects. */
-  readonly chosen?: number | undefined;
+  readonly selectedStep?: number | undefined;
 }
 
 /**
@@ -100,7 +100,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
   const states = {
     'is-main': step.isMain,
     'is-failure': isFailure(step),
-    'is-chosen': links.chosen === step.number,
+    'is-chosen': links.selectedStep === step.number,
   };
   return element(
     'li',

@@ -175,8 +175,8 @@ export class Members {
     const leaderMember = this.#members.find((member) => member.is(leader) === true);
     if (leaderMember !== undefined && isUsable(leaderMember)) return leaderMember;
     if (!this.#forwarded) return undefined;
-    const chosen = this.#chooseLeader(nowMs);
-    return chosen === 'wait' || chosen === undefined ? this.#usableHome() : chosen;
+    const leaderChoice = this.#chooseLeader(nowMs);
+    return leaderChoice === 'wait' || leaderChoice === undefined ? this.#usableHome() : leaderChoice;
   }
 
   /**

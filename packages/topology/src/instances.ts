@@ -16,8 +16,8 @@ export const nameOf = (description: Description, index: number): string =>
 
 /** Returns the numbers that the instances of a kind have, in ascending order. */
 export function numbersOf(topology: Topology, description: Description): readonly number[] {
-  const chosen = topology.numbers?.[description.kind];
-  if (chosen !== undefined) return chosen;
+  const explicitNumbers = topology.numbers?.[description.kind];
+  if (explicitNumbers !== undefined) return explicitNumbers;
   const upTo = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
   const nodeNumbers = topology.numbers?.kubelet ?? upTo(topology.nodes, 1);
   if (description.perNode) return nodeNumbers;

@@ -25,7 +25,7 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
       const heap = setUp();
       let expected: Item[] = [];
       for (const [operation, value] of operations) {
-        const chosen = expected[value % Math.max(1, expected.length)];
+        const itemToRemove = expected[value % Math.max(1, expected.length)];
         if (operation === 'push') {
           const item = { value, position: -1 };
           heap.push(item);
@@ -34,9 +34,9 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
           const poppedItem = heap.pop();
           if (poppedItem?.value !== expected.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
           expected = expected.filter((item) => item !== poppedItem);
-        } else if (chosen !== undefined) {
-          if (heap.removeAt(chosen.position) !== chosen) return false;
-          expected = expected.filter((item) => item !== chosen);
+        } else if (itemToRemove !== undefined) {
+          if (heap.removeAt(itemToRemove.position) !== itemToRemove) return false;
+          expected = expected.filter((item) => item !== itemToRemove);
         }
         const isPlaced = expected.every((item) => heap.values()[item.position] === item);
         if (!isPlaced || heap.size !== expected.length) return false;

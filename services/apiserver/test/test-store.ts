@@ -9,7 +9,7 @@ import { FaultyStore } from './faulty-store.js';
 /**
  * Tests use an in-memory store. With KUBELAB_TEST_STORE=etcd, they use a real etcd, as in etcd.long.test.ts.
  */
-const chosen = process.env.KUBELAB_TEST_STORE ?? 'memory';
+const storeType = process.env.KUBELAB_TEST_STORE ?? 'memory';
 
 /** Opens kubelab's etcd implementation (etcd-raft) in memory, with a single member. */
 export function openMemoryStore(world: World): Store {
@@ -17,9 +17,9 @@ export function openMemoryStore(world: World): Store {
 }
 
 export async function openTestStore(world: World): Promise<FaultyStore> {
-  if (chosen === 'memory')
+  if (storeType === 'memory')
     return new FaultyStore(openMemoryStore(world), { keepsTraces: true, closed: () => Promise.resolve() });
-  if (chosen !== 'etcd') throw new Error(`KUBELAB_TEST_STORE is memory or etcd, not ${chosen}`);
+  if (storeType !== 'etcd') throw new Error(`KUBELAB_TEST_STORE is memory or etcd, not ${storeType}`);
   const etcd = await startEtcd();
   const store = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });
   return new FaultyStore(store, { keepsTraces: false, closed: () => etcd.stop() });

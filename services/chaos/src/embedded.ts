@@ -94,14 +94,14 @@ export class EmbeddedEngine implements FaultEngine {
   }
 
   async heal(only?: string): Promise<HealResponse> {
-    const chosen = [...this.#active].filter(([id]) => only === undefined || id === only);
-    for (const [id, { applied, timers }] of chosen) {
+    const faultsToHeal = [...this.#active].filter(([id]) => only === undefined || id === only);
+    for (const [id, { applied, timers }] of faultsToHeal) {
       for (const timer of timers) timer.cancel();
       await applied.heal();
       if (this.#active.delete(id))
         this.#update(id, applied, { state: 'healed', healedAtMs: this.#world.clock.nowMs() });
     }
-    return { healed: chosen.map(([id]) => id), notHealed: [] };
+    return { healed: faultsToHeal.map(([id]) => id), notHealed: [] };
   }
 
   #update(id: string, { hits, warnings }: AppliedFault, change: Partial<FaultRecord> = {}): void {

@@ -171,16 +171,16 @@ export class ChaosEngine {
    * component, bypassing the engine.
    */
   async heal(id?: string): Promise<HealResponse> {
-    const chosen = this.#store.unfinished.filter(({ record }) => id === undefined || record.id === id);
-    if (id !== undefined && chosen.length === 0) {
+    const entriesToHeal = this.#store.unfinished.filter(({ record }) => id === undefined || record.id === id);
+    if (id !== undefined && entriesToHeal.length === 0) {
       const knownRecord = this.find(id);
       if (knownRecord === undefined) throw new WireError('notFound', `there is no fault ${id}`);
       if (this.#store.needsSave) await this.#store.save();
       return { healed: [], notHealed: [] };
     }
-    for (const { record } of chosen) this.#beginHealing(record.id);
+    for (const { record } of entriesToHeal) this.#beginHealing(record.id);
     // If this fails, the faults are still healed, but a restart before the next save would bring them back.
-    if (chosen.length > 0 || this.#store.needsSave) await this.#store.save();
+    if (entriesToHeal.length > 0 || this.#store.needsSave) await this.#store.save();
     const { world } = this.#dependencies;
     const deadlineMs = world.clock.monotonicMs() + healTimeoutMs;
     const resetKubeletFaults = (name: string) => this.#reconciler.setTrafficFaults(name);
@@ -189,7 +189,7 @@ export class ChaosEngine {
     const healed = new Set<string>();
     for (;;) {
       await this.#reconcileAll();
-      const unhealed = chosen.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
+      const unhealed = entriesToHeal.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
       const sweepFailures =
         id === undefined && unhealed.length === 0
           ? await healUntrackedFaults({ ...this.#dependencies, resetKubeletFaults, hasFault }, healed)
@@ -197,7 +197,7 @@ export class ChaosEngine {
       if ((unhealed.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > deadlineMs)
         return {
           healed: [
-            ...chosen.filter((entry) => !unhealed.includes(entry)).map(({ record }) => record.id),
+            ...entriesToHeal.filter((entry) => !unhealed.includes(entry)).map(({ record }) => record.id),
             ...healed,
           ],
           notHealed: [

@@ -23,11 +23,11 @@ export async function killPods(
         : (await podClient.list({ namespace, labelSelector: selector ?? '' })).items
             .filter((pod) => pod.metadata.deletionTimestamp === undefined)
             .map((pod) => pod.metadata.name ?? '');
-    const chosen = pickRandom(world, candidateNames, count);
-    if (chosen.length === 0)
+    const chosenNames = pickRandom(world, candidateNames, count);
+    if (chosenNames.length === 0)
       throw new WireError('notFound', `no pod in namespace ${namespace} has the labels ${selector}`);
     const killed: string[] = [];
-    for (const pod of chosen) {
+    for (const pod of chosenNames) {
       try {
         await podClient.delete({ namespace, name: pod }, { gracePeriodSeconds: 0 });
         killed.push(`${namespace}/${pod}`);
@@ -48,8 +48,8 @@ export async function killPods(
 
 function pickRandom(world: World, candidateNames: readonly string[], count: number): string[] {
   const left = [...candidateNames];
-  const chosen: string[] = [];
-  while (chosen.length < count && left.length > 0)
-    chosen.push(...left.splice(world.random.int(left.length), 1));
-  return chosen;
+  const chosenNames: string[] = [];
+  while (chosenNames.length < count && left.length > 0)
+    chosenNames.push(...left.splice(world.random.int(left.length), 1));
+  return chosenNames;
 }

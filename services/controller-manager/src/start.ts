@@ -42,10 +42,10 @@ export interface ControllerManagerConfig extends ComponentConfig {
 export function chooseControllers(entries: readonly string[]): readonly Controller[] {
   const controllerNames = controllers.map((controller) => controller.name);
   const unknown = entries.filter((entry) => entry !== '*' && !controllerNames.includes(entry.replace(/^-/, '')));
-  const isChosen = (name: string) =>
+  const isEnabled = (name: string) =>
     !entries.includes(`-${name}`) && (entries.includes('*') || entries.includes(name));
-  const chosen = controllers.filter((controller) => isChosen(controller.name));
-  if (unknown.length === 0 && chosen.length > 0) return chosen;
+  const enabledControllers = controllers.filter((controller) => isEnabled(controller.name));
+  if (unknown.length === 0 && enabledControllers.length > 0) return enabledControllers;
   const why = unknown.length === 0 ? 'leaves none' : `has unknown names (${unknown.join(', ')})`;
   throw new Error(`--controllers ${why}; there are: ${controllerNames.join(', ')}`);
 }
@@ -66,7 +66,7 @@ export async function startControllerManager(
     tls,
     kubeconfig,
   });
-  const chosen = chooseControllers(config.controllers).filter(
+  const enabledControllers = chooseControllers(config.controllers).filter(
     (controller) => controller !== rootCaPublisher || caPem !== undefined,
   );
   if (caPem === undefined) log.warn({}, 'the kubeconfig names no CA, so kube-root-ca.crt is not published');
@@ -96,7 +96,7 @@ export async function startControllerManager(
     name: leaseName,
     identity: name,
     watchable,
-    lead: (signal) => runControllers(chosen, base, signal),
+    lead: (signal) => runControllers(enabledControllers, base, signal),
     observed: () => {
       hasObservedLease = true;
     },

@@ -78,8 +78,8 @@ export class TestCluster extends SimulatedCluster {
   }
 
   #runControllers({ controllers: controllerNames, refuse, answer }: ClusterSetup): void {
-    const chosen = every.filter(({ name }) => controllerNames.includes(name));
-    const missing = controllerNames.filter((name) => !chosen.some((controller) => controller.name === name));
+    const enabledControllers = every.filter(({ name }) => controllerNames.includes(name));
+    const missing = controllerNames.filter((name) => !enabledControllers.some((controller) => controller.name === name));
     if (missing.length > 0) throw new Error(`no such controllers: ${missing.join(', ')}`);
     const { world, options } = this;
     const log = this.failureLog('controller-manager');
@@ -88,7 +88,7 @@ export class TestCluster extends SimulatedCluster {
       intercepting(transport, refuse ?? (() => undefined), answer ?? (() => undefined)),
     );
     const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
-    this.#done = runControllers(chosen, { world, log, client, events, options }, this.#stopping.signal);
+    this.#done = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopping.signal);
   }
 
   /** Returns the pods, sorted by name. */

@@ -383,7 +383,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
     ['TaintToleration', 'NodeResourcesFit', 'ImageLocality'],
   );
   t.strictSame(
-    matrix.rows.map(({ node, chosen, total }) => [node, chosen, total]),
+    matrix.rows.map(({ node, isChosen, total }) => [node, isChosen, total]),
     [
       ['n1', true, 150],
       ['n2', false, undefined],
@@ -405,7 +405,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
     scores: [],
   });
   t.strictSame(
-    only.rows.map(({ node, chosen }) => [node, chosen]),
+    only.rows.map(({ node, isChosen }) => [node, isChosen]),
     [
       ['n1', true],
       ['n2', false],

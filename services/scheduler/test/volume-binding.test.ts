@@ -40,8 +40,8 @@ function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume
     },
     actions: {
       selectNode: async ({ metadata }, name) => void writes.push(`${metadata.name} on ${name}`),
-      bindVolume: async (chosen, { metadata }) =>
-        void writes.push(`${metadata.name} gets ${chosen.metadata.name}`),
+      bindVolume: async (chosenVolume, { metadata }) =>
+        void writes.push(`${metadata.name} gets ${chosenVolume.metadata.name}`),
     },
   });
   const sleep = async (delayMs: number) => {

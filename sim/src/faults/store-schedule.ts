@@ -115,11 +115,11 @@ function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: numb
  * kinds, so that the remaining kinds occur more often (swarm testing, Groce et al. 2012).
  */
 export function drawFaults(random: Random, everyMsMax: number, untilMs: number): StoreEntry[] {
-  const chosen = weightedFaults(random).map(([weight, draw]) => ({
+  const weightedKinds = weightedFaults(random).map(([weight, draw]) => ({
     weight: random.next() < 0.75 ? weight : 0,
     draw,
   }));
-  const totalWeight = chosen.reduce((sum, { weight }) => sum + weight, 0);
+  const totalWeight = weightedKinds.reduce((sum, { weight }) => sum + weight, 0);
   const faults: StoreEntry[] = [];
   for (
     let atMs = 300 + random.next() * 400;
@@ -127,7 +127,7 @@ export function drawFaults(random: Random, everyMsMax: number, untilMs: number):
     atMs += random.next() * everyMsMax
   ) {
     let roll = random.next() * totalWeight;
-    const kind = chosen.find(({ weight }) => {
+    const kind = weightedKinds.find(({ weight }) => {
       roll -= weight;
       return roll < 0;
     });

@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
-import { chosenCluster, isRunning } from '../../cluster/running-cluster.js';
+import { selectCluster, isRunning } from '../../cluster/running-cluster.js';
 import { readChunks } from '../../features/backup/archive.js';
 import {
   hasTerminal,
@@ -42,7 +42,7 @@ export async function restore(
     const backup = await loadBackup(host.world, file);
     if (options.volumes === true && backup.archive.manifest?.withVolumes !== true)
       throw new UsageError(`${fileName} contains no volume data, because it was made without --volumes`);
-    const known = await chosenCluster(host.world, dataDirectory);
+    const known = await selectCluster(host.world, dataDirectory);
     if (known === undefined) await stageForFirstStart(host, { dataDirectory, file, backup }, options);
     // A restore does not wait for the lock, because it would overwrite the result of the other command.
     else

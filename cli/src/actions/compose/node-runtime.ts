@@ -11,16 +11,16 @@ import type { CommandHost } from '../../host/command-host.js';
 export async function chooseRuntime(
   { world, terminal }: CommandHost,
   dataDirectory: string,
-  { runtime: chosen, proxyMode, nodesFolder }: NodeOptions,
+  { runtime: requestedRuntime, proxyMode, nodesFolder }: NodeOptions,
 ): Promise<RuntimeName> {
   const recordedRuntime = (await readCluster(world, dataDirectory))?.runtime;
-  const runtime = chosen || recordedRuntime || (nodesFolder === undefined ? 'process' : 'namespace');
+  const runtime = requestedRuntime || recordedRuntime || (nodesFolder === undefined ? 'process' : 'namespace');
   if (proxyMode === 'nftables' && runtime !== 'namespace')
     throw new UsageError(
       'KUBELAB_PROXY_MODE=nftables needs KUBELAB_RUNTIME=namespace, because pods need a network of their own (docs/tasks/runtimes.md). Without KUBELAB_PROXY_MODE, Services work with both runtimes',
       2,
     );
-  if (!chosen && runtime === 'process' && nodesFolder !== undefined)
+  if (!requestedRuntime && runtime === 'process' && nodesFolder !== undefined)
     terminal.print(
       'pods still run as processes, because the existing Docker volumes were set up that way; set KUBELAB_RUNTIME=namespace to run them as containers',
     );

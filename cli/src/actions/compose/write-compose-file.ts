@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { composeFile, isComposeFile } from '../../features/compose/compose-file.js';
 import type { TopologyChoices } from '../../features/reconfigure/compose-file-topology.js';
-import { chosenInstances } from '../../features/reconfigure/compose-file-topology.js';
+import { selectInstances } from '../../features/reconfigure/compose-file-topology.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -13,7 +13,7 @@ export async function writeComposeFile(
   file: string | undefined,
   { nodePorts, ...options }: TopologyChoices & { readonly nodePorts: string },
 ): Promise<void> {
-  const instances = await chosenInstances(host, options);
+  const instances = await selectInstances(host, options);
   const text = composeFile({ ...instances, nodePorts });
   if (file === undefined) return host.terminal.write(new TextEncoder().encode(text));
   const { disk } = host.world;

@@ -5,7 +5,7 @@ import { components } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { waitWhileBusy, withHistory } from '../../cluster/history-client.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
-import { chosenNamespace } from '../../features/kubeconfig/chosen-namespace.js';
+import { resolveNamespace } from '../../features/kubeconfig/chosen-namespace.js';
 import { buildLogFilter, type Selection } from '../../features/logs/filter.js';
 import { explainNoLines } from '../../features/logs/no-lines.js';
 import { newPages, type QueryLogs, storedPages } from '../../features/logs/pages.js';
@@ -26,7 +26,7 @@ const traceIdLength = 32;
  * no interrupt handler, so Ctrl-C simply terminates the process.
  */
 export async function logs(host: CommandHost, dataDirectory: string, options: LogsOptions): Promise<void> {
-  const namespace = await chosenNamespace(host, dataDirectory, options.namespace);
+  const namespace = await resolveNamespace(host, dataDirectory, options.namespace);
   const filter = buildLogFilter(options, host.world.clock.nowMs(), namespace);
   const { cluster } = await clusterOf(host, dataDirectory);
   const componentNames = components(cluster).map(({ name }) => name);

@@ -6,7 +6,7 @@ import { diagnoseObject } from '../../features/why/diagnose-object.js';
 import type { WhyConnectionOptions } from '../../features/why/explain-connection.js';
 import { historyNotes } from '../../features/why/notes.js';
 import { type LiveEvidence, type WhySession, withSession } from '../../features/why/read-evidence.js';
-import { chosenPort, parseTarget } from '../../features/why/why-target.js';
+import { findServicePort, parseTarget } from '../../features/why/why-target.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { type WhyOptions, predictScheduling, whyScheduled } from './why.js';
@@ -136,7 +136,7 @@ async function printConnection(
     const diagnosis = await diagnoseObject(
       evidence,
       subject,
-      to && chosenPort(service?.spec?.ports ?? [], to),
+      to && findServicePort(service?.spec?.ports ?? [], to),
     );
     const notes = diagnosis.notes.filter((note) => !report.notes?.includes(note));
     if (!diagnosis.works || diagnosis.configurationChanges.length > 0)

@@ -53,18 +53,18 @@ export function startProblem(facts: Facts, component: ComponentFacts): string | 
 }
 
 /** Returns the reason why these components would not become ready as static pods. */
-export function staticPodProblem(facts: Facts, chosen: readonly ComponentFacts[]): string | undefined {
-  const nonControlPlane = chosen.find(({ kind }) => !controlPlaneKinds.includes(kind));
+export function staticPodProblem(facts: Facts, selectedComponents: readonly ComponentFacts[]): string | undefined {
+  const nonControlPlane = selectedComponents.find(({ kind }) => !controlPlaneKinds.includes(kind));
   if (nonControlPlane !== undefined)
     return `${nonControlPlane.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
-  const unknown = chosen.find(({ isAdded }) => !isAdded);
+  const unknown = selectedComponents.find(({ isAdded }) => !isAdded);
   if (unknown !== undefined)
     return `${unknown.name} is not part of the cluster yet: '${startCommand(unknown.name)}'`;
   if (!facts.components.some((component) => component.name === firstNode && isRunning(component)))
     return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
-  const components = facts.components.map((candidate) => (chosen.includes(candidate) ? { ...candidate, pid: 0 } : candidate));
-  const obstacles = chosen.map((component) => startProblem({ ...facts, components }, component));
+  const components = facts.components.map((candidate) => (selectedComponents.includes(candidate) ? { ...candidate, pid: 0 } : candidate));
+  const obstacles = selectedComponents.map((component) => startProblem({ ...facts, components }, component));
   return obstacles.find((obstacle) => obstacle !== undefined) ?? quorumProblem({ components });
 }
 

@@ -16,14 +16,14 @@ const pollMs = 20;
 export async function stopComponents(
   world: World,
   directory: string,
-  isChosen: (name: string) => boolean = () => true,
+  shouldStop: (name: string) => boolean = () => true,
 ): Promise<boolean> {
   const runningProcesses = await componentProcesses(directory);
-  const chosen = runningProcesses.filter(({ name, isInPod }) => !isInPod && isChosen(name));
+  const targets = runningProcesses.filter(({ name, isInPod }) => !isInPod && shouldStop(name));
   const stageOf = ({ name }: ComponentProcess) => stopStageOf(parseInstanceName(name)?.description.kind ?? '');
-  for (const stage of [...new Set(chosen.map(stageOf))].sort((a, b) => a - b))
+  for (const stage of [...new Set(targets.map(stageOf))].sort((a, b) => a - b))
     await Promise.all(
-      chosen
+      targets
         .filter((target) => stageOf(target) === stage)
         .map((target) => terminateProcess(world, target, stopGraceMs)),
     );

@@ -4,7 +4,7 @@ import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
-import { chosenCluster } from '../../cluster/running-cluster.js';
+import { selectCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { clusterStatus } from './cluster-status.js';
 
@@ -22,7 +22,7 @@ export async function withDockerRemedy(
   const { message } = error;
   // Most errors name the component that failed, but errors of wire calls may name only its address.
   const mayBeCause = ({ name }: Pick<ComponentStatus, 'name'>) => isRpcError || message.includes(name);
-  const knownCluster = await chosenCluster(host.world, dataDirectory);
+  const knownCluster = await selectCluster(host.world, dataDirectory);
   if (knownCluster?.cluster.containers !== true || message.includes('docker compose')) return error;
   if (!components(knownCluster.cluster).some(mayBeCause)) return error;
   const remedies = await dockerRemedies(host, knownCluster, mayBeCause);
@@ -36,11 +36,11 @@ export async function withDockerRemedy(
 export async function dockerRemedies(
   host: CommandHost,
   knownCluster: KnownCluster,
-  isChosen: (component: ComponentStatus) => boolean,
+  isRelevant: (component: ComponentStatus) => boolean,
 ): Promise<string[]> {
   try {
     const { components: statuses } = await clusterStatus(host, knownCluster);
-    return [...new Set(statuses.filter(isChosen).flatMap(({ needsDocker }) => needsDocker ?? []))];
+    return [...new Set(statuses.filter(isRelevant).flatMap(({ needsDocker }) => needsDocker ?? []))];
   } catch (error) {
     if (error instanceof UsageError) return [error.message];
     throw error;

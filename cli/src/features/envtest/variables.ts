@@ -14,10 +14,10 @@ export async function readVariables(env: Environment): Promise<Components> {
   const simulatedNodes = parseNodeCount(env.KUBELAB_ENVTEST_NODES || '0');
   // Simulated nodes turn on the controllers and the scheduler by default, because otherwise no pod would be
   // scheduled to the nodes.
-  const chosen = await readControllers(
+  const controllerOptions = await readControllers(
     env.KUBELAB_ENVTEST_CONTROLLERS || (simulatedNodes > 0 ? 'all' : 'none'),
   );
-  return { ...chosen, simulatedNodes, faultObjects: parseFaultsFlag(env.KUBELAB_ENVTEST_FAULTS || 'false') };
+  return { ...controllerOptions, simulatedNodes, faultObjects: parseFaultsFlag(env.KUBELAB_ENVTEST_FAULTS || 'false') };
 }
 
 function parseFaultsFlag(text: string): boolean {

@@ -16,7 +16,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { chosenCluster, requireCluster } from '../../cluster/running-cluster.js';
+import { selectCluster, requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { imageStoreVariable } from '../compose/compose-nodes.js';
 import { withNodeImages } from '../compose/node-images.js';
@@ -31,7 +31,7 @@ export async function withImages<T>(
   work: (images: ImageManager) => Promise<T>,
 ): Promise<T> {
   const { world } = host;
-  const selectedCluster = await chosenCluster(world, dataDirectory);
+  const selectedCluster = await selectCluster(world, dataDirectory);
   const cluster = selectedCluster?.cluster ?? (await optionsOf(world, dataDirectory));
   requireImages(cluster);
   if (selectedCluster === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
@@ -83,12 +83,12 @@ export async function hasImageStore(world: World, dataDirectory: string): Promis
 }
 
 /**
- * Reads the cluster's options. Falls back to cluster.json alone, because `chosenCluster` also needs the
+ * Reads the cluster's options. Falls back to cluster.json alone, because `selectCluster` also needs the
  * cluster's certificates.
  */
 async function optionsOf(world: World, dataDirectory: string): Promise<ClusterOptions> {
   return (
-    (await chosenCluster(world, dataDirectory))?.cluster ??
+    (await selectCluster(world, dataDirectory))?.cluster ??
     (await readCluster(world, dataDirectory)) ??
     (await requireCluster(world, dataDirectory)).cluster
   );

@@ -12,11 +12,11 @@ type Host = Pick<CommandHost, 'env' | 'uid' | 'resolvePath'>;
 
 /** Returns undefined if the cache is off, or the user has no home directory. Throws UsageError. */
 export function cacheSettings(host: Host): CacheSettings | undefined {
-  const { KUBELAB_IMAGE_CACHE: chosen, KUBELAB_IMAGE_CACHE_SIZE: size } = host.env;
-  if (chosen === 'off') return undefined;
+  const { KUBELAB_IMAGE_CACHE: configuredPath, KUBELAB_IMAGE_CACHE_SIZE: size } = host.env;
+  if (configuredPath === 'off') return undefined;
   if (size && (parseQuantity(size) === undefined || quantityValue(size) < 0))
     throw new UsageError(`KUBELAB_IMAGE_CACHE_SIZE must be a size such as 500Mi or 20Gi, not '${size}'`, 2);
-  const directory = chosen ? host.resolvePath(chosen) : defaultDirectory(host);
+  const directory = configuredPath ? host.resolvePath(configuredPath) : defaultDirectory(host);
   if (directory === undefined) return undefined;
   return { directory, bytesMax: size ? quantityValue(size) : defaultCacheBytesMax };
 }

@@ -1,7 +1,7 @@
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Returns the value of `--namespace`, or else the namespace that kubectl would use. */
-export async function chosenNamespace(
+export async function resolveNamespace(
   host: CommandHost,
   dataDirectory: string,
   namespaceFlag: string | undefined,
@@ -13,7 +13,7 @@ export async function chosenNamespace(
 }
 
 /**
- * Like `chosenNamespace`, for commands that read a named object. Scripts for kubelab 0.11 and earlier expect
+ * Like `resolveNamespace`, for commands that read a named object. Scripts for kubelab 0.11 and earlier expect
  * `default`, so `default` is used if the object exists there but not in the context's namespace. `objects`
  * are the candidates, as KIND/NAME.
  */
@@ -23,7 +23,7 @@ export async function namespaceOfObject(
   namespaceFlag: string | undefined,
   objects: readonly string[],
 ): Promise<string> {
-  const namespace = await chosenNamespace(host, dataDirectory, namespaceFlag);
+  const namespace = await resolveNamespace(host, dataDirectory, namespaceFlag);
   if (namespaceFlag !== undefined || namespace === 'default' || objects.length === 0) return namespace;
   const { isOnlyInDefault } = await import('./default-fallback.js');
   if (!(await isOnlyInDefault(host, dataDirectory, { namespace, objects }))) return namespace;

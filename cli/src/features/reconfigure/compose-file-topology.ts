@@ -18,7 +18,7 @@ export interface TopologyChoices {
  * Returns the component instances that the options of `kubelab compose-file` select. Rejects if the options
  * are invalid.
  */
-export async function chosenInstances(
+export async function selectInstances(
   host: CommandHost,
   { nodes, members, without = [], config }: TopologyChoices,
 ): Promise<Instances> {

@@ -18,7 +18,7 @@ export async function resolveRuntime(
   requested: RuntimeOptions,
   cluster: { readonly previousOptions: RuntimeOptions | undefined; readonly nodes: number },
   machine: {
-    containers(chosen: RuntimeOptions): Promise<ContainerSupport>;
+    containers(runtimeChoice: RuntimeOptions): Promise<ContainerSupport>;
     onUnavailable(feature: string): void;
   },
 ): Promise<ResolvedRuntime> {
@@ -66,10 +66,10 @@ export function chooseRuntime(requested: RuntimeOptions, previousOptions: Runtim
       `this cluster was created with --runtime ${existingRuntime}; delete it with 'kubelab down --wipe', or start another one with --name NAME`,
       2,
     );
-  const chosen = runtime ?? existingRuntime;
+  const runtimeChoice = runtime ?? existingRuntime;
   return endpoint === undefined
-    ? { runtime: chosen }
-    : { runtime: chosen, containerRuntimeEndpoint: endpoint };
+    ? { runtime: runtimeChoice }
+    : { runtime: runtimeChoice, containerRuntimeEndpoint: endpoint };
 }
 
 /** A cluster that was made with a CRI endpoint may change that endpoint. Other clusters cannot add one. */

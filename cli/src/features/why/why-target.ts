@@ -79,7 +79,7 @@ export function podDestination(pod: Pod, { port = '', protocol }: Target): Desti
   return { destinations: [destination], problem: undefined };
 }
 
-export function chosenPort(
+export function findServicePort(
   ports: readonly ServicePort[],
   { port, protocol }: Pick<Target, 'port' | 'protocol'>,
 ): ServicePort | undefined {
@@ -114,8 +114,8 @@ export function serviceDestinations(
         ? 'the Service lists no ports; name a port number'
         : 'the Service has no endpoints for this port',
     );
-  const chosen = chosenPort(ports, { port, protocol });
-  if (chosen === undefined) {
+  const selectedPort = findServicePort(ports, { port, protocol });
+  if (selectedPort === undefined) {
     const portTexts = ports.map(
       (servicePort) =>
         `${servicePort.port}/${servicePort.protocol ?? 'TCP'}${servicePort.name ? ` (${servicePort.name})` : ''}`,
@@ -123,11 +123,11 @@ export function serviceDestinations(
     const problem = port === undefined ? 'more than one port; name one' : `no port ${port}/${protocol}`;
     return noDestinations(`the Service has ${problem}: ${portTexts.join(', ')}`);
   }
-  const chosenProtocol = (chosen.protocol ?? 'TCP') as Protocol;
+  const chosenProtocol = (selectedPort.protocol ?? 'TCP') as Protocol;
   const all = serviceSlices.flatMap((slice) => {
     const matchingPort = slice.ports?.find(
       (slicePort) =>
-        (slicePort.name ?? '') === (chosen.name ?? '') && (slicePort.protocol ?? 'TCP') === chosenProtocol,
+        (slicePort.name ?? '') === (selectedPort.name ?? '') && (slicePort.protocol ?? 'TCP') === chosenProtocol,
     );
     const number = matchingPort?.port;
     if (number === undefined) return [];

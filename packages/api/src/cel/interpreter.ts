@@ -292,11 +292,11 @@ function invoke(operands: readonly Evaluator[], overloads: readonly Overload[], 
   const [only] = overloads;
   return (evaluation) => {
     const values = operands.map((operand) => operand(evaluation));
-    const chosen =
+    const chosenOverload =
       checked === 0 ? only : overloads.find((overload) => matchesOverload(overload, values, checked));
-    if (chosen === undefined) throw noOverload();
-    const result = chosen.call(values);
-    evaluation.charge(chosen.cost.actual(values, result));
+    if (chosenOverload === undefined) throw noOverload();
+    const result = chosenOverload.call(values);
+    evaluation.charge(chosenOverload.cost.actual(values, result));
     return result;
   };
 }

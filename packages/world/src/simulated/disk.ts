@@ -74,9 +74,9 @@ export class SimulatedDisk {
       .map(([path, file]) => ({ path, file, bytes: file.synced.findLastIndex((byte) => byte !== 0) + 1 }))
       .filter(({ path, bytes }) => path.startsWith(`${folder}/`) && bytes >= rotBytesMin)
       .sort((a, b) => (a.path < b.path ? -1 : 1));
-    const chosen = files[Math.floor(selector * files.length)];
-    if (chosen === undefined) return undefined;
-    const { path, file, bytes: written } = chosen;
+    const chosenFile = files[Math.floor(selector * files.length)];
+    if (chosenFile === undefined) return undefined;
+    const { path, file, bytes: written } = chosenFile;
     const within = (selector * files.length) % 1;
     const position = Math.floor((within * written) / 2);
     for (const bytes of new Set([file.content, file.synced]))

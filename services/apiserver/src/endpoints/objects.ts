@@ -143,7 +143,7 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   const scope = deletionScope(request);
   const options = readDeleteOptions(call);
   const { storage } = apiObjects;
-  const { objects: chosen, metadata } = await listPage({
+  const { objects: selectedObjects, metadata } = await listPage({
     storage,
     kind,
     namespace,
@@ -162,9 +162,9 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   const isTerminating =
     apiObjects.storage.cached(namespaceKind, '', namespace)?.metadata.deletionTimestamp !== undefined;
   // Like Kubernetes, stop at the first error, unless the whole namespace is being deleted.
-  if (isTerminating) await removeInBatches(chosen, remove);
-  else for (const stored of chosen) await remove(stored);
-  return listReply({ call, kind, form, metadata, ...pacingContext(apiObjects.storage) }, chosen);
+  if (isTerminating) await removeInBatches(selectedObjects, remove);
+  else for (const stored of selectedObjects) await remove(stored);
+  return listReply({ call, kind, form, metadata, ...pacingContext(apiObjects.storage) }, selectedObjects);
 }
 
 /**

@@ -155,10 +155,10 @@ t.test('the API surface', async (t) => {
     const deleted = await call('DELETE', `${jobs}/j`);
     t.strictSame(deleted.at('metadata.finalizers'), ['orphan']);
     const manual = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
-    const chosen = await call('POST', jobs, {
+    const manualJob = await call('POST', jobs, {
       body: { metadata: { name: 'k' }, spec: { ...manual, selector: { matchLabels: { a: 'b' } } } },
     });
-    t.strictSame(chosen.at('spec.selector'), { matchLabels: { a: 'b' } });
+    t.strictSame(manualJob.at('spec.selector'), { matchLabels: { a: 'b' } });
   });
 
   t.test('the server records the requester of a certificate; approval changes only conditions', async (t) => {

@@ -42,9 +42,9 @@ class RequestGenerator {
 
   /** Picks one of the choices at random. */
   of<T>(choices: readonly T[]): T {
-    const chosen = choices[this.#random.int(choices.length)];
-    if (chosen === undefined) throw new Error('nothing to choose from');
-    return chosen;
+    const choice = choices[this.#random.int(choices.length)];
+    if (choice === undefined) throw new Error('nothing to choose from');
+    return choice;
   }
 
   /** Returns true with a probability of 1 in `outOf`. */

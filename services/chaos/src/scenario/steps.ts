@@ -114,9 +114,9 @@ export class StepRunner {
   }
 
   async #heal(as: string | undefined): Promise<string> {
-    const chosen = [...this.#faults].filter(([, name]) => as === undefined || name === as).map(([id]) => id);
+    const faultIdsToHeal = [...this.#faults].filter(([, name]) => as === undefined || name === as).map(([id]) => id);
     const healed: string[] = [];
-    for (const id of chosen) {
+    for (const id of faultIdsToHeal) {
       const response = await this.#dependencies.engine.heal(id);
       healed.push(...response.healed);
       const [unhealed] = response.notHealed;

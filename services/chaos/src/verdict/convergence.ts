@@ -122,7 +122,7 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
     const selector = spec?.selector;
     const hasSelector = selector !== undefined && Object.keys(selector).length > 0;
     if (!hasSelector || spec?.publishNotReadyAddresses === true || spec?.type === 'ExternalName') return [];
-    const chosen = (podsIn.get(metadata.namespace ?? '') ?? []).filter((pod) =>
+    const selectedPods = (podsIn.get(metadata.namespace ?? '') ?? []).filter((pod) =>
       matchesSelector({ matchLabels: selector }, pod.metadata.labels),
     );
     const slices = slicesOf.get(nameOf(metadata)) ?? [];
@@ -136,10 +136,10 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
         describeMismatch(
           `EndpointSlices of ${nameOf(metadata)}`,
           readyAddresses(slices, family),
-          addressesOf(chosen, family),
+          addressesOf(selectedPods, family),
         ),
       ),
-      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, inEndpoints, addressesOf(chosen, primaryFamily)),
+      ...describeMismatch(`Endpoints of ${nameOf(metadata)}`, inEndpoints, addressesOf(selectedPods, primaryFamily)),
     ];
   });
 }

@@ -51,9 +51,9 @@ export function backendsOf(
       : (slice.endpoints ?? []).map((endpoint) => ({ endpoint: endpoint, number }));
   });
   const ready = endpoints.filter(({ endpoint }) => endpoint.conditions?.ready !== false);
-  const chosen =
+  const usableEndpoints =
     ready.length > 0 ? ready : endpoints.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
-  return chosen.flatMap(({ endpoint, number }) => {
+  return usableEndpoints.flatMap(({ endpoint, number }) => {
     const [host] = endpoint.addresses;
     const { nodeName, targetRef } = endpoint;
     return host === undefined || isHollowEndpoint(endpoint)

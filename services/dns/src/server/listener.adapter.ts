@@ -88,8 +88,8 @@ async function bindBoth(
     const tcp = await listenTcp({ host, port }, accept);
     const bound = tcp.address();
     try {
-      const chosen = typeof bound === 'object' && bound !== null ? bound.port : port;
-      return { tcp, udp: await bindUdp(host, chosen) };
+      const boundPort = typeof bound === 'object' && bound !== null ? bound.port : port;
+      return { tcp, udp: await bindUdp(host, boundPort) };
     } catch (error) {
       tcp.close();
       if (port !== 0 || attempt === freePortAttempts) throw error;

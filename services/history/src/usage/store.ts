@@ -86,8 +86,8 @@ export class UsageStore implements LaneSink {
     const stepsOf = ({ stepMs }: Tier) => Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
     const oldestOf = ({ log }: Tier) => Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
     const oldestMs = Math.min(...this.#tiers.map(oldestOf));
-    const tier = this.#tiers.reduce((chosen, coarser) =>
-      stepsOf(chosen) <= pointsMax && oldestOf(chosen) <= oldestMs ? chosen : coarser,
+    const tier = this.#tiers.reduce((chosenTier, coarser) =>
+      stepsOf(chosenTier) <= pointsMax && oldestOf(chosenTier) <= oldestMs ? chosenTier : coarser,
     );
     // Rounding the start down may add a point.
     const factor = stepsOf(tier) <= pointsMax ? 1 : Math.ceil(stepsOf(tier) / (pointsMax - 1));

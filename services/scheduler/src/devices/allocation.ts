@@ -24,13 +24,13 @@ export function allocationOf(claim: ResourceClaim, podChoices: readonly DeviceCh
       ...(tolerations && { tolerations }),
     }),
   );
-  const chosen = [...new Set(choices.map(({ alternative }) => alternative))];
-  const classConfigs = [...new Set(chosen.map(({ deviceClass }) => deviceClass))].flatMap((deviceClass) => {
-    const requests = chosen.filter((other) => other.deviceClass === deviceClass).map(({ name }) => name);
+  const chosenAlternatives = [...new Set(choices.map(({ alternative }) => alternative))];
+  const classConfigs = [...new Set(chosenAlternatives.map(({ deviceClass }) => deviceClass))].flatMap((deviceClass) => {
+    const requests = chosenAlternatives.filter((other) => other.deviceClass === deviceClass).map(({ name }) => name);
     return (deviceClass.spec?.config ?? []).map((entry) => ({ requests, ...entry }));
   });
   const claimConfigs = (claim.spec?.devices?.config ?? []).filter((entry) =>
-    chosen.some((alternative) => appliesTo(entry, alternative)),
+    chosenAlternatives.some((alternative) => appliesTo(entry, alternative)),
   );
   const config = [
     ...classConfigs.map((entry) => ({ source: 'FromClass', ...entry })),

@@ -83,11 +83,11 @@ function countMatching(
     const { namespaceSelector } = term;
     // The set of namespaces that a selector matches may change between cycles, so their
     // names are part of the query's key.
-    const chosen =
+    const selectedNamespaces =
       namespaceSelector === undefined
         ? []
         : lookup.namespaces().filter((namespace) => namespaceSelector.matches(lookup.labelsOf(namespace)));
-    return { term, namespaces: new Set([...term.namespaces, ...chosen]) };
+    return { term, namespaces: new Set([...term.namespaces, ...selectedNamespaces]) };
   });
   const selectorTexts = selectors.map(
     ({ term, namespaces }) => `${term.selector.text}@${[...namespaces].sort().join(',')}`,

@@ -179,10 +179,10 @@ class Binder {
     const provision: PersistentVolumeClaim[] = [];
     const unassigned: PersistentVolumeClaim[] = [];
     for (const claim of claims) {
-      const chosen =
+      const selectedNode =
         this.#nodeByClaim.get(claimKey(claim)) ?? claim.metadata.annotations?.[selectedNodeAnnotation];
-      if (chosen === undefined) unassigned.push(claim);
-      else if (chosen !== node.metadata.name) return noVolume;
+      if (selectedNode === undefined) unassigned.push(claim);
+      else if (selectedNode !== node.metadata.name) return noVolume;
       else provision.push(claim);
     }
     // Start with the smallest claims, so that they get the smallest volumes.

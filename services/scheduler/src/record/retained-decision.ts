@@ -26,12 +26,12 @@ interface AnnotatedDecision extends Omit<DecisionRecord, 'pod' | 'outcome' | 'me
  * `kubelab why` can explain the placement even after this scheduler exits.
  */
 export function journalDecision(journal: Journal, uid: string, record: DecisionRecord): void {
-  const chosen = record.scores.filter(({ node }) => node === record.node);
+  const chosenNodeScores = record.scores.filter(({ node }) => node === record.node);
   const otherNodeScores = record.scores.filter(({ node }) => node !== record.node);
   const decision: DecisionRecord = {
     ...record,
     refused: record.refused.slice(0, retainedReasonsMax).map(truncateRefusal),
-    scores: [...chosen, ...otherNodeScores].slice(0, retainedNodesMax),
+    scores: [...chosenNodeScores, ...otherNodeScores].slice(0, retainedNodesMax),
   };
   defer(journal, { uid, decision });
 }

@@ -49,9 +49,9 @@ const tr: Program = async (task, args) => {
   const translated = (character: string) => {
     const at = sourceSet.indexOf(character);
     // With -c, the characters outside of the set are selected.
-    const isChosen = at < 0 === options.has('c');
-    const result = isChosen ? (to[at] ?? to.at(-1) ?? character) : character;
-    if ((isChosen && options.has('d')) || (options.has('s') && result === lastOutput && squeezed.has(result)))
+    const isSelected = at < 0 === options.has('c');
+    const result = isSelected ? (to[at] ?? to.at(-1) ?? character) : character;
+    if ((isSelected && options.has('d')) || (options.has('s') && result === lastOutput && squeezed.has(result)))
       return '';
     lastOutput = result;
     return result;

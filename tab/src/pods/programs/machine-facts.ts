@@ -17,18 +17,18 @@ const id: Program = (task, args) => {
   const options = new Options(args, 'u g G n');
   const { uid, gid, groups } = userOf(task);
   const allGroups = [...new Set([gid, ...groups])];
-  const [, chosen] = Object.entries({ u: [uid], g: [gid], G: allGroups }).find(([name]) => options.has(name)) ?? [];
+  const [, selectedIds] = Object.entries({ u: [uid], g: [gid], G: allGroups }).find(([name]) => options.has(name)) ?? [];
   const fullOutput = `uid=${uid} gid=${gid} groups=${allGroups}`.replace(/\b0\b/g, '0(root)');
   return printLines(task, [
-    chosen?.map((number) => (options.has('n') ? accountNameOf(number) : number)).join(' ') ?? fullOutput,
+    selectedIds?.map((number) => (options.has('n') ? accountNameOf(number) : number)).join(' ') ?? fullOutput,
   ]);
 };
 
 const uname: Program = (task, args) => {
   const options = new Options(args, 'a s n r m');
   const facts = Object.entries({ s: 'Linux', n: task.env.get('HOSTNAME'), r: 'simulated', m: 'x86_64' });
-  const chosen = facts.filter(([name]) => options.has(name) || options.has('a'));
-  return printLines(task, [chosen.map(([, text]) => text).join(' ') || 'Linux']);
+  const selectedFields = facts.filter(([name]) => options.has(name) || options.has('a'));
+  return printLines(task, [selectedFields.map(([, text]) => text).join(' ') || 'Linux']);
 };
 
 /** Ignores its options and always prints the same columns, like BusyBox's ps. */

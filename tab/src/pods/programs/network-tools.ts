@@ -42,11 +42,11 @@ const nslookup: Program = async (task, args) => {
     'type|query|q=',
   );
   const { client } = task.system;
-  const [name, ...chosen] = options.positionals;
+  const [name, ...serverArgs] = options.positionals;
   const type = recordTypes.find((recordType) => recordType === (options.text('type') ?? 'A').toUpperCase());
   if (name === undefined || type === undefined)
     throw new ProgramError(`usage: nslookup [-type=${recordTypes.join('|')}] NAME [SERVER]`);
-  const servers = chosen.length > 0 ? chosen : client.nameservers;
+  const servers = serverArgs.length > 0 ? serverArgs : client.nameservers;
   const lookup = await (isIP(name) === 4
     ? client.lookup(reverseName(name), 'PTR', servers)
     : client.lookup(name, type, servers));
@@ -71,8 +71,8 @@ const dig: Program = async (task, args) => {
   const typeOf = (word: string) => recordTypes.find((recordType) => recordType === word.toUpperCase());
   const name = options.positionals.find((word) => typeOf(word) === undefined);
   if (name === undefined) throw new ProgramError('usage: dig [@SERVER] [-x] NAME [TYPE] [+short] [+search]');
-  const chosen = args.find((word) => word.startsWith('@'));
-  const servers = chosen ? [chosen.slice(1)] : client.nameservers;
+  const serverArg = args.find((word) => word.startsWith('@'));
+  const servers = serverArg ? [serverArg.slice(1)] : client.nameservers;
   const lookup = await (options.has('x')
     ? client.lookup(reverseName(name), 'PTR', servers)
     : client.lookup(

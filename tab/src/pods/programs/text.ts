@@ -61,8 +61,8 @@ const wc: Program = async (task, args) => {
     w: text.match(/\S+/g)?.length ?? 0,
     c: Buffer.byteLength(text),
   });
-  const chosen = counts.filter(([name]) => options.has(name));
-  const numbers = (chosen.length > 0 ? chosen : counts).map(([, count]) => count);
+  const selectedCounts = counts.filter(([name]) => options.has(name));
+  const numbers = (selectedCounts.length > 0 ? selectedCounts : counts).map(([, count]) => count);
   return printLines(task, [[...numbers, ...options.positionals].join(' ')]);
 };
 

@@ -39,9 +39,9 @@ export async function findService(
   const [service, secondService] = withClusterIp.length > 0 ? withClusterIp : candidates;
   if (service === undefined || secondService !== undefined) return undefined;
   const ports = service.spec?.ports ?? [];
-  const chosen =
+  const chosenPort =
     ports.length === 1 ? ports[0] : ports.find((item) => item.name === port || String(item.port) === port);
-  return { service: `${namespace}/${service.metadata.name}`, port: chosen?.name ?? '' };
+  return { service: `${namespace}/${service.metadata.name}`, port: chosenPort?.name ?? '' };
 }
 
 /**

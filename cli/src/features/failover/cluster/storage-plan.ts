@@ -48,8 +48,8 @@ export function planStorage(
   const definedDefault = defined.find(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true');
   const defaultName = definedDefault?.metadata.name ?? defaultClass;
   const claims = objects.flatMap(pvcRequestsOf);
-  const chosen = new Map(Object.entries(storage?.classes ?? {}));
-  if (storage?.default !== undefined) chosen.set(defaultName, storage.default);
+  const typeByClass = new Map(Object.entries(storage?.classes ?? {}));
+  if (storage?.default !== undefined) typeByClass.set(defaultName, storage.default);
   const classNames = new Set([
     ...claims.map(({ className }) => className ?? defaultName),
     ...defined.map(({ metadata }) => metadata.name),
@@ -59,7 +59,7 @@ export function planStorage(
   const missing: string[] = [];
   const shared: string[] = [];
   for (const name of classNames) {
-    if (name === '' || chosen.has(name) || hasStaticVolume(name, allObjects)) continue;
+    if (name === '' || typeByClass.has(name) || hasStaticVolume(name, allObjects)) continue;
     const hasThisName = ({ metadata }: KubeObject) => metadata.name === name;
     const definition = defined.find(hasThisName);
     const exists = existing.filter(isStorageClass).some(hasThisName);
@@ -71,13 +71,13 @@ export function planStorage(
     if (definition ? canProvision(definition, allObjects) : exists && name !== 'standard') continue;
     const isShared = claims.some((claim) => claim.isShared && (claim.className ?? defaultName) === name);
     if (isShared) shared.push(name);
-    chosen.set(
+    typeByClass.set(
       name,
       isShared || nodeLocalProvisioners.test(definition?.provisioner ?? '') ? 'local' : 'disk',
     );
   }
   return {
-    classes: [...chosen].map(([name, type]) => ({
+    classes: [...typeByClass].map(([name, type]) => ({
       ...buildStorageClass(name, type, name === defaultName),
       ...(nodesShareFiles && shared.includes(name) && { parameters: { shared: 'true' } }),
     })),

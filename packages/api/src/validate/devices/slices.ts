@@ -96,10 +96,10 @@ function checkPlacement(spec: Cursor<ResourceSliceSpec>): void {
   const terms = spec.ifSet('nodeSelector')?.at('nodeSelectorTerms');
   if (terms?.length !== 1) terms?.invalid('must have exactly one node selector term');
   if (spec.fields.allNodes === false) spec.at('allNodes').invalid('must be either unset or set to true');
-  const chosen = placements.filter((name) => spec.fields[name]).map((name) => `\`${name}\``);
-  if (chosen.length === 0) spec.required(placementText);
-  if (chosen.length > 1)
-    spec.invalid(`${placementText}, but multiple fields are set`, `{${chosen.join(', ')}}`);
+  const setFields = placements.filter((name) => spec.fields[name]).map((name) => `\`${name}\``);
+  if (setFields.length === 0) spec.required(placementText);
+  if (setFields.length > 1)
+    spec.invalid(`${placementText}, but multiple fields are set`, `{${setFields.join(', ')}}`);
 }
 
 function checkDevice(device: Cursor<Device>): void {

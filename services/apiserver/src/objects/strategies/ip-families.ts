@@ -24,15 +24,15 @@ export function completeFamilies(spec: ServiceSpec, { oldSpec, families }: Famil
     ...inferFamilies(spec, families),
   ];
   if (errors.length > 0) return errors;
-  const chosen = spec.ipFamilies ?? [];
+  const requestedFamilies = spec.ipFamilies ?? [];
   // A headless Service without a selector may have any family, because users write its endpoints.
   if (!allowsAnyFamily) {
     errors.push(...missingFamilies(spec, families));
     if (errors.length > 0) return errors;
   }
-  const primaryFamily = chosen[0] ?? families[0] ?? 'IPv4';
+  const primaryFamily = requestedFamilies[0] ?? families[0] ?? 'IPv4';
   const isDual = spec.ipFamilyPolicy !== 'SingleStack' && (allowsAnyFamily || families.length === 2);
-  spec.ipFamilies = chosen.length < 2 && isDual ? [primaryFamily, otherFamily(primaryFamily)] : [primaryFamily, ...chosen.slice(1)];
+  spec.ipFamilies = requestedFamilies.length < 2 && isDual ? [primaryFamily, otherFamily(primaryFamily)] : [primaryFamily, ...requestedFamilies.slice(1)];
   return [];
 }
 

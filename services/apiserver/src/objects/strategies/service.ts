@@ -176,7 +176,7 @@ export class ServiceAllocator {
     const hasNodePorts = spec.type === 'NodePort' || spec.type === 'LoadBalancer';
     const requested = ports.filter(({ nodePort = 0 }) => nodePort !== 0);
     const numbers = new Map(requested.map(({ port, nodePort }) => [port, nodePort ?? 0]));
-    const chosen = new Set(numbers.values());
+    const chosenPorts = new Set(numbers.values());
 
     for (const [index, port] of ports.entries()) {
       if (!hasNodePorts) delete port.nodePort;
@@ -184,33 +184,33 @@ export class ServiceAllocator {
       else {
         if ((port.nodePort ?? 0) === 0)
           port.nodePort =
-            numbers.get(port.port) ?? (await this.#findFreePort(chosen, isPreferable(ports, port.port)));
+            numbers.get(port.port) ?? (await this.#findFreePort(chosenPorts, isPreferable(ports, port.port)));
         const { nodePort = 0 } = port;
         const field = `spec.ports[${index}].nodePort`;
 
-        chosen.add(nodePort);
+        chosenPorts.add(nodePort);
         numbers.set(port.port, nodePort);
         errors.push(...(await this.#portErrors(nodePort, field, held)));
       }
     }
-    errors.push(...(await this.#allocateHealthCheckPort(spec, { held, chosen })));
+    errors.push(...(await this.#allocateHealthCheckPort(spec, { held, chosenPorts })));
     return errors;
   }
 
   /** Allocates the port at which load balancers check whether a node has endpoints. */
   async #allocateHealthCheckPort(
     spec: ServiceSpec,
-    { held, chosen }: { readonly held: ReadonlySet<string>; readonly chosen: ReadonlySet<number> },
+    { held, chosenPorts }: { readonly held: ReadonlySet<string>; readonly chosenPorts: ReadonlySet<number> },
   ): Promise<FieldError[]> {
     if (!needsHealthCheckPort(spec)) {
       delete spec.healthCheckNodePort;
       return [];
     }
     if ((spec.healthCheckNodePort ?? 0) === 0)
-      spec.healthCheckNodePort = await this.#findFreePort(chosen, false);
+      spec.healthCheckNodePort = await this.#findFreePort(chosenPorts, false);
     const { healthCheckNodePort: port = 0 } = spec;
     const field = 'spec.healthCheckNodePort';
-    if (chosen.has(port)) return [fieldErrors.invalid(field, port, 'provided port is already allocated')];
+    if (chosenPorts.has(port)) return [fieldErrors.invalid(field, port, 'provided port is already allocated')];
     return this.#portErrors(port, field, held);
   }
 
@@ -308,11 +308,11 @@ export class ServiceAllocator {
   }
 
   /** Returns the first free preferred port if `prefers` is set, and otherwise a random free port. */
-  async #findFreePort(chosen: ReadonlySet<number>, prefers: boolean): Promise<number> {
+  async #findFreePort(chosenPorts: ReadonlySet<number>, prefers: boolean): Promise<number> {
     const { preferred, reserved } = this.#nodePorts;
     const taken = await this.#allocatedKeys(portPrefix);
     const isFree = (port: number) =>
-      !taken.has(String(port)) && !chosen.has(port) && !reserved.includes(port);
+      !taken.has(String(port)) && !chosenPorts.has(port) && !reserved.includes(port);
     const first = prefers ? preferred.find(isFree) : undefined;
     if (first !== undefined) return first;
     const { first: nodePortMin, last: nodePortMax } = this.#nodePorts.range ?? nodePortRangeDefault;

@@ -56,7 +56,7 @@ export const nodeIpamController: Controller = {
     /**
      * The CIDRs that this controller has assigned, by node name. The informer may not have reported them yet.
      */
-    const chosen = new Map<string, string>();
+    const assignedCidrs = new Map<string, string>();
     let lastAssignedCidr = '';
     const retryAll = () => {
       if (maps.get(configKey) === undefined) return;
@@ -66,7 +66,7 @@ export const nodeIpamController: Controller = {
     nodes.handle({
       changed: (node, _old, trace) => lacksCidr(node) && queue.add(node.metadata.name, trace),
       deleted: ({ metadata }) => {
-        chosen.delete(metadata.name);
+        assignedCidrs.delete(metadata.name);
         retryAll();
       },
     });
@@ -74,13 +74,13 @@ export const nodeIpamController: Controller = {
       const node = nodes.get(name);
       const range = maps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
-      const taken = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...chosen.values()];
-      const podCIDR = chosen.get(name) ?? findFreePodCidr(range, taken, lastAssignedCidr);
+      const taken = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...assignedCidrs.values()];
+      const podCIDR = assignedCidrs.get(name) ?? findFreePodCidr(range, taken, lastAssignedCidr);
       if (podCIDR === undefined) {
         recordNodeEvent(context, node, 'CIDRNotAvailable', 'status is now: CIDRNotAvailable');
         return undefined;
       }
-      chosen.set(name, podCIDR);
+      assignedCidrs.set(name, podCIDR);
       lastAssignedCidr = podCIDR;
       const patch = { spec: { podCIDR, podCIDRs: [podCIDR] } };
       await ignoringNotFound(context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext));

@@ -121,8 +121,8 @@ class ClaimBinder {
    * Writes the missing parts of a binding, first to the volume and then to the claim. An interrupted binding
    * can be completed later, because the PV's claimRef reserves it for this PVC.
    */
-  async #bind(chosen: PersistentVolume): Promise<void> {
-    const volume = await setPhase(this.#context, await this.#reserve(chosen), { phase: 'Bound' }, this.#callContext);
+  async #bind(chosenVolume: PersistentVolume): Promise<void> {
+    const volume = await setPhase(this.#context, await this.#reserve(chosenVolume), { phase: 'Bound' }, this.#callContext);
     const { metadata, spec } = this.#claim;
     if (metadata.annotations?.[bindCompleted] === undefined) {
       const claim = spec?.volumeName ? this.#claim : annotated(this.#claim, { [boundByController]: 'yes' });

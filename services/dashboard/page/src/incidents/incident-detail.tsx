@@ -59,8 +59,8 @@ function IncidentReport(props: {
   const { incident, address, children } = props;
   const { query } = route.value;
   const showAll = query.has('all');
-  const chosen = Number(query.get('step'));
-  useEffect(() => document.getElementById(`step-${chosen}`)?.scrollIntoView({ block: 'nearest' }), [chosen]);
+  const selectedStep = Number(query.get('step'));
+  useEffect(() => document.getElementById(`step-${selectedStep}`)?.scrollIntoView({ block: 'nearest' }), [selectedStep]);
   const folded = timelineRows(incident, { all: false });
   const stepLink = (number: number) => `${link('/incidents', address)}?${showAll ? 'all=1&' : ''}step=${number}`;
   const rows = showAll ? timelineRows(incident, { all: showAll }) : folded;
@@ -93,7 +93,7 @@ function IncidentReport(props: {
       {elementsOf(
         incidentMarkup(incident, rows, {
           step: stepLink,
-          chosen,
+          selectedStep,
           beside: linksOf,
           incident: (id) => link('/incidents', String(id)),
         }),

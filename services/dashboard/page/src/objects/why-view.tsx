@@ -251,10 +251,10 @@ function Matrix({ decision }: { readonly decision: Decision }) {
             </thead>
             <tbody>
               {rows.map((row) => (
-                <tr key={row.node} class={row.chosen ? 'o-chosen' : ''}>
+                <tr key={row.node} class={row.isChosen ? 'o-chosen' : ''}>
                   <th scope="row">
                     {row.node}
-                    {row.chosen ? <span class="badge badge-good"> chosen</span> : null}
+                    {row.isChosen ? <span class="badge badge-good"> chosen</span> : null}
                     {row.nominated ? <span class="badge badge-warn"> nominated</span> : null}
                   </th>
                   <td class="number o-total">{row.total ?? ''}</td>

@@ -160,17 +160,17 @@ function UndoDialog(props: {
   const { workload, send, onClose } = props;
   const [revisions, setRevisions] = useState<readonly Revision[] | undefined>(undefined);
   const [error, setError] = useState('');
-  const [chosen, setChosen] = useState(0);
+  const [selectedRevision, setSelectedRevision] = useState(0);
   useEffect(() => {
     readRevisions(workload).then(
       (loadedRevisions) => {
         setRevisions(loadedRevisions);
-        setChosen(loadedRevisions[0]?.number ?? 0);
+        setSelectedRevision(loadedRevisions[0]?.number ?? 0);
       },
       (failure: unknown) => setError(messageOf(failure)),
     );
   }, []);
-  const revision = revisions?.find(({ number }) => number === chosen);
+  const revision = revisions?.find(({ number }) => number === selectedRevision);
   const act = async () => {
     const patch = undoPatch(revision?.object);
     if (patch === undefined) throw new Error('the revision has no template');
@@ -196,8 +196,8 @@ function UndoDialog(props: {
             <input
               type="radio"
               name="revision"
-              checked={number === chosen}
-              onChange={() => setChosen(number)}
+              checked={number === selectedRevision}
+              onChange={() => setSelectedRevision(number)}
             />
             <span>
               Revision {number} <span class="muted mono">{images.join(', ')}</span>

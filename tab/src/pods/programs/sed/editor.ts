@@ -130,8 +130,8 @@ export class Editor {
       this.#resolvePattern(pattern).regex,
       this.#patternSpace.text,
       (groups, index) => {
-        const isChosen = isGlobal ? index + 1 >= occurrence : index + 1 === occurrence;
-        if (!isChosen) return groups[0] ?? '';
+        const shouldReplace = isGlobal ? index + 1 >= occurrence : index + 1 === occurrence;
+        if (!shouldReplace) return groups[0] ?? '';
         hasReplaced = true;
         return replacement.reduce<string>(
           (output, part) => checkLength(output + (typeof part === 'string' ? part : groups[part])),

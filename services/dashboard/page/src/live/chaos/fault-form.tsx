@@ -48,7 +48,7 @@ export function FaultForm() {
         <h2>Break something</h2>
       </div>
       <form class="card-body fault-form" onSubmit={(event) => void submit(event)}>
-        <KindChoice chosen={choice.kind} choose={(chosen) => (kind.value = chosen)} />
+        <KindChoice selectedKind={choice.kind} choose={(chosen) => (kind.value = chosen)} />
         <p class="muted">{choice.about}</p>
         <div class="fault-fields" data-kind={choice.kind}>
           {fields.map((field) => (
@@ -72,7 +72,7 @@ export function FaultForm() {
   );
 }
 
-function KindChoice(props: { readonly chosen: FaultKind; readonly choose: (kind: FaultKind) => void }) {
+function KindChoice(props: { readonly selectedKind: FaultKind; readonly choose: (kind: FaultKind) => void }) {
   return (
     <div class="fault-kinds">
       {faultGroups.map((group) => (
@@ -87,7 +87,7 @@ function KindChoice(props: { readonly chosen: FaultKind; readonly choose: (kind:
                 <button
                   type="button"
                   key={kind}
-                  aria-pressed={kind === props.chosen}
+                  aria-pressed={kind === props.selectedKind}
                   onClick={() => props.choose(kind)}
                 >
                   {title}

@@ -30,7 +30,7 @@ interface RaftPanelProps {
 
 /** Shows the etcd members, their Raft logs and a timeline, for a live cluster or a recording. */
 export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }: RaftPanelProps) {
-  const chosen = useSignal<number | undefined>(undefined);
+  const selectedTime = useSignal<number | undefined>(undefined);
   const span = history.span();
   if (span === undefined && states.length === 0)
     return (
@@ -42,8 +42,8 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
       </>
     );
   const endMs = Math.max(span?.toMs ?? 0, nowMs);
-  const momentMs = atMs ?? chosen.value ?? endMs;
-  const isLive = (atMs ?? chosen.value) === undefined;
+  const momentMs = atMs ?? selectedTime.value ?? endMs;
+  const isLive = (atMs ?? selectedTime.value) === undefined;
   const configured = isLive ? states : [];
   const moments = addUnreportedMembers(history.membersAt(momentMs), configured);
   return (
@@ -54,11 +54,11 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
           moments={moments}
           quorum={quorumAt(history, momentMs, configured)}
           momentMs={momentMs}
-          chosen={chosen}
+          selectedTime={selectedTime}
         />
       )}
       {atMs === undefined ? (
-        <RaftTimeline history={history} fromMs={span?.fromMs ?? endMs} endMs={endMs} chosen={chosen} />
+        <RaftTimeline history={history} fromMs={span?.fromMs ?? endMs} endMs={endMs} selectedTime={selectedTime} />
       ) : null}
       <div class="raft-members">
         {moments.map((moment) => (
@@ -81,7 +81,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
           history={history}
           earlier={earlier}
           momentMs={momentMs}
-          choose={atMs === undefined ? (ms) => (chosen.value = ms) : undefined}
+          choose={atMs === undefined ? (ms) => (selectedTime.value = ms) : undefined}
         />
       </div>
     </div>
@@ -93,9 +93,9 @@ function Header(props: {
   readonly moments: readonly RaftMoment[];
   readonly quorum?: Quorum;
   readonly momentMs?: number;
-  readonly chosen?: SelectedTime;
+  readonly selectedTime?: SelectedTime;
 }) {
-  const { title, moments, quorum, momentMs, chosen } = props;
+  const { title, moments, quorum, momentMs, selectedTime } = props;
   const terms = moments.flatMap(({ status }) => (status === undefined ? [] : [status.term]));
   const term = Math.max(0, ...terms);
   const leader = moments.find(({ status }) => status?.role === 'leader' && status.term === term)?.name;
@@ -118,16 +118,16 @@ function Header(props: {
             {quorumText(quorum)}
           </span>
           <span class="spacer" />
-          {momentMs === undefined || chosen === undefined ? null : (
+          {momentMs === undefined || selectedTime === undefined ? null : (
             <>
               <span class="number">{clockText(momentMs)}</span>
               <button
                 type="button"
-                class={`button button-small ${chosen.value === undefined ? 'button-primary' : ''}`}
-                aria-pressed={chosen.value === undefined}
-                onClick={() => (chosen.value = undefined)}
+                class={`button button-small ${selectedTime.value === undefined ? 'button-primary' : ''}`}
+                aria-pressed={selectedTime.value === undefined}
+                onClick={() => (selectedTime.value = undefined)}
               >
-                {chosen.value === undefined ? 'Live' : 'Go to live'}
+                {selectedTime.value === undefined ? 'Live' : 'Go to live'}
               </button>
             </>
           )}

@@ -21,14 +21,14 @@ export function RaftTimeline(props: {
   readonly history: RaftHistory;
   readonly fromMs: number;
   readonly endMs: number;
-  readonly chosen: SelectedTime;
+  readonly selectedTime: SelectedTime;
 }) {
-  const { history, fromMs, endMs, chosen } = props;
+  const { history, fromMs, endMs, selectedTime } = props;
   const length = Math.max(1, endMs - fromMs);
-  const momentMs = chosen.value ?? endMs;
+  const momentMs = selectedTime.value ?? endMs;
   const percent = (ms: number) => `${(100 * (ms - fromMs)) / length}%`;
   const stepToChange = (direction: 1 | -1) => {
-    chosen.value = history.adjacentChangeMs(momentMs, direction) ?? momentMs;
+    selectedTime.value = history.adjacentChangeMs(momentMs, direction) ?? momentMs;
   };
   return (
     <section class="card time" aria-label="Time">
@@ -86,7 +86,7 @@ export function RaftTimeline(props: {
           max={endMs}
           step="any"
           value={momentMs}
-          onInput={(event) => (chosen.value = Number(event.currentTarget.value))}
+          onInput={(event) => (selectedTime.value = Number(event.currentTarget.value))}
         />
       </div>
     </section>

@@ -45,10 +45,10 @@ export function TrafficLayer(props: {
   const lines = new Set<ConnectionRoute>();
   const marks = new Map<string, { x: number; y: number; connection: Connection }>();
   const nowMs = clusterNowMs();
-  const chosen = connectionOf(selected);
-  const marked = new Set(chosen ? [chosen] : failures.value);
-  for (const connection of chosen ? [chosen] : connections.value.filter(isSelectedBy(selected))) {
-    const ageMs = chosen ? 0 : nowMs - lastSeenMs(connection);
+  const selectedConnection = connectionOf(selected);
+  const marked = new Set(selectedConnection ? [selectedConnection] : failures.value);
+  for (const connection of selectedConnection ? [selectedConnection] : connections.value.filter(isSelectedBy(selected))) {
+    const ageMs = selectedConnection ? 0 : nowMs - lastSeenMs(connection);
     for (const line of ageMs < markMs ? ways(connection) : []) {
       if (ageMs < lineMs || resultOf(connection) === 'stalled') lines.add(line);
       if (line.isFailed && marked.has(connection))
@@ -59,7 +59,7 @@ export function TrafficLayer(props: {
   const ordered = [...lines].sort((a, b) => Number(b.isFailed) - Number(a.isFailed)).slice(0, linesMax);
   return (
     <>
-      <svg class={`ways ${chosen ? 'ways-chosen' : ''}`} width="1" height="1" aria-hidden="true">
+      <svg class={`ways ${selectedConnection ? 'ways-chosen' : ''}`} width="1" height="1" aria-hidden="true">
         {[false, true].map((isFailed) => (
           <path
             key={String(isFailed)}

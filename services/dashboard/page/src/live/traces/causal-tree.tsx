@@ -15,7 +15,7 @@ interface CausalTreeProps {
   readonly startMs: number;
   /** The end of the axis. Spans that start later get no bar. */
   readonly endMs: number;
-  readonly chosen: SpanRecord | undefined;
+  readonly selectedSpan: SpanRecord | undefined;
   readonly choose: (span: SpanRecord) => void;
 }
 
@@ -23,7 +23,7 @@ interface CausalTreeProps {
  * Shows a trace as a waterfall: each span is nested below the span that caused it, and has a bar on the time
  * axis.
  */
-export function CausalTree({ nodes, indent, startMs, endMs, chosen, choose }: CausalTreeProps) {
+export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, choose }: CausalTreeProps) {
   const closed = useSignal<ReadonlySet<string>>(new Set());
   const rows = rowsOf(nodes, closed.value);
   const length = Math.max(1, endMs - startMs) * labelRoom;
@@ -41,7 +41,7 @@ export function CausalTree({ nodes, indent, startMs, endMs, chosen, choose }: Ca
       </div>
       <ul>
         {rows.slice(0, rowsMax).map(({ span, depth, hasChildren }) => (
-          <li class={`tree-row ${chosen === span ? 'tree-chosen' : ''}`} key={span.spanId}>
+          <li class={`tree-row ${selectedSpan === span ? 'tree-chosen' : ''}`} key={span.spanId}>
             <span class="tree-name" style={{ paddingLeft: `${Math.min(depth, 24) * indent}px` }}>
               {hasChildren ? (
                 <button

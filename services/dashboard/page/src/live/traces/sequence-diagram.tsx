@@ -30,10 +30,10 @@ interface Row extends SequenceArrow {
 export function SequenceDiagram(props: {
   readonly nodes: readonly TimelineNode[];
   readonly startMs: number;
-  readonly chosen: SpanRecord | undefined;
+  readonly selectedSpan: SpanRecord | undefined;
   readonly choose: (span: SpanRecord) => void;
 }) {
-  const { nodes, startMs, chosen, choose } = props;
+  const { nodes, startMs, selectedSpan, choose } = props;
   const frame = useRef<HTMLDivElement>(null);
   const room = useSize(frame).width - timeWidth;
   const { lanes, arrows } = sequenceOf(nodes);
@@ -71,7 +71,7 @@ export function SequenceDiagram(props: {
               <button
                 type="button"
                 class={`sequence-label ${from === to ? 'sequence-own' : ''}`}
-                aria-pressed={chosen?.spanId === span.spanId}
+                aria-pressed={selectedSpan?.spanId === span.spanId}
                 title={`${from} to ${to}: ${span.name} ${spanSubject(span)}, ${durationText(span.endMs - span.startMs)}`}
                 style={labelPlace(x(from), x(to), y, laneWidth)}
                 onClick={() => choose(span)}

@@ -83,7 +83,7 @@ const detailLevels: readonly {
 /** Shows one trace as a causal tree or a sequence diagram, with a panel for the selected span. */
 export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const { answer, error } = useTrace(traceId);
-  const chosen = useSignal<SpanRecord | undefined>(undefined);
+  const selectedSpan = useSignal<SpanRecord | undefined>(undefined);
   const { query } = route.value;
   const isSequence = query.get('tab') === 'sequence';
   const level = detailLevels.find(({ id }) => id === query.get('show')) ?? detailLevels[0];
@@ -93,7 +93,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const laterSpans = spans.filter((span) => span.startMs > endMs).length;
   const joined = [...(answer.value?.roots ?? []), ...(answer.value?.orphans ?? [])];
   const nodes = level?.of(joined) ?? [];
-  const choose = (span: SpanRecord) => (chosen.value = span);
+  const choose = (span: SpanRecord) => (selectedSpan.value = span);
   return (
     <>
       <TraceHeader traceId={traceId} firstSpan={joined[0]?.span}>
@@ -117,13 +117,13 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
             { id: 'tree', title: 'Causal tree' },
             { id: 'sequence', title: 'Sequence' },
           ]}
-          chosen={isSequence ? 'sequence' : 'tree'}
+          selectedId={isSequence ? 'sequence' : 'tree'}
           choose={(tab) => setQuery({ tab })}
         />
         <Choice
           label="How much is shown"
           options={detailLevels}
-          chosen={level?.id ?? ''}
+          selectedId={level?.id ?? ''}
           choose={(show) => setQuery({ show })}
         />
         <span class="spacer" />
@@ -152,19 +152,19 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
       {spans.length === 0 ? null : (
         <div class="trace-body">
           {isSequence ? (
-            <SequenceDiagram nodes={nodes} startMs={startMs} chosen={chosen.value} choose={choose} />
+            <SequenceDiagram nodes={nodes} startMs={startMs} selectedSpan={selectedSpan.value} choose={choose} />
           ) : (
             <CausalTree
               nodes={nodes}
               indent={level?.id === 'path' ? 5 : 14}
               startMs={startMs}
               endMs={endMs}
-              chosen={chosen.value}
+              selectedSpan={selectedSpan.value}
               choose={choose}
             />
           )}
-          {chosen.value === undefined ? null : (
-            <SpanDetail span={chosen.value} startMs={startMs} close={() => (chosen.value = undefined)} />
+          {selectedSpan.value === undefined ? null : (
+            <SpanDetail span={selectedSpan.value} startMs={startMs} close={() => (selectedSpan.value = undefined)} />
           )}
         </div>
       )}
@@ -219,7 +219,7 @@ function TraceHeader(props: {
 function Choice(props: {
   readonly label: string;
   readonly options: readonly { readonly id: string; readonly title: string; readonly hint?: string }[];
-  readonly chosen: string;
+  readonly selectedId: string;
   readonly choose: (id: string) => void;
 }) {
   return (
@@ -229,7 +229,7 @@ function Choice(props: {
           type="button"
           key={id}
           title={hint}
-          aria-pressed={props.chosen === id}
+          aria-pressed={props.selectedId === id}
           onClick={() => props.choose(id)}
         >
           {title}

@@ -162,7 +162,7 @@ export function RevisionComparison(props: {
   const [firstRevision, lastRevision] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
   const [changedObjects, setChangedObjects] = useState<readonly Difference[] | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
-  const [chosen, setChosen] = useState('');
+  const [selectedKey, setSelectedKey] = useState('');
   useEffect(() => {
     const unmounted = new AbortController();
     const body = { ...props.scope, untilMs: undefined, from: firstRevision, to: lastRevision };
@@ -180,7 +180,7 @@ export function RevisionComparison(props: {
   }, [firstRevision, lastRevision]);
   if (error !== undefined) return <ErrorNotice error={error} subject="The difference" />;
   if (changedObjects === undefined) return <Spinner subject="two states of the cluster" />;
-  const selectedDifference = changedObjects.find((difference) => changeKey(difference) === chosen) ?? changedObjects[0];
+  const selectedDifference = changedObjects.find((difference) => changeKey(difference) === selectedKey) ?? changedObjects[0];
   if (selectedDifference === undefined)
     return (
       <Notice title={`There is no difference between revisions ${firstRevision} and ${lastRevision}`}>
@@ -199,7 +199,7 @@ export function RevisionComparison(props: {
           <select
             class="input"
             value={changeKey(selectedDifference)}
-            onChange={(event) => setChosen(event.currentTarget.value)}
+            onChange={(event) => setSelectedKey(event.currentTarget.value)}
           >
             {changedObjects.map(({ type, ...place }) => (
               <option key={changeKey(place)} value={changeKey(place)}>

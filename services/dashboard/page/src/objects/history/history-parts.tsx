@@ -141,9 +141,9 @@ export function ChangeTable(props: {
   readonly onMove: (index: number) => void;
 }) {
   const { changes, index, onMove } = props;
-  const chosen = useRef<HTMLTableRowElement>(null);
+  const selectedRow = useRef<HTMLTableRowElement>(null);
   const [expanded, setExpanded] = useState('');
-  useEffect(() => chosen.current?.scrollIntoView({ block: 'nearest' }), [index]);
+  useEffect(() => selectedRow.current?.scrollIntoView({ block: 'nearest' }), [index]);
   const isOneObject = new Set(changes.map(changeKey)).size === 1;
   const allRows = changeRows(changes, index, (group) => isOneObject || group === expanded);
   const middle = allRows.findIndex((row) => row.index === index);
@@ -168,7 +168,7 @@ export function ChangeTable(props: {
               key={`${change.revision} ${changeKey(change)}`}
               class={changeIndex === index ? 'o-chosen' : ''}
               aria-current={changeIndex === index ? 'true' : undefined}
-              ref={changeIndex === index ? chosen : undefined}
+              ref={changeIndex === index ? selectedRow : undefined}
             >
               <td class="number">
                 <button

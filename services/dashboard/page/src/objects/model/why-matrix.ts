@@ -52,7 +52,7 @@ export interface MatrixRow {
   readonly node: string;
   /** Undefined for rejected nodes. */
   readonly total: number | undefined;
-  readonly chosen: boolean;
+  readonly isChosen: boolean;
   readonly nominated: boolean;
   readonly cells: readonly MatrixCell[];
 }
@@ -130,6 +130,6 @@ export function whyMatrix(decision: Decision): Matrix {
   return { columns, rows: [...unscored, ...scored, ...rejectedRows], unnamedRejections };
 }
 
-function marks({ node: chosen, nominatedNode }: Decision, node: string) {
-  return { chosen: node === chosen, nominated: node === nominatedNode };
+function marks({ node: chosenNode, nominatedNode }: Decision, node: string) {
+  return { isChosen: node === chosenNode, nominated: node === nominatedNode };
 }

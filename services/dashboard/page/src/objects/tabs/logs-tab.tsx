@@ -24,8 +24,8 @@ interface LogOptions {
 /** Shows a container's log live: the last 2,000 lines, growing up to 10,000. */
 export function LogsTab({ pod }: { readonly pod: JsonObject }) {
   const containers = containersOf(pod);
-  const [chosen, setChosen] = useState('');
-  const container = containers.includes(chosen) ? chosen : (containers[0] ?? '');
+  const [selectedContainer, setSelectedContainer] = useState('');
+  const container = containers.includes(selectedContainer) ? selectedContainer : (containers[0] ?? '');
   const [previous, setPrevious] = useState(false);
   const [follow, setFollow] = useState(true);
   const [timestamps, setTimestamps] = useState(false);
@@ -40,7 +40,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
       <div class="o-bar">
         <label class="o-inline">
           <span>Container</span>
-          <select class="input" value={container} onChange={(event) => setChosen(event.currentTarget.value)}>
+          <select class="input" value={container} onChange={(event) => setSelectedContainer(event.currentTarget.value)}>
             {containers.map((name) => (
               <option key={name} value={name}>
                 {name}

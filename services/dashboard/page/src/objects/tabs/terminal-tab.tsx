@@ -11,8 +11,8 @@ type TerminalHandle = { setTheme(): void; close(): void };
 /** Runs a command in a container with a terminal (exec). */
 export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
   const containers = containersOf(pod);
-  const [chosen, setChosen] = useState('');
-  const container = containers.includes(chosen) ? chosen : (containers[0] ?? '');
+  const [selectedContainer, setSelectedContainer] = useState('');
+  const container = containers.includes(selectedContainer) ? selectedContainer : (containers[0] ?? '');
   const [command, setCommand] = useState('/bin/sh');
   const [execRequest, setExecRequest] = useState<{ readonly container: string; readonly command: string } | undefined>(
     undefined,
@@ -39,7 +39,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
       >
         <label class="o-inline">
           <span>Container</span>
-          <select class="input" value={container} onChange={(event) => setChosen(event.currentTarget.value)}>
+          <select class="input" value={container} onChange={(event) => setSelectedContainer(event.currentTarget.value)}>
             {containers.map((name) => (
               <option key={name} value={name}>
                 {name}

@@ -106,12 +106,12 @@ export class OciLayouts {
     const layout = `${this.#directory}/${name}`;
     if ((await readText(this.#world, `${layout}/oci-layout`)) === undefined) return undefined;
     const index = (await readJson<ImageIndex>(this.#world, `${layout}/index.json`)) ?? {};
-    const chosen =
+    const chosenDescriptor =
       chooseManifest(index, reference, this.#architecture) ??
       (await this.#findNestedManifest(layout, index, reference));
-    if (chosen === undefined) return undefined;
-    if (!isIndex(chosen)) return { layout, manifest: await this.#readBlob<Manifest>(layout, chosen.digest) };
-    const { manifests = [] } = await this.#readBlob<ImageIndex>(layout, chosen.digest);
+    if (chosenDescriptor === undefined) return undefined;
+    if (!isIndex(chosenDescriptor)) return { layout, manifest: await this.#readBlob<Manifest>(layout, chosenDescriptor.digest) };
+    const { manifests = [] } = await this.#readBlob<ImageIndex>(layout, chosenDescriptor.digest);
     const forPlatform = manifests.find(
       ({ platform }) => platform?.os === 'linux' && platform.architecture === this.#architecture,
     );

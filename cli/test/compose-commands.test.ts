@@ -61,13 +61,13 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   await world.disk.writeFileAtomic(join(out, 'supervisor.pid'), '1\n');
   const lock = await world.disk.lock(out, { holder: 'the test', waitMs: 0 });
   const originalFiles = clusterFiles();
-  const numbers = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
+  const portFlags = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
   const setUp = () =>
     kubelab(
       state,
       'set-up-containers',
       '--net=172.30.64',
-      ...numbers,
+      ...portFlags,
       '--folder=./.kubelab',
       `--kubeconfig=${out}/kubeconfig`,
     );

@@ -282,8 +282,8 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
     (text) => /line \d+$/.exec(text)?.[0],
   );
   const [firstLine = ''] = seen;
-  const numbers = seen.map((_, index) => `line ${Number(firstLine.slice(5)) + index}`);
-  t.strictSame(seen, numbers, 'no line is lost or repeated');
+  const expectedLines = seen.map((_, index) => `line ${Number(firstLine.slice(5)) + index}`);
+  t.strictSame(seen, expectedLines, 'no line is lost or repeated');
 
   await page.getByRole('searchbox', { name: 'Find' }).fill('LINE ');
   t.match(await page.locator('mark').first().textContent(), /^line $/, 'the search ignores case');

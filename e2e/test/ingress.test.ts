@@ -199,14 +199,14 @@ t.test('WebSockets are forwarded', async (t) => {
 t.test('a LoadBalancer Service is served at its address, and follows changes of its ports', async (t) => {
   const kubectl = cluster.kubectl();
   const { port } = backend.address() as AddressInfo;
-  const balancer = (number: number) =>
-    buildService('balancer', { type: 'LoadBalancer', ports: [{ port: number }] });
+  const balancer = (servicePort: number) =>
+    buildService('balancer', { type: 'LoadBalancer', ports: [{ port: servicePort }] });
   await apply(balancer(18_181), slice('balancer', port));
   const address = async () =>
     (await kubectl('get', 'service', 'balancer', '-o=jsonpath={.status.loadBalancer.ingress[0].ip}')) ||
     false;
   const host = await until('the Service has an address', address, { timeoutMs: 20_000 });
-  const responds = (number: number) => async () => (await fetch(`http://${host}:${number}/`)).ok;
+  const responds = (servicePort: number) => async () => (await fetch(`http://${host}:${servicePort}/`)).ok;
   t.ok(await until('the first port is served', responds(18_181), { timeoutMs: 10_000 }));
   await apply(balancer(18_182));
   t.ok(await until('the new port is served', responds(18_182), { timeoutMs: 10_000 }));

@@ -5,10 +5,10 @@ import { components } from '../src/cluster/topology.js';
 
 t.test('all ports derive from the endpoint port, are distinct and lie within portSpan', async (t) => {
   const specs = components({ port: 7000, nodes: nodesMax, hollowNodes: 1, dataDirectory: '/data' });
-  const numbers = [...specs.flatMap((spec) => spec.ports), ports(7000).supervisor.port];
-  t.equal(new Set(numbers).size, numbers.length);
-  t.equal(Math.min(...numbers), 7000);
-  t.ok(Math.max(...numbers) <= 7000 + portSpan);
+  const portNumbers = [...specs.flatMap((spec) => spec.ports), ports(7000).supervisor.port];
+  t.equal(new Set(portNumbers).size, portNumbers.length);
+  t.equal(Math.min(...portNumbers), 7000);
+  t.ok(Math.max(...portNumbers) <= 7000 + portSpan);
 });
 
 t.test('clusters with different ports have different addresses', async (t) => {

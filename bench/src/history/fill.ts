@@ -18,11 +18,11 @@ const batchMs = 200;
 export const msPerLine = batchMs / (podCount * batchLines);
 
 /** Generates a log line of about 100 bytes. One line in 100,003 is an error. */
-function logLineText(number: number): string {
-  const path = `/api/items/${(number * 7_919) % 100_000}`;
+function logLineText(lineNumber: number): string {
+  const path = `/api/items/${(lineNumber * 7_919) % 100_000}`;
   const outcome =
-    number % 100_003 === 0 ? 'status=503 error="Connection refused"' : 'status=200 agent="curl/8.5"';
-  return `level=info method=GET path=${path} ${outcome} duration=${number % 997}ms bytes=${number % 65_521}`;
+    lineNumber % 100_003 === 0 ? 'status=503 error="Connection refused"' : 'status=200 agent="curl/8.5"';
+  return `level=info method=GET path=${path} ${outcome} duration=${lineNumber % 997}ms bytes=${lineNumber % 65_521}`;
 }
 
 function batchOf(

@@ -92,9 +92,9 @@ async function countStoredLines(history: HistoryClient, startPosition: string, w
   for (let idleMs = 0; lastLineNumber < written - 1 && idleMs < silenceMaxMs; await sleep(pollMs)) {
     const response = await history.logs({ pod: 'flood', after: position, limit: 10_000 });
     for (const { text } of response.lines) {
-      const number = Number.parseInt(text, 10);
-      if (number !== lastLineNumber + 1) outOfOrder += 1;
-      lastLineNumber = number;
+      const lineNumber = Number.parseInt(text, 10);
+      if (lineNumber !== lastLineNumber + 1) outOfOrder += 1;
+      lastLineNumber = lineNumber;
     }
     stored += response.lines.length;
     position = response.position;

@@ -44,10 +44,10 @@ export class SteadyWorkload {
   }
 
   /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the etcd leader. */
-  async round(number: number): Promise<void> {
-    for (const result of await Promise.allSettled([this.#restart(), this.#runJob(`round-${number}`)]))
+  async round(roundNumber: number): Promise<void> {
+    for (const result of await Promise.allSettled([this.#restart(), this.#runJob(`round-${roundNumber}`)]))
       if (result.status === 'rejected') throw result.reason;
-    if (number % roundsPerKill !== 0) return;
+    if (roundNumber % roundsPerKill !== 0) return;
     const { pid } = await this.#cluster.withRole('etcd-raft', 'leader');
     if (pid === null) throw new Error('the leader has no process');
     process.kill(pid, 'SIGKILL');

@@ -98,8 +98,8 @@ function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, pas
   for (let firstBlock = 0; firstBlock < blockCount; firstBlock += blocksPerSegment) {
     const length = Math.min(blocksPerSegment, blockCount - firstBlock);
     const blocks = Array.from({ length }, (_, index) => logBlock(firstBlock + index, timeOf(firstBlock + index), pods));
-    const number = String(firstBlock / blocksPerSegment + 1).padStart(10, '0');
-    const name = `${number}-${timeOf(firstBlock)}-${timeOf(firstBlock + length - 1)}.segment`;
+    const segmentNumber = String(firstBlock / blocksPerSegment + 1).padStart(10, '0');
+    const name = `${segmentNumber}-${timeOf(firstBlock)}-${timeOf(firstBlock + length - 1)}.segment`;
     writeFileSync(`${directory}/${name}`, Buffer.concat(blocks.flat()));
   }
 }

@@ -128,10 +128,10 @@ function median(measurements: readonly Measurement[]): Measurement {
 }
 
 function formatMeasurement({ value, p50Ms, p99Ms }: Measurement, unit: Row['unit']): string {
-  const number = Math.round(value).toLocaleString('en-US');
+  const valueText = Math.round(value).toLocaleString('en-US');
   const latency =
     p50Ms === undefined || p50Ms === 0 ? '' : `, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms?.toFixed(1)} ms`;
-  return `${number}${unit === '/s' ? '' : ' '}${unit}${latency}`;
+  return `${valueText}${unit === '/s' ? '' : ' '}${unit}${latency}`;
 }
 
 function formatResult({ name, unit, goal, kubelab, etcd, ratio }: RowResult): string {

@@ -59,9 +59,9 @@ export class Mask {
       labels['controller-revision-hash'];
     if (hash !== lastWord || this.#placeholders.has(hash)) return;
     const owner = `${kind}/${ownerReferences?.[0]?.name}`;
-    const number = (this.#hashesByOwner.get(owner) ?? 0) + 1;
-    this.#hashesByOwner.set(owner, number);
-    this.#placeholders.set(hash, `<hash ${number}>`);
+    const hashNumber = (this.#hashesByOwner.get(owner) ?? 0) + 1;
+    this.#hashesByOwner.set(owner, hashNumber);
+    this.#placeholders.set(hash, `<hash ${hashNumber}>`);
   }
 
   maskValue(value: unknown, field = ''): unknown {

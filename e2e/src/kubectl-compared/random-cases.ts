@@ -91,7 +91,7 @@ const interferences = [
  * Applies changing manifests with a mix of the stock and the built-in kubectl, while other commands change
  * the same fields.
  */
-export function applyCase(random: Random, number: number): Case {
+export function applyCase(random: Random, caseNumber: number): Case {
   const { pick } = choices(random);
   const apply = (by?: Step['by']): Step => ({
     line: 'apply -f -',
@@ -100,8 +100,8 @@ export function applyCase(random: Random, number: number): Case {
       .join('\n'),
     by,
   });
-  const name = `apply in turns ${number}`;
-  if (number % 3 === 0) return { name, steps: [apply('released'), apply()] };
+  const name = `apply in turns ${caseNumber}`;
+  if (caseNumber % 3 === 0) return { name, steps: [apply('released'), apply()] };
   const interfere = () => ({ line: pick(...interferences) ?? '' });
   const finalApply = apply();
   return {
@@ -160,11 +160,11 @@ function fails(text: string): boolean {
  * kubectl stops at the first error. All valid templates are therefore joined into one command, and up to four
  * invalid templates each get a separate command.
  */
-export function jsonPathCase(random: Random, number: number): Case {
+export function jsonPathCase(random: Random, caseNumber: number): Case {
   const templates = Array.from({ length: 100 }, () => template(random));
   const commands = [templates.filter((text) => !fails(text)).join('{"\\n"}'), ...templates.filter(fails).slice(0, 4)];
   const steps = commands.map((text) => ({
     line: `get widget sample -o 'jsonpath=${text.replaceAll("'", "''")}'`,
   }));
-  return { name: `jsonpath ${number}`, steps };
+  return { name: `jsonpath ${caseNumber}`, steps };
 }

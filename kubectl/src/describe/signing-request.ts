@@ -51,8 +51,8 @@ function subjectLines(request: string): Lines {
     entries
       .map(childrenOf)
       .flatMap((parts) => (parts[0]?.bytes.toString('hex') === oid ? parts.slice(-1) : []));
-  const subjectValues = (number: number) =>
-    withOid(childrenOf(subject).flatMap(childrenOf), `5504${number.toString(16).padStart(2, '0')}`).map(
+  const subjectValues = (oidSuffix: number) =>
+    withOid(childrenOf(subject).flatMap(childrenOf), `5504${oidSuffix.toString(16).padStart(2, '0')}`).map(
       nameText,
     );
   // The hex string is the OID of the PKCS #9 extensionRequest attribute.
@@ -63,7 +63,7 @@ function subjectLines(request: string): Lines {
   const fieldLine = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${subjectValues(3)}\n\tSerial Number:\t${subjectValues(5)}`,
-    Object.entries(attributes).map(([title, number]) => fieldLine(title, subjectValues(number))),
+    Object.entries(attributes).map(([title, oidSuffix]) => fieldLine(title, subjectValues(oidSuffix))),
     alternativeNames.length > 0 && 'Subject Alternative Names:',
     Object.entries(nameTags).map(([title, nameTag]) =>
       fieldLine(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),

@@ -147,15 +147,15 @@ export class FieldReader {
     { least = 0, most = faultLimits.durationMsMax }: { readonly least?: number; readonly most?: number } = {},
   ): { readonly [name in `${F}Ms`]?: number } {
     const msField: `${F}Ms` = `${field}Ms`;
-    const number = this.take(msField);
+    const numericValue = this.take(msField);
     const text = this.take(field);
-    if (number === undefined && text === undefined) return {};
+    if (numericValue === undefined && text === undefined) return {};
     const ms =
-      typeof number === 'number' ? number : typeof text === 'string' ? parseDuration(text) : undefined;
-    const givenField = number === undefined ? field : msField;
-    const expectedText = number === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
-    if (ms === undefined || !Number.isFinite(ms) || (number !== undefined && text !== undefined))
-      throw new FaultError(this.pathOf(givenField), `must be ${expectedText}, not ${show(number ?? text)}`);
+      typeof numericValue === 'number' ? numericValue : typeof text === 'string' ? parseDuration(text) : undefined;
+    const givenField = numericValue === undefined ? field : msField;
+    const expectedText = numericValue === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
+    if (ms === undefined || !Number.isFinite(ms) || (numericValue !== undefined && text !== undefined))
+      throw new FaultError(this.pathOf(givenField), `must be ${expectedText}, not ${show(numericValue ?? text)}`);
     if (ms < least || ms > most)
       throw new FaultError(this.pathOf(givenField), `must be at least ${least} ms and at most ${most} ms`);
     const result: { [name in `${F}Ms`]?: number } = {};
@@ -179,9 +179,9 @@ export class FieldReader {
 
   bandwidth(): Pick<LinkDisturbance, 'bandwidthBytesPerSecond'> {
     const text = this.take('bandwidth');
-    const number = this.take('bandwidthBytesPerSecond');
-    if (text === undefined && number === undefined) return {};
-    const rate = typeof text === 'string' ? parseBandwidth(text) : number;
+    const numericValue = this.take('bandwidthBytesPerSecond');
+    if (text === undefined && numericValue === undefined) return {};
+    const rate = typeof text === 'string' ? parseBandwidth(text) : numericValue;
     if (typeof rate === 'number' && rate >= 1 && Number.isFinite(rate))
       return { bandwidthBytesPerSecond: rate };
     const field = text === undefined ? 'bandwidthBytesPerSecond' : 'bandwidth';

@@ -37,9 +37,9 @@ const byteUnits: Readonly<Record<string, number>> = {
 
 /** Parses `64KB/s`, `1MiB/s` or `500B/s` into bytes per second. */
 export function parseBandwidth(text: string): number | undefined {
-  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)(B|KB|MB|KiB|MiB)\/s$/.exec(text) ?? [];
+  const [, numberText, unit = ''] = /^(\d+(?:\.\d+)?)(B|KB|MB|KiB|MiB)\/s$/.exec(text) ?? [];
   const size = byteUnits[unit];
-  return number === undefined || size === undefined ? undefined : Number(number) * size;
+  return numberText === undefined || size === undefined ? undefined : Number(numberText) * size;
 }
 
 export function formatBandwidth(bytesPerSecond: number): string {
@@ -49,9 +49,9 @@ export function formatBandwidth(bytesPerSecond: number): string {
 
 /** Parses `5%` or `0.05`. */
 export function parseRate(text: string): number | undefined {
-  const [, number, percent] = /^(\d+(?:\.\d+)?)(%?)$/.exec(text) ?? [];
-  if (number === undefined) return undefined;
-  const rate = percent === '%' ? Number(number) / 100 : Number(number);
+  const [, numberText, percent] = /^(\d+(?:\.\d+)?)(%?)$/.exec(text) ?? [];
+  if (numberText === undefined) return undefined;
+  const rate = percent === '%' ? Number(numberText) / 100 : Number(numberText);
   return rate <= 1 ? rate : undefined;
 }
 

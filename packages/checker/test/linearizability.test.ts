@@ -254,23 +254,23 @@ function simulateHistory(
     return seed / 2 ** 32;
   };
   const idleAtMs = Array.from({ length: clients }, () => 0);
-  const planned = Array.from({ length: operationCount }, (_, number) => {
-    const client = number % clients;
+  const planned = Array.from({ length: operationCount }, (_, index) => {
+    const client = index % clients;
     const calledAtMs = (idleAtMs[client] ?? 0) + random();
     const effectMs = calledAtMs + random() * 5;
     const returnedAtMs = effectMs + random() * 5;
     idleAtMs[client] = returnedAtMs;
-    return { number, client, calledAtMs, effectMs, returnedAtMs, draw: random() };
+    return { number: index, client, calledAtMs, effectMs, returnedAtMs, draw: random() };
   }).sort((a, b) => a.effectMs - b.effectMs);
   const values = new Map<string, string>();
-  return planned.map(({ number, client, calledAtMs, returnedAtMs, draw }) => {
-    const key = `k${number % 3}`;
+  return planned.map(({ number: index, client, calledAtMs, returnedAtMs, draw }) => {
+    const key = `k${index % 3}`;
     const value = values.get(key);
-    const isLost = draw >= 0.5 && number % lostEvery === 0;
+    const isLost = draw >= 0.5 && index % lostEvery === 0;
     if (draw < 0.5) return timed(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
     // Half of the lost operations took effect.
-    if (!isLost || draw < 0.75) values.set(key, `v${number}`);
-    return timed(calledAtMs, isLost ? lost : returnedAtMs, write(`v${number}`, key), `c${client}`);
+    if (!isLost || draw < 0.75) values.set(key, `v${index}`);
+    return timed(calledAtMs, isLost ? lost : returnedAtMs, write(`v${index}`, key), `c${client}`);
   });
 }
 
@@ -318,7 +318,7 @@ t.test(
 );
 
 t.test('a search that reaches its limit is undecided', async (t) => {
-  const writes = Array.from({ length: 14 }, (_, number) => timed(0, 100, write(`v${number}`)));
+  const writes = Array.from({ length: 14 }, (_, index) => timed(0, 100, write(`v${index}`)));
   const reads = [timed(200, 201, read('v1')), timed(202, 203, read('v2'))];
   const result = checkLinearizable(registerModel, [...writes, ...reads], { configurationsMax: 1_000 });
   t.equal(result.verdict, 'undecided');

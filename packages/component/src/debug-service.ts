@@ -202,7 +202,7 @@ function parseLinkRequest(head: unknown): { to: string; faults: readonly LinkFau
   return { to: head.to, faults: rawFaults.map(parseLinkFault) };
 }
 
-const linkNumbers = [
+const numericLinkFields = [
   'delayMs',
   'jitterMs',
   'lossRate',
@@ -212,7 +212,7 @@ const linkNumbers = [
 ] as const;
 
 function parseLinkFault(fault: Readonly<Record<string, unknown>>): LinkFault {
-  const number = (field: string) => (typeof fault[field] === 'number' ? { [field]: fault[field] } : {});
+  const pickNumber = (field: string) => (typeof fault[field] === 'number' ? { [field]: fault[field] } : {});
   const kinds = Array.isArray(fault.kinds) ? { kinds: fault.kinds.map(String) } : {};
-  return Object.assign({ blocked: fault.blocked === true }, kinds, ...linkNumbers.map(number));
+  return Object.assign({ blocked: fault.blocked === true }, kinds, ...numericLinkFields.map(pickNumber));
 }

@@ -73,10 +73,10 @@ export function mainRows(incident: Incident): TimelineRow[] {
   const retained = candidates.filter(
     (_, index) => index < mainRowsMax / 2 || index >= candidates.length - mainRowsMax / 2,
   );
-  const numbers = new Set(retained.map(({ step }) => step.number));
+  const retainedNumbers = new Set(retained.map(({ step }) => step.number));
   return retained.map((row) => ({
     ...row,
-    step: { ...row.step, causes: row.step.causes.filter(({ step }) => numbers.has(step)) },
+    step: { ...row.step, causes: row.step.causes.filter(({ step }) => retainedNumbers.has(step)) },
     wait: retained.find(({ wait }) => wait?.setting === row.wait?.setting) === row ? row.wait : undefined,
   }));
 }

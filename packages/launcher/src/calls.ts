@@ -34,8 +34,8 @@ export function whenFolder(plan: Plan, path: Value, folder: () => void, otherwis
 }
 
 /** Gives a descriptor a number that is known while the plan is built, so that a path can contain it. */
-export function moveDescriptor(plan: Plan, descriptor: Variable, number: number): void {
-  plan.call('dup3', 'dup3', descriptor, number, O.CLOEXEC);
+export function moveDescriptor(plan: Plan, descriptor: Variable, targetNumber: number): void {
+  plan.call('dup3', 'dup3', descriptor, targetNumber, O.CLOEXEC);
   plan.attempt('close', descriptor);
 }
 

@@ -28,10 +28,10 @@ export function becomeProcess(
   if (apparmorProfile !== undefined) throw new UnsupportedFeatureError('AppArmor profiles');
   const chdir = plan.attempt('chdir', cwd);
   if (noNewPrivileges) plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
-  for (let number = 0; number < 64; number += 1) {
-    if (capabilities.bounding.includes(capabilityNames[number] ?? '')) continue;
-    const dropped = plan.attempt('prctl', PR.CAPBSET_DROP, number);
-    if (number < commonCapabilities) plan.check('drop capabilities', dropped);
+  for (let capability = 0; capability < 64; capability += 1) {
+    if (capabilities.bounding.includes(capabilityNames[capability] ?? '')) continue;
+    const dropped = plan.attempt('prctl', PR.CAPBSET_DROP, capability);
+    if (capability < commonCapabilities) plan.check('drop capabilities', dropped);
   }
   // Without no_new_privs, the seccomp filter must be set while the process is still privileged. With
   // no_new_privs, the filter is set last, so that the profile need not allow the setup calls.

@@ -132,16 +132,16 @@ landlock_add_rule landlock_restrict_self memfd_secret process_mrelease futex_wai
 set_mempolicy_home_node ${recent}`;
 
 function parse(list: string): ReadonlyMap<string, number> {
-  const numbers = new Map<string, number>();
+  const numberByName = new Map<string, number>();
   let nextNumber = 0;
   for (const word of list.trim().split(/\s+/)) {
     if (/^\d+$/.test(word)) nextNumber = Number(word);
     else {
-      numbers.set(word, nextNumber);
+      numberByName.set(word, nextNumber);
       nextNumber += 1;
     }
   }
-  return numbers;
+  return numberByName;
 }
 
 export interface SyscallTable {

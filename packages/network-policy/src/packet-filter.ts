@@ -28,6 +28,6 @@ export function serviceTableName(nodeIp?: string): string {
  * the number of its routing table. `podCidr` is the node's range of IPv4 addresses.
  */
 export function faultNames(podCidr: string): { readonly name: string; readonly routeTable: string } {
-  const number = podCidr.split(/[./]/, 4).reduce((sum, octet) => sum * 256 + Number(octet), 0);
-  return { name: `klfault${number.toString(16).padStart(8, '0')}`, routeTable: String(number) };
+  const networkNumber = podCidr.split(/[./]/, 4).reduce((sum, octet) => sum * 256 + Number(octet), 0);
+  return { name: `klfault${networkNumber.toString(16).padStart(8, '0')}`, routeTable: String(networkNumber) };
 }

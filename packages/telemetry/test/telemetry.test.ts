@@ -64,7 +64,7 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
     for (let n = 0; n < 20; n += 1) log.info({ n }, 'line');
   }
   t.strictSame(readdirSync(join(folder, 'logs')), ['scheduler-0.log', 'scheduler-0.log.1']);
-  const numbers = [`${path}.1`, path].flatMap((file) => {
+  const lineNumbers = [`${path}.1`, path].flatMap((file) => {
     const text = readFileSync(file, 'utf8');
     t.ok(text.length <= 1_000, 'the size limit also holds across restarts');
     return text
@@ -73,8 +73,8 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
       .map((line) => Number(JSON.parse(line).n));
   });
   t.strictSame(
-    numbers,
-    Array.from(numbers, (_, at) => 20 - numbers.length + at),
+    lineNumbers,
+    Array.from(lineNumbers, (_, at) => 20 - lineNumbers.length + at),
     'the files contain the most recent lines, each complete',
   );
 });

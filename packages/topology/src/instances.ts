@@ -15,7 +15,7 @@ export const nameOf = (description: Description, index: number): string =>
   `${prefixOf(description)}-${index}`;
 
 /** Returns the numbers that the instances of a kind have, in ascending order. */
-export function numbersOf(topology: Topology, description: Description): readonly number[] {
+export function instanceNumbersOf(topology: Topology, description: Description): readonly number[] {
   const explicitNumbers = topology.numbers?.[description.kind];
   if (explicitNumbers !== undefined) return explicitNumbers;
   const upTo = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
@@ -33,7 +33,7 @@ export function numbersOf(topology: Topology, description: Description): readonl
  */
 export function instancesOf(topology: Topology): Instance[] {
   const instances = descriptions.flatMap((description) =>
-    numbersOf(topology, description).map((index) => ({
+    instanceNumbersOf(topology, description).map((index) => ({
       name: nameOf(description, index),
       index,
       description,

@@ -26,10 +26,10 @@ const duplicates = (items: readonly unknown[]) => items.filter((item, position) 
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   const supervisor = 52;
-  const numbers = instances.flatMap((instance) =>
+  const portNumbers = instances.flatMap((instance) =>
     Object.keys(instance.description.ports).map((name) => localPort(instance, name, 0)),
   );
-  t.strictSame(duplicates([...numbers, supervisor]), []);
+  t.strictSame(duplicates([...portNumbers, supervisor]), []);
 });
 
 t.test('container addresses are unique, and containers that share a node use different ports', async (t) => {

@@ -31,8 +31,8 @@ export interface ObjectPlan {
 /**
  * Returns the key `UID/NUMBER` that connects an injection to its object, so that no injection happens twice.
  */
-export function injectionKey(uid: string, number: number): string {
-  return `${uid}/${number}`;
+export function injectionKey(uid: string, index: number): string {
+  return `${uid}/${index}`;
 }
 
 /**
@@ -40,9 +40,9 @@ export function injectionKey(uid: string, number: number): string {
  * which status to report. Pure.
  */
 export function planObject({ uid, createdAtMs, schedule, status, records, nowMs }: PlanInput): ObjectPlan {
-  const numbers = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
+  const injectionIndexes = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
   // The engine drops old records, so the injection count in the object's status can be higher.
-  const injections = Math.max(status.injections ?? 0, ...numbers.map((number) => number + 1));
+  const injections = Math.max(status.injections ?? 0, ...injectionIndexes.map((index) => index + 1));
   const record = records.find(({ object }) => object === injectionKey(uid, injections - 1));
   const currentPhase = phaseOf(record, status);
   const active = record?.state === 'active' || record?.state === 'injecting';

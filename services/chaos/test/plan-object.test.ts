@@ -6,16 +6,16 @@ import t from 'tap';
 import { type PlanInput, planObject } from '../src/plan-object.js';
 
 const once = { startAfterMs: 0, everyMs: undefined, times: 1 };
-/** The engine's record of injection `number` (counted from 0) of the object with the UID `u`. */
-const record = (number: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
-  id: `f${number + 1}`,
+/** The engine's record of injection `injectionIndex` (counted from 0) of the object with the UID `u`. */
+const record = (injectionIndex: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
+  id: `f${injectionIndex + 1}`,
   text: 'kill leader',
   origin: 'object',
   state,
   targets: ['etcd-raft-0'],
   injectedAtMs,
   fault: { kind: 'kill', target: 'leader' },
-  object: `u/${number}`,
+  object: `u/${injectionIndex}`,
 });
 const plan = (situation: Partial<PlanInput>) =>
   planObject({ uid: 'u', createdAtMs: 0, schedule: once, status: {}, records: [], nowMs: 0, ...situation });

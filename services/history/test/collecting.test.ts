@@ -78,10 +78,10 @@ await t.test('log lines that overflow a journal are counted as a gap, and no ste
   write(3_000, 'x'.repeat(1_000));
   block(false);
   await advanceSeconds(10);
-  const numbers = await stored();
-  t.ok(numbers.length > 500 && numbers.at(-1) === 3_000, 'the newest lines are kept');
+  const lineNumbers = await stored();
+  t.ok(lineNumbers.length > 500 && lineNumbers.at(-1) === 3_000, 'the newest lines are kept');
   t.match((await queryHistory<HistoryStatus>('status')).gaps, [
-    { source: 'scheduler-0', lane: 'logs', count: 3_000 - numbers.length },
+    { source: 'scheduler-0', lane: 'logs', count: 3_000 - lineNumbers.length },
   ]);
   t.match(await queryHistory<Incident>('incident', { id: 'last' }), { title: 'pod default/web crashed' });
 });

@@ -52,12 +52,12 @@ export async function simulatedStore(bytesMax = 16 * 2 ** 20) {
   const gaps = await run(Gaps.open(folder, telemetry.metrics));
   const store = await run(LogStore.open(folder, world.clock));
   const startMs = Math.floor(world.clock.nowMs());
-  let number = 0;
+  let batchNumber = 0;
   const write = (origin: ContainerOrigin, atMs: number, texts: readonly string[], node = 'node-1') => {
     const [fromMs, toMs] = [startMs + atMs, startMs + atMs];
     const lines = Buffer.from(texts.map((text) => `${linePrefix(fromMs, 'o')}${text}\n`).join(''));
-    number += 1;
-    const cursor = { position: `at ${number}`, number };
+    batchNumber += 1;
+    const cursor = { position: `at ${batchNumber}`, number: batchNumber };
     const message = { type: 'lines', id: origin.uid, origin, cursor, fromMs, toMs, dropped: 0 } as const;
     return run(store.appendContainerLines(node, message, lines));
   };

@@ -27,7 +27,7 @@ function setUp(seed = 1) {
       for await (const { body } of log.blocks(options)) numbers.push(Number(body.toString()));
       return numbers;
     };
-    return { world, faults, log, append, numbers: (options = {}) => run(read(options)) };
+    return { world, faults, log, append, readNumbers: (options = {}) => run(read(options)) };
   };
   return { simulation, run, open };
 }
@@ -37,29 +37,29 @@ const range = (first: number, last: number) =>
 
 await t.test('the oldest blocks are removed when the log is full, and the cursor is kept', async (t) => {
   const { open, run } = setUp();
-  const { log, append, numbers } = await open();
+  const { log, append, readNumbers } = await open();
   for (const number of range(1, 300)) await append(number);
-  const retained = await numbers();
+  const retained = await readNumbers();
   t.strictSame(retained, range(retained[0] ?? 0, 300));
   t.ok(log.status().bytes <= limits.bytesMax && log.status().bytes > 0.8 * limits.bytesMax);
-  t.strictSame(await numbers({ newestFirst: true }), retained.toReversed());
+  t.strictSame(await readNumbers({ newestFirst: true }), retained.toReversed());
   await run(log.close());
   const again = await open();
-  t.strictSame(await again.numbers(), retained);
+  t.strictSame(await again.readNumbers(), retained);
   t.equal(again.log.cursor('a')?.last, 300);
 });
 
 await t.test('blocks are found by their time, and removed when they are too old', async (t) => {
   const { simulation, open, run } = setUp();
-  const { world, log, append, numbers } = await open();
+  const { world, log, append, readNumbers } = await open();
   for (const hour of range(1, 30)) {
     await append(hour);
     await run(world.timers.sleep(hourMs + 1_000));
     await run(log.tidy());
   }
-  t.strictSame(await numbers(), range(8, 30));
+  t.strictSame(await readNumbers(), range(8, 30));
   const timeOfHour = (hour: number) => simulation.startMs + (hour - 1) * hourMs;
-  t.strictSame(await numbers({ sinceMs: timeOfHour(10), untilMs: timeOfHour(13) }), [10, 11, 12]);
+  t.strictSame(await readNumbers({ sinceMs: timeOfHour(10), untilMs: timeOfHour(13) }), [10, 11, 12]);
 });
 
 await t.test('after a power cut the blocks are intact, and the cursor is at the last block', async (t) => {
@@ -68,15 +68,15 @@ await t.test('after a power cut the blocks are intact, and the cursor is at the 
     const logBeforeCrash = await open();
     for (const number of range(1, 10 + seed)) await logBeforeCrash.append(number);
     simulation.crash('history-0');
-    const { log, append, numbers } = await open();
+    const { log, append, readNumbers } = await open();
     const last = log.cursor('a')?.last ?? 0;
     for (const number of range(last + 1, 50)) await append(number);
-    t.strictSame(await numbers(), range(1, 50), `seed ${seed}: the source repeats from ${last + 1}`);
+    t.strictSame(await readNumbers(), range(1, 50), `seed ${seed}: the source repeats from ${last + 1}`);
   }
 });
 
 await t.test('an append to a full disk fails without losing blocks or moving the cursor', async (t) => {
-  const { faults, log, append, numbers } = await setUp().open();
+  const { faults, log, append, readNumbers } = await setUp().open();
   for (const number of range(1, 25)) {
     faults.disk = { full: true };
     await t.rejects(append(number), DiskError);
@@ -84,7 +84,7 @@ await t.test('an append to a full disk fails without losing blocks or moving the
     faults.disk = undefined;
     await append(number);
   }
-  t.strictSame(await numbers(), range(1, 25));
+  t.strictSame(await readNumbers(), range(1, 25));
 });
 
 await t.test('cursors are retained for the 10,000 most recently active sources', async (t) => {

@@ -11,12 +11,12 @@ const table = 'ip kubelab_test';
  * Returns a pod whose app label is the first part of its name. Addresses below 100 are on the local node-1,
  * and the rest are on node-2.
  */
-const createPod = (name: string, number: number): Pod => ({
+const createPod = (name: string, lastOctet: number): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels: { app: name.split('-')[0] ?? '' } },
-  spec: { nodeName: number < 100 ? 'node-1' : 'node-2', containers: [] },
-  status: { podIP: `10.244.1.${number}` },
+  spec: { nodeName: lastOctet < 100 ? 'node-1' : 'node-2', containers: [] },
+  status: { podIP: `10.244.1.${lastOctet}` },
 });
 const policy = (name: string, spec: NetworkPolicySpec): NetworkPolicy => ({
   apiVersion: 'networking.k8s.io/v1',

@@ -28,12 +28,12 @@ const createService = (spec: Service['spec'] = {}): Service => ({
 });
 
 /** A slice with a pod on each of these nodes. */
-const podsOn = (...numbers: number[]): EndpointSlice => ({
+const podsOn = (...nodeNumbers: number[]): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name: 'web-1', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
   addressType: 'IPv4',
-  endpoints: numbers.map((node, index) => ({
+  endpoints: nodeNumbers.map((node, index) => ({
     addresses: [`10.244.${node}.${index + 2}`],
     nodeName: `node-${node}`,
   })),

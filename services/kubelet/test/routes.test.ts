@@ -6,12 +6,12 @@ import { NodeRoutes } from '../src/node/routes.js';
 import { eventually, world } from './cluster.js';
 
 t.test('a node routes to other nodes only, retries on failure, and restores a deleted route', async (t) => {
-  const makeNode = (name: string, number: number): Node => ({
+  const makeNode = (name: string, nodeNumber: number): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
     metadata: { name },
-    spec: { podCIDR: `10.244.${number}.0/24` },
-    status: { addresses: [{ type: 'InternalIP', address: `10.0.0.${number}` }] },
+    spec: { podCIDR: `10.244.${nodeNumber}.0/24` },
+    status: { addresses: [{ type: 'InternalIP', address: `10.0.0.${nodeNumber}` }] },
   });
   const commands: string[] = [];
   // A fake `ip` command that fails twice and then succeeds.

@@ -43,15 +43,15 @@ async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand)
   const trial = await Trial.start(seed, planted);
   const { random } = trial.scene.simulation;
   const violations: string[] = [];
-  for (let number = 1; number <= schedulesPerSeed; number += 1) {
+  for (let scheduleNumber = 1; scheduleNumber <= schedulesPerSeed; scheduleNumber += 1) {
     const { truth, incidents } = await trial.play(drawSchedule(random));
-    violations.push(...disagreements(truth, incidents).map((text) => `schedule ${number}: ${text}`));
+    violations.push(...disagreements(truth, incidents).map((text) => `schedule ${scheduleNumber}: ${text}`));
     if (mode !== 'print') continue;
     const faults = truth.faults.map(
       ({ action, victim, fromMs, toMs }) =>
         `${action} ${victim} from ${formatTime(fromMs)} to ${formatTime(toMs)}`,
     );
-    print([`schedule ${number}: ${faults.join(', ')}`, ...incidents.flatMap(incidentLines)].join('\n'));
+    print([`schedule ${scheduleNumber}: ${faults.join(', ')}`, ...incidents.flatMap(incidentLines)].join('\n'));
   }
   return { seed, violation: violations.length === 0 ? undefined : violations };
 }

@@ -199,10 +199,10 @@ function checkQuotas(history: History): string[] {
       persistentvolumeclaims: countObjects('PersistentVolumeClaim'),
       'count/jobs.batch': countObjects('Job'),
     };
-    return Object.entries(actual).flatMap(([name, number]) =>
-      status?.used?.[name] === String(number)
+    return Object.entries(actual).flatMap(([name, actualCount]) =>
+      status?.used?.[name] === String(actualCount)
         ? []
-        : [`ResourceQuota ${metadata.name} counts ${status?.used?.[name]} ${name}, not ${number}`],
+        : [`ResourceQuota ${metadata.name} counts ${status?.used?.[name]} ${name}, not ${actualCount}`],
     );
   });
 }

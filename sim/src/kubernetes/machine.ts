@@ -26,9 +26,9 @@ export class Machine extends HollowRuntime {
   readonly #addresses: { readonly nodeIp: string; readonly podCidr: string };
   #kubeletWorld: World;
 
-  constructor(simulation: Simulation, name: string, number: number) {
+  constructor(simulation: Simulation, name: string, nodeNumber: number) {
     const world = simulation.world(`${name}-pods`);
-    const addresses = { nodeIp: `10.0.0.${number}`, podCidr: `10.244.${number}.0/24` };
+    const addresses = { nodeIp: `10.0.0.${nodeNumber}`, podCidr: `10.244.${nodeNumber}.0/24` };
     super({ world, wheel: new TimingWheel(world), ...addresses });
     simulation.network.alias(addresses.nodeIp, name);
     this.#name = name;

@@ -9,7 +9,7 @@ import {
   parseInstanceName,
   instancesOf,
   nameOf,
-  numbersOf,
+  instanceNumbersOf,
 } from '@kubelab/topology';
 import { type ClusterOptions, topologyOf } from '../cluster/cluster-options.js';
 import type { Change } from '../control/reconfigure-contract.js';
@@ -19,7 +19,7 @@ import { findScalableKind, optionalKinds, scalableKinds } from './kinds.js';
 export type TopologyOptions = Parameters<typeof topologyOf>[0];
 
 export function instanceNumbers(cluster: TopologyOptions, kind: string): readonly number[] {
-  return numbersOf(topologyOf(cluster), descriptionOf(kind));
+  return instanceNumbersOf(topologyOf(cluster), descriptionOf(kind));
 }
 
 export function namesIn(cluster: TopologyOptions, kind: string): string[] {

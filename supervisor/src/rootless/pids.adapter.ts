@@ -12,8 +12,8 @@ export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number
     try {
       if ((await readlink(`/proc/${pid}/ns/pid`)) !== namespace) return;
       // NSpid lists the pid in each namespace, from the outermost to the process's own (proc(5)).
-      const [, numbers = ''] = /^NSpid:\s*(.*)$/m.exec(await readFile(`/proc/${pid}/status`, 'utf8')) ?? [];
-      hostPids.set(Number(numbers.split(/\s+/).at(-1)), Number(pid));
+      const [, pidList = ''] = /^NSpid:\s*(.*)$/m.exec(await readFile(`/proc/${pid}/status`, 'utf8')) ?? [];
+      hostPids.set(Number(pidList.split(/\s+/).at(-1)), Number(pid));
     } catch {
       // The process has exited, or belongs to another user.
     }

@@ -45,7 +45,7 @@ class AwkGrammar {
       print,
       print,
       () =>
-        `printf "${conversion(choose, 's')}|${conversion(choose, 'di')}\\n", ${value()}, ${this.#number(1)}`,
+        `printf "${conversion(choose, 's')}|${conversion(choose, 'di')}\\n", ${value()}, ${this.#randomNumber(1)}`,
       () =>
         `printf("${conversion(choose, 'feg')} ${conversion(choose, 'xXo')} %c\\n", ${decimal(choose)}, NR, 64 + NR)`,
       () => `{ y = ${value()}; ${target()} = y; print }`,
@@ -89,7 +89,7 @@ class AwkGrammar {
    * Generates an expression with a small numeric value. Arithmetic uses no other operands, because a
    * concatenation of numbers can be large.
    */
-  #number(depth: number): string {
+  #randomNumber(depth: number): string {
     const choose = this.#choose;
     const leaf = () =>
       choose.one(
@@ -97,7 +97,7 @@ class AwkGrammar {
         () => `(${this.#field()} % 1000)`,
       );
     if (depth === 0) return leaf();
-    const operand = () => this.#number(depth - 1);
+    const operand = () => this.#randomNumber(depth - 1);
     // Adding 0 avoids a negative zero, which versions of mawk print differently.
     return choose.one(
       () => `(${operand()} ${choose.word('+ - *')} ${leaf()} ${choose.word('+ - / %')} 3 + 0)`,
@@ -120,7 +120,7 @@ class AwkGrammar {
     return choose.one(
       leaf,
       leaf,
-      () => this.#number(depth),
+      () => this.#randomNumber(depth),
       () => `(${operand()} "_" ${operand()})`,
       () => `(${this.#condition(depth - 1)})`,
       () => `(${this.#condition(depth - 1)} ? ${operand()} : ${operand()})`,

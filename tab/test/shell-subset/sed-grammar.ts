@@ -5,10 +5,10 @@ import { quote } from './run-script.js';
 import { inputName, type RegexDialect, regex } from './text-grammar.js';
 
 function program(choose: Chooser, dialect: RegexDialect): string {
-  const number = () => String(choose.integer(1, 5));
+  const lineAddress = () => String(choose.integer(1, 5));
   const match = () =>
     `/${choose.one(() => regex(choose, dialect), 'a', 'b', '1')}/${choose.one('', '', '', 'I')}`;
-  const address = () => choose.one(number, number, '$', match, match);
+  const address = () => choose.one(lineAddress, lineAddress, '$', match, match);
   const range = () =>
     choose.one(
       () => `${address()},${address()}`,

@@ -81,7 +81,7 @@ function urlsOfIngress(
 function addressesOf(service: Service, port: ServicePort, inContainers: boolean): string[] {
   if (inContainers) return [publishedAddress(service, port) ?? []].flat();
   const addresses = publishedAddresses({ ...service, spec: { ...service.spec, ports: [port] } });
-  return addresses.map(({ host, port: number }) => `${host}:${number}`);
+  return addresses.map(({ host, port: portNumber }) => `${host}:${portNumber}`);
 }
 
 /** Well-known servers that do not speak HTTP, with their ports. */
@@ -131,9 +131,9 @@ function schemeOf({ protocol = 'TCP', appProtocol, name = '', port, targetPort }
   if (appProtocol !== undefined)
     return appProtocol === 'http' || appProtocol === 'https' ? appProtocol : 'tcp';
   const isNonHttp = Object.entries(nonHttpServers).some(
-    ([server, number]) =>
-      port === number ||
-      targetPort === number ||
+    ([server, portNumber]) =>
+      port === portNumber ||
+      targetPort === portNumber ||
       [name, String(targetPort)].some((text) => namesProtocol(text, server, port)),
   );
   if (isNonHttp && !name.startsWith('http')) return 'tcp';

@@ -26,8 +26,8 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
   const changed = new Set<string>();
   editObjects<Node>(keys, 'core/nodes/', (node) => {
     const { name } = node.metadata;
-    const number = nodeNumberOf(name);
-    if (number === undefined) return undefined;
+    const nodeNumber = nodeNumberOf(name);
+    if (nodeNumber === undefined) return undefined;
     if (isMissing(name)) {
       missing.add(name);
       keys.delete(`/registry/coordination.k8s.io/leases/kube-node-lease/${name}`);
@@ -37,7 +37,7 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
     const settings = target.own?.[name];
     if (settings?.labels !== undefined || settings?.taints !== undefined)
       Object.assign(node, mergePatch(node, labelsAndTaintsPatch(node, settings) ?? {}));
-    const podCIDRs = target.network.podCidr(number).split(',');
+    const podCIDRs = target.network.podCidr(nodeNumber).split(',');
     if (!hasOtherCa && node.spec?.podCIDRs?.join() === podCIDRs.join()) return undefined;
     changed.add(name);
     node.spec = { ...node.spec, podCIDR: podCIDRs[0] ?? '', podCIDRs };

@@ -97,8 +97,8 @@ export async function findTakenPort(
   instance: Instance,
 ): Promise<number | undefined> {
   for (const name of Object.keys(instance.description.ports)) {
-    const number = localPort(instance, name, port);
-    if (await isListening(local(number))) return number;
+    const portNumber = localPort(instance, name, port);
+    if (await isListening(local(portNumber))) return portNumber;
   }
   return undefined;
 }

@@ -130,14 +130,14 @@ export function formatCheckReport(report: CheckReport): string[] {
   const kinds = (['kill', 'pause', 'partition'] as const)
     .filter((kind) => countFaults(kind) > 0)
     .map((kind) => counted(countFaults(kind), kind));
-  const number = (value: number) => value.toLocaleString('en-US');
+  const formatNumber = (value: number) => value.toLocaleString('en-US');
   return [
-    `operations    ${number(operations.answered)} completed, ${number(operations.unknownFate)} with unknown outcome, ${number(operations.refused)} refused; ${number(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,
+    `operations    ${formatNumber(operations.answered)} completed, ${formatNumber(operations.unknownFate)} with unknown outcome, ${formatNumber(operations.refused)} refused; ${formatNumber(operations.perSecond)}/s for ${report.seconds.toFixed(0)} s`,
     `latency       p50 ${latencyMs.p50} ms, p99 ${latencyMs.p99} ms, max ${latencyMs.max} ms`,
     `faults        ${kinds.length === 0 ? 'none' : kinds.join(', ')}`,
     `unavailable   ${(unavailability.ms / 1000).toFixed(2)} s at most without any response (${unavailability.during})`,
-    `checked       ${number(checked.register)} register, ${number(checked.set)} set, ${number(checked.txn)} transaction operations; ${number(checked.reads)} reads against the history; ` +
-      `${checked.leases} leases; ${number(checked.watchEvents)} events from ${checked.watches} watches; ${number(checked.configurations)} search states`,
+    `checked       ${formatNumber(checked.register)} register, ${formatNumber(checked.set)} set, ${formatNumber(checked.txn)} transaction operations; ${formatNumber(checked.reads)} reads against the history; ` +
+      `${checked.leases} leases; ${formatNumber(checked.watchEvents)} events from ${checked.watches} watches; ${formatNumber(checked.configurations)} search states`,
     ...verdictLines(report),
   ];
 }

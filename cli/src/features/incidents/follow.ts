@@ -50,12 +50,12 @@ export async function followIncident(
     ;
     incident = await queryAfterPause(host, history, 'incident', { id: initialIncident.id })
   ) {
-    const numbers = new Map<number, number>();
+    const displayNumbers = new Map<number, number>();
     const unmatched = new Set(shown);
     for (const row of timelineRows(incident, { all: true })) {
       const shownStep = shown.find((step) => unmatched.has(step) && isSame(step, row.step));
       const number = shownStep?.number ?? shown.length + 1;
-      numbers.set(row.step.number, number);
+      displayNumbers.set(row.step.number, number);
       if (shownStep !== undefined) {
         unmatched.delete(shownStep);
         continue;
@@ -63,7 +63,7 @@ export async function followIncident(
       shown.push({ ...row.step, number });
       const causes = row.step.causes.map((cause) => ({
         ...cause,
-        step: numbers.get(cause.step) ?? cause.step,
+        step: displayNumbers.get(cause.step) ?? cause.step,
       }));
       show({ ...row, step: { ...row.step, number, causes, isMain: isMainChainKnown && row.step.isMain } });
     }

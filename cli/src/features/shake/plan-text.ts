@@ -36,8 +36,8 @@ function triggerText({ action, object, occurrence }: Trigger): string {
 
 /** The reverse of planText(). Returns undefined for other texts. */
 export function parsePlan(text: string): Plan | undefined {
-  const [, number, fault = ''] = /^step (\d+): (.+)$/.exec(text) ?? [];
-  const step = Number(number);
+  const [, stepText, fault = ''] = /^step (\d+): (.+)$/.exec(text) ?? [];
+  const step = Number(stepText);
   if (fault === 'restart' || (fault === 'down' && step > 0)) return { step, kind: fault };
   const [, lagging] = /^lag ([a-z0-9.-]+)$/.exec(fault) ?? [];
   if (lagging !== undefined) return { step, kind: 'lag', resource: lagging };

@@ -153,15 +153,15 @@ export function isReady(object: KubeObject): boolean {
   const { kind, metadata, spec, status } = object;
   const specFields = isObject(spec) ? spec : {};
   const seen = isObject(status) ? status : {};
-  const number = (value: unknown, fallback: number) => (typeof value === 'number' ? value : fallback);
-  const observed = number(seen.observedGeneration, 0) >= (metadata.generation ?? 0);
+  const numberOr = (value: unknown, fallback: number) => (typeof value === 'number' ? value : fallback);
+  const observed = numberOr(seen.observedGeneration, 0) >= (metadata.generation ?? 0);
   switch (kind) {
     case 'Deployment':
     case 'StatefulSet':
     case 'DaemonSet':
       return rolloutStage(object) === 'complete';
     case 'ReplicaSet':
-      return observed && number(seen.readyReplicas, 0) >= number(specFields.replicas, 1);
+      return observed && numberOr(seen.readyReplicas, 0) >= numberOr(specFields.replicas, 1);
     case 'Pod': {
       const conditions = Array.isArray(seen.conditions) ? seen.conditions : [];
       return conditions.some(

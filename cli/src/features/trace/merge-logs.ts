@@ -99,6 +99,6 @@ export class MessageCounts {
  * the same request.
  */
 function identityOf({ from, to, bytes, kind, key, requestId, answerTo }: MessageRecord): string {
-  const number = requestId ?? answerTo;
-  return `${from} ${to} ${bytes} ${number ?? `${kind} ${key}`}`;
+  const exchangeId = requestId ?? answerTo;
+  return `${from} ${to} ${bytes} ${exchangeId ?? `${kind} ${key}`}`;
 }

@@ -65,17 +65,17 @@ const noDestinations = (problem: string): Destinations => ({ destinations: [], p
 export function podDestination(pod: Pod, { port = '', protocol }: Target): Destinations {
   const { namespace, name } = pod.metadata;
   const declared = (pod.spec?.containers ?? []).flatMap(({ ports = [] }) => ports);
-  const number = /^\d+$/.test(port)
+  const portNumber = /^\d+$/.test(port)
     ? Number(port)
     : declared.find(
         (declaredPort) => declaredPort.name === port && (declaredPort.protocol ?? 'TCP') === protocol,
       )?.containerPort;
-  if (number === undefined)
+  if (portNumber === undefined)
     return noDestinations(`no container of the pod has a port named ${port} (${protocol})`);
   const { phase = 'Pending', podIP: address = '' } = pod.status ?? {};
   const problem =
     phase === 'Running' && address !== '' ? undefined : `the pod is not running: its phase is ${phase}`;
-  const destination = { name: `${namespace}/${name}`, address, port: number, protocol, problem };
+  const destination = { name: `${namespace}/${name}`, address, port: portNumber, protocol, problem };
   return { destinations: [destination], problem: undefined };
 }
 
@@ -129,10 +129,10 @@ export function serviceDestinations(
       (slicePort) =>
         (slicePort.name ?? '') === (selectedPort.name ?? '') && (slicePort.protocol ?? 'TCP') === chosenProtocol,
     );
-    const number = matchingPort?.port;
-    if (number === undefined) return [];
+    const portNumber = matchingPort?.port;
+    if (portNumber === undefined) return [];
     return (slice.endpoints ?? []).flatMap((endpoint) =>
-      endpointDestination(endpoint, number, chosenProtocol),
+      endpointDestination(endpoint, portNumber, chosenProtocol),
     );
   });
   if (all.length > 0) return { destinations: all, problem: undefined };

@@ -23,7 +23,7 @@ export class SyntaxProblem extends Error implements Problem {
 const space = /(?:[\s\f]+|\/\/[^\n]*)+/y;
 const ident = /[A-Za-z_]\w*/y;
 const quoted = /`([\w.\-/ ]+)`/y;
-const number =
+const numberPattern =
   /0[xX][0-9a-fA-F]+[uU]?|(?:\d+\.\d+(?:[eE][+-]?\d+)?|\.\d+(?:[eE][+-]?\d+)?|\d+[eE][+-]?\d+)|\d+[uU]?/y;
 const stringPattern = new RegExp(
   [
@@ -56,7 +56,7 @@ export function tokenize(source: string): Token[] {
     const start = at;
     if (at >= source.length) return [...tokens, { type: 'end', text: '<EOF>', at }];
     const literal = match(stringPattern);
-    const digits = literal === null ? match(number) : null;
+    const digits = literal === null ? match(numberPattern) : null;
     if (literal !== null) {
       const parts = literal.slice(1).filter((part) => part !== undefined);
       const value = decodeStringLiteral(parts[0] ?? '', parts[1] ?? '', start);

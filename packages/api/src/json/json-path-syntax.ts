@@ -50,7 +50,7 @@ const kubernetesRules: readonly Rule[] = [
   [sticky(String.raw`\.(${namePattern})`), (text) => [field(text)]],
   [sticky(`(${quoted})`), (text) => [{ is: 'constant', value: unquoted(text) }]],
   [/["']/y, () => fail('unterminated quoted string')],
-  [/([-+\d][\d.]*)/y, number],
+  [/([-+\d][\d.]*)/y, parseNumber],
   [
     sticky(`(${letter}${namePattern})`),
     (word) => [
@@ -132,7 +132,7 @@ function filter(text: string, rules: readonly Rule[]): Path {
   return [{ is: 'filter', left: innerPath(left, rules), operator, right: operand }];
 }
 
-function number(text: string): Path {
+function parseNumber(text: string): Path {
   if (Number.isNaN(Number(text))) fail(`cannot parse number ${text}`);
   return [{ is: 'constant', value: exactInteger(text), isFloat: text.includes('.') }];
 }

@@ -28,7 +28,7 @@ export interface YamlLayout {
 export function readableYaml(value: unknown, { indentsLists = true, isOneLine }: YamlLayout = {}): string {
   return dump(value, {
     schema,
-    scalarStyleRules: [quoteNumbers, avoidEscapes, ...Object.values(DEFAULT_SCALAR_STYLE_RULES)],
+    scalarStyleRules: [quoteNumericStrings, avoidEscapes, ...Object.values(DEFAULT_SCALAR_STYLE_RULES)],
     noRefs: true,
     lineWidth: -1,
     quoteStyle: 'double',
@@ -52,7 +52,7 @@ const schema = DUMP_SCHEMA.withTags(
 /**
  * Quotes strings that Kubernetes would parse as numbers although standard YAML would not, such as `09_2026`.
  */
-function quoteNumbers(layout: ScalarLayout): void {
+function quoteNumericStrings(layout: ScalarLayout): void {
   const { tag, value } = layout.node;
   if (tag === strTag.tagName && numberPattern.test(value)) layout.style = SCALAR_STYLE.DOUBLE_QUOTED;
 }

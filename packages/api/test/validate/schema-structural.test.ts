@@ -14,7 +14,7 @@ import {
 
 const stringType = { type: 'string' };
 const integer = { type: 'integer' };
-const number = { type: 'number' };
+const numberType = { type: 'number' };
 const bool = { type: 'boolean' };
 const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
@@ -48,8 +48,8 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [integer, 1, []],
   [integer, 1.5, [wrongType('integer', 'number')]],
   [integer, '1', [wrongType('integer', 'string')]],
-  [number, 1, []],
-  [number, 1.5, []],
+  [numberType, 1, []],
+  [numberType, 1.5, []],
   [bool, false, []],
   [bool, 'true', [wrongType('boolean', 'string')]],
   [objectSchema({}), [], [wrongType('object', 'array')]],
@@ -78,7 +78,7 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [{ ...integer, maximum: 9 }, 10, [shouldError(10, 'be less than or equal to 9')]],
   [{ ...integer, maximum: 9, exclusiveMaximum: true }, 9, [shouldError(9, 'be less than 9')]],
   [{ ...integer, multipleOf: 5 }, 12, [shouldError(12, 'be a multiple of 5')]],
-  [{ ...number, multipleOf: 0.1 }, 0.3, []],
+  [{ ...numberType, multipleOf: 0.1 }, 0.3, []],
   [listSchema(stringType, { minItems: 1 }), [], [shouldError(0, 'have at least 1 items')]],
   [listSchema(stringType, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 item']],
   [

@@ -316,18 +316,18 @@ export function textMap(id: number): Field<Record<string, string>, Readonly<Reco
 }
 /** A repeated enum. Numbers without a name are ignored, like in etcd. */
 export function manyChoices<const Names extends readonly string[]>(id: number, names: Names) {
-  const numbers = repeated(id, intKind);
+  const numberField = repeated(id, intKind);
   const toNames = (list: readonly number[]) =>
     list.flatMap((index): Names[number][] => {
       const name: Names[number] | undefined = names[index];
       return name === undefined ? [] : [name];
     });
   const field: Field<Names[number][], readonly Names[number][], false> = {
-    ...numbers,
+    ...numberField,
     initial: () => [],
-    read: (reader, wire, before = []) => [...before, ...toNames(numbers.read(reader, wire, undefined))],
+    read: (reader, wire, before = []) => [...before, ...toNames(numberField.read(reader, wire, undefined))],
     write: (writer, list) =>
-      numbers.write(
+      numberField.write(
         writer,
         list.map((name) => names.indexOf(name)),
       ),

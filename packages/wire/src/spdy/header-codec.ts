@@ -37,14 +37,14 @@ export class HeaderCodec {
   }
 
   encode(headers: Headers): Promise<Uint8Array> {
-    const number = (value: number) => {
+    const encodeUint32 = (value: number) => {
       const bytes = Buffer.alloc(4);
       bytes.writeUInt32BE(value);
       return bytes;
     };
     const encodedStrings = [...headers].flat().map((text) => Buffer.from(text));
-    const parts = encodedStrings.flatMap((bytes) => [number(bytes.length), bytes]);
-    return processBlock(this.#deflate, concatBytes([number(headers.size), ...parts]));
+    const parts = encodedStrings.flatMap((bytes) => [encodeUint32(bytes.length), bytes]);
+    return processBlock(this.#deflate, concatBytes([encodeUint32(headers.size), ...parts]));
   }
 
   close(): void {

@@ -54,10 +54,10 @@ export class ActiveFault {
    */
   match(call: ApiCall, request: ObservedRequest): boolean | Promise<boolean> {
     const { skip = 0, count } = this.fault;
-    const decide = (number: number | undefined) => {
-      if (number === undefined || this.#isHealed) return false;
-      this.#matches = Math.max(this.#matches, number);
-      const isHit = number > skip && (count === undefined || number <= skip + count);
+    const decide = (matchNumber: number | undefined) => {
+      if (matchNumber === undefined || this.#isHealed) return false;
+      this.#matches = Math.max(this.#matches, matchNumber);
+      const isHit = matchNumber > skip && (count === undefined || matchNumber <= skip + count);
       if (isHit) this.#record(call, request);
       return isHit;
     };

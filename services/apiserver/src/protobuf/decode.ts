@@ -135,13 +135,13 @@ function asBytes(raw: RawField): Uint8Array {
   throw new ProtobufError(`field ${raw.number} is a number where bytes were expected`);
 }
 
-function bytesOf(fields: readonly RawField[], number: number): Uint8Array {
-  const found = fields.find((field) => field.number === number);
+function bytesOf(fields: readonly RawField[], fieldNumber: number): Uint8Array {
+  const found = fields.find((field) => field.number === fieldNumber);
   return found === undefined ? new Uint8Array(0) : asBytes(found);
 }
 
-function numberOf(fields: readonly RawField[], number: number): bigint {
-  const found = fields.find((field) => field.number === number)?.value ?? 0n;
+function numberOf(fields: readonly RawField[], fieldNumber: number): bigint {
+  const found = fields.find((field) => field.number === fieldNumber)?.value ?? 0n;
   if (typeof found !== 'bigint') throw new ProtobufError('a number was expected');
   return BigInt.asIntN(64, found);
 }

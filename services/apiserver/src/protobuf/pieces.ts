@@ -12,20 +12,20 @@ export type EncodedField = Uint8Array;
  */
 const writer = new ProtobufWriter();
 
-export function textField(number: number, text: string): EncodedField {
+export function textField(fieldNumber: number, text: string): EncodedField {
   writer.text(text);
-  writer.prefix(number, writer.size);
+  writer.prefix(fieldNumber, writer.size);
   return writer.take();
 }
 
-export function messageField(number: number, pieces: readonly EncodedField[]): EncodedField {
+export function messageField(fieldNumber: number, pieces: readonly EncodedField[]): EncodedField {
   for (const piece of pieces.toReversed()) writer.bytes(piece);
-  writer.prefix(number, writer.size);
+  writer.prefix(fieldNumber, writer.size);
   return writer.take();
 }
 
-export function boolField(number: number, value: boolean): EncodedField {
+export function boolField(fieldNumber: number, value: boolean): EncodedField {
   writer.byte(value ? 1 : 0);
-  writer.tag(number, 0);
+  writer.tag(fieldNumber, 0);
   return writer.take();
 }

@@ -211,9 +211,9 @@ t.test('objects', async (t) => {
     ];
     const body = makeService('dns', { type: 'NodePort', ports });
     const created = await call('POST', servicesPath, { body });
-    const number = created.at('spec.ports.0.nodePort');
+    const sharedNodePort = created.at('spec.ports.0.nodePort');
     t.equal(created.code, 201, created.text);
-    t.equal(created.at('spec.ports.1.nodePort'), number, 'both protocols get the same node port');
+    t.equal(created.at('spec.ports.1.nodePort'), sharedNodePort, 'both protocols get the same node port');
     const merge = { 'content-type': 'application/merge-patch+json' };
     const asClusterIp = await call('PATCH', `${servicesPath}/dns`, {
       body: { spec: { type: 'ClusterIP' } },

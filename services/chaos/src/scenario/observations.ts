@@ -22,7 +22,7 @@ function parseObservation(input: unknown): Observation {
     if (typeof value === 'string' && pattern.test(value)) return value;
     throw invalid(name);
   };
-  const number = (name: string) => {
+  const readNumber = (name: string) => {
     const value = fields[name];
     if (typeof value === 'number' && Number.isFinite(value) && value >= 0) return value;
     throw invalid(name);
@@ -31,11 +31,11 @@ function parseObservation(input: unknown): Observation {
     service: readString('service', /^[-a-z0-9]{1,63}\/[-a-z0-9]{1,63}$/),
     port: readString('port', /^[-a-z0-9]{0,63}$/),
     method: 'client',
-    fromMs: number('fromMs'),
-    toMs: number('toMs'),
-    succeeded: number('succeeded'),
-    failed: number('failed'),
-    ...(fields.stalled !== undefined && { stalled: number('stalled') }),
-    ...(number('failed') > 0 && { failedFromMs: number('failedFromMs'), failedToMs: number('failedToMs') }),
+    fromMs: readNumber('fromMs'),
+    toMs: readNumber('toMs'),
+    succeeded: readNumber('succeeded'),
+    failed: readNumber('failed'),
+    ...(fields.stalled !== undefined && { stalled: readNumber('stalled') }),
+    ...(readNumber('failed') > 0 && { failedFromMs: readNumber('failedFromMs'), failedToMs: readNumber('failedToMs') }),
   };
 }

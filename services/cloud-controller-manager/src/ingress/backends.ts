@@ -45,20 +45,20 @@ export function backendsOf(
   );
   if (port === undefined) return [];
   const endpoints = slices.flatMap((slice) => {
-    const number = slice.ports?.find(({ name = '' }) => name === (port.name ?? ''))?.port;
-    return number === undefined
+    const portNumber = slice.ports?.find(({ name = '' }) => name === (port.name ?? ''))?.port;
+    return portNumber === undefined
       ? []
-      : (slice.endpoints ?? []).map((endpoint) => ({ endpoint: endpoint, number }));
+      : (slice.endpoints ?? []).map((endpoint) => ({ endpoint: endpoint, number: portNumber }));
   });
   const ready = endpoints.filter(({ endpoint }) => endpoint.conditions?.ready !== false);
   const usableEndpoints =
     ready.length > 0 ? ready : endpoints.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
-  return usableEndpoints.flatMap(({ endpoint, number }) => {
+  return usableEndpoints.flatMap(({ endpoint, number: portNumber }) => {
     const [host] = endpoint.addresses;
     const { nodeName, targetRef } = endpoint;
     return host === undefined || isHollowEndpoint(endpoint)
       ? []
-      : [{ host, port: number, name: targetRef?.name, ...(nodeName === undefined ? {} : { nodeName }) }];
+      : [{ host, port: portNumber, name: targetRef?.name, ...(nodeName === undefined ? {} : { nodeName }) }];
   });
 }
 

@@ -95,18 +95,18 @@ function sliceTargets(
 ): Target[] {
   // An invalid port becomes undefined, so it gets no SRV record. The API accepts any number as the port of a
   // slice, but a record has 16 bits for it.
-  const numbers = ports
+  const portNumbers = ports
     .filter((port) => isRequested(port, requested.port))
     .map(({ port }) => (port !== undefined && port >= 0 && port <= 65_535 ? port : undefined));
   // A headless Service may have no ports. Its endpoints still get address records.
-  if (ports.length === 0 && requested.port === undefined) numbers.push(undefined);
+  if (ports.length === 0 && requested.port === undefined) portNumbers.push(undefined);
   return endpoints.filter(isReady).flatMap((endpoint) =>
     endpoint.addresses.flatMap((text) => {
       const address = canonical(text) ?? normalizeDomain(text);
       if (address === undefined) return [];
       const host = hostOf(endpoint, address);
       if (requested.host !== undefined && requested.host !== host) return [];
-      return numbers.map((port) => ({ labels: [host, ...service], address, port }));
+      return portNumbers.map((port) => ({ labels: [host, ...service], address, port }));
     }),
   );
 }

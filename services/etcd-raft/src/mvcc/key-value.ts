@@ -41,9 +41,9 @@ export function keyValueBytes(version: Version): number {
   const { name, valueLength, createRevision, main, lease } = version;
   const key = 1 + fieldBytes(name.length);
   if (version.deleted) return key;
-  const numbers = 3 + varintBytes(createRevision) + varintBytes(main) + varintBytes(version.version);
+  const numberBytes = 3 + varintBytes(createRevision) + varintBytes(main) + varintBytes(version.version);
   const valueBytes = valueLength === 0 ? 0 : 1 + fieldBytes(valueLength);
-  return key + numbers + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
+  return key + numberBytes + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
 }
 
 /** `body` begins with the key, then the value. Returns the position after the message. */

@@ -76,7 +76,7 @@ export function decodeEntries(bytes: Uint8Array, count: number): Entry[] {
   const reader = new ByteReader(bytes);
   const entries: Entry[] = [];
   if (count > bytes.byteLength) throw new BytesError('more entries than bytes');
-  for (let number = 0; number < count; number += 1) {
+  for (let decodedCount = 0; decodedCount < count; decodedCount += 1) {
     const start = reader.position;
     const code = reader.u8();
     if (code !== 0 && code !== 1) throw new BytesError('no such type of entry');

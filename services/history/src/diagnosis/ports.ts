@@ -326,7 +326,7 @@ export async function diagnoseClosedPort(
   { succeededMs }: Traffic,
 ): Promise<Finding | undefined> {
   if (succeededMs === undefined || evidence.nowMs - succeededMs < sameMomentMs) return undefined;
-  const numbersOf = (object: KubeObject | undefined) =>
+  const exposedPortsOf = (object: KubeObject | undefined) =>
     is('Service', object)
       ? (object.spec?.ports ?? []).flatMap(({ port, nodePort = port, protocol }) => [
           `${port}/${protocol}`,
@@ -338,7 +338,7 @@ export async function diagnoseClosedPort(
     ...ref,
     fields: /\.(port|nodePort|protocol|type)$/,
     sinceMs: succeededMs - sameMomentMs / 3,
-    did: (before) => numbersOf(before).some((port) => !numbersOf(service).includes(port)),
+    did: (before) => exposedPortsOf(before).some((port) => !exposedPortsOf(service).includes(port)),
     isInferred: true,
   });
   if (change === undefined || change.timeMs > succeededMs + sameMomentMs) return undefined;

@@ -86,12 +86,12 @@ export async function watchSources(
   );
   const runBySource = new Map<string, number>();
   return {
-    opened: (name, number) => {
+    opened: (name, startedAtMs) => {
       const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
-      if (!runBySource.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, number, earlierRun(name));
-      if (runBySource.has(name) && runBySource.get(name) !== number)
-        for (const watch of watches) if (watch.name === name) watch.restarted(number);
-      runBySource.set(name, number);
+      if (!runBySource.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
+      if (runBySource.has(name) && runBySource.get(name) !== startedAtMs)
+        for (const watch of watches) if (watch.name === name) watch.restarted(startedAtMs);
+      runBySource.set(name, startedAtMs);
     },
     stop: async () => {
       for (const timer of missingChecks) timer.cancel();

@@ -40,7 +40,7 @@ interface Scan {
 export class Automaton {
   readonly #dfa: ReturnType<RE2JS['re2']>['dfa'];
   readonly #table = new Int16Array(statesMax * 256);
-  readonly #numbers = new Map<State, number>();
+  readonly #stateIds = new Map<State, number>();
   readonly #states = new Map<number, State>();
 
   constructor(pattern: string) {
@@ -74,11 +74,11 @@ export class Automaton {
       // This table or re2js's cache is full, so reset the cache.
       const restored: State = dfa.resetCache(currentState);
       this.#reset();
-      scan.state = this.#numberOf(restored);
+      scan.state = this.#idOf(restored);
       nextState = follow(restored);
       if (nextState === null) throw new Error('an empty cache has room for a state');
     }
-    const entry = nextState.isMatch ? matches : byte === newline ? noMatchEntry : this.#numberOf(nextState);
+    const entry = nextState.isMatch ? matches : byte === newline ? noMatchEntry : this.#idOf(nextState);
     if (byte < 0x80) this.#table[scan.state * 256 + byte] = entry;
     else if (entry === matches) endLine(scan, true);
     else {
@@ -89,16 +89,16 @@ export class Automaton {
 
   #reset(): void {
     if (this.#states.size > 0) this.#table.fill(unknown);
-    this.#numbers.clear();
+    this.#stateIds.clear();
     this.#states.clear();
-    this.#numberOf(this.#dfa.start({ context: () => beginningOfText }, 0));
+    this.#idOf(this.#dfa.start({ context: () => beginningOfText }, 0));
   }
 
-  #numberOf(state: State): number {
-    const number = this.#numbers.get(state) ?? startState + this.#states.size;
-    this.#numbers.set(state, number);
-    this.#states.set(number, state);
-    return number;
+  #idOf(state: State): number {
+    const id = this.#stateIds.get(state) ?? startState + this.#states.size;
+    this.#stateIds.set(state, id);
+    this.#states.set(id, state);
+    return id;
   }
 }
 

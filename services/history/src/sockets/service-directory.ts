@@ -45,7 +45,7 @@ export class ServiceDirectory {
     this.#index ??= this.#buildIndex();
     // Without root, kube-proxy cannot bind privileged ports, and adds `fallbackPortOffset` to them.
     return [port, port - fallbackPortOffset, 'any'].flatMap(
-      (number) => this.#index?.get(`${peerAddress} ${number}`) ?? [],
+      (portKey) => this.#index?.get(`${peerAddress} ${portKey}`) ?? [],
     );
   }
 

@@ -35,9 +35,9 @@ export function readInterfaces(pid: number | 'self'): InterfaceUse[] | undefined
  */
 export function parseInterfaces(text: string): InterfaceUse[] {
   const interfaces = [...text.matchAll(/^ *([^\s:]+): *([\d ]+)$/gm)].map(([, name = '', columns = '']) => {
-    const numbers = columns.split(/ +/).map(Number);
+    const counters = columns.split(/ +/).map(Number);
     const traffic = (firstColumn: number): Traffic => {
-      const [bytes = 0, packets = 0, errors = 0, dropped = 0] = numbers.slice(firstColumn);
+      const [bytes = 0, packets = 0, errors = 0, dropped = 0] = counters.slice(firstColumn);
       return { bytes, packets, errors, dropped };
     };
     return { name, received: traffic(0), sent: traffic(8) };

@@ -337,9 +337,9 @@ export class PodManager {
    */
   async #enterRound({ pod, memory, sandbox }: PreparedPod): Promise<Runs> {
     const runs = await listRuns(this.#options.runtime, sandbox);
-    const { number, outdated, isNew } = roundOf(pod, memory, runs);
-    const isAnnounced = memory.round === number;
-    memory.round = number;
+    const { roundNumber, outdated, isNew } = roundOf(pod, memory, runs);
+    const isAnnounced = memory.round === roundNumber;
+    memory.round = roundNumber;
     if (!isNew) return runs;
     for (const run of outdated.filter(({ state }) => state === 'CONTAINER_RUNNING')) {
       this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name} to restart all containers`);

@@ -40,7 +40,7 @@ interface Tail {
   /** Undefined until history-0 has reported where to resume, and again after the whole log has been sent. */
   joiner?: LineJoiner | undefined;
   /** The sequence number of the last message sent for this log. */
-  number: number;
+  sequence: number;
   unwatch?: (() => void) | undefined;
   timer?: Timer | undefined;
 }
@@ -86,7 +86,7 @@ class Shipment {
     const tail = this.#tails.get(log.id);
     if (tail !== undefined) this.#markDue(tail);
     else {
-      this.#tails.set(log.id, { log, number: 0 });
+      this.#tails.set(log.id, { log, sequence: 0 });
       this.#send({ type: 'ask', id: log.id });
     }
   }
@@ -98,7 +98,7 @@ class Shipment {
       if (tail === undefined) continue;
       if (message.type === 'resume') {
         tail.joiner = new LineJoiner(message.cursor?.position);
-        tail.number = message.cursor?.number ?? 0;
+        tail.sequence = message.cursor?.number ?? 0;
         this.#markDue(tail);
       } else if (message.type === 'stored') {
         this.#tails.delete(message.id);
@@ -157,8 +157,8 @@ class Shipment {
     const lines = joiner.take();
     if (lines !== undefined || dropped > 0) {
       const { payload = noBytes, fromMs = nowMs, toMs = nowMs } = lines ?? {};
-      tail.number += 1;
-      const cursor = { position: joiner.position, number: tail.number };
+      tail.sequence += 1;
+      const cursor = { position: joiner.position, number: tail.sequence };
       const origin = catalogue.originOf(tail.log);
       this.#send({ type: 'lines', id, origin, cursor, fromMs, toMs, dropped }, payload);
     }

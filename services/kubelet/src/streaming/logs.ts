@@ -37,13 +37,13 @@ export function parseLogOptions(head: unknown, nowMs: number): LogOptions {
     return value === undefined || value === null || value === '' ? undefined : String(value);
   };
   const flag = (name: string) => ['true', '1'].includes(field(name) ?? '');
-  const number = (name: string): number | undefined => {
+  const readInteger = (name: string): number | undefined => {
     const text = field(name);
     if (text !== undefined && !/^\d+$/.test(text))
       throw new WireError('invalidArgument', `${name}: "${text}" is not a whole number`);
     return text === undefined ? undefined : Number(text);
   };
-  const sinceSeconds = number('sinceSeconds');
+  const sinceSeconds = readInteger('sinceSeconds');
   const sinceTime = field('sinceTime');
   if (sinceSeconds !== undefined && sinceTime !== undefined)
     throw new WireError('invalidArgument', 'at most one of `sinceTime` or `sinceSeconds` may be specified');
@@ -59,8 +59,8 @@ export function parseLogOptions(head: unknown, nowMs: number): LogOptions {
     previous: flag('previous'),
     timestamps: flag('timestamps'),
     sinceMs: sinceSeconds === undefined ? sinceTimeMs : nowMs - sinceSeconds * 1000,
-    tailLines: number('tailLines'),
-    limitBytes: number('limitBytes') ?? Number.POSITIVE_INFINITY,
+    tailLines: readInteger('tailLines'),
+    limitBytes: readInteger('limitBytes') ?? Number.POSITIVE_INFINITY,
     stream: ({ Stdout: 'stdout', Stderr: 'stderr' } as const)[field('stream') ?? ''],
   };
 }

@@ -89,26 +89,26 @@ export async function connectHosts(
   await runScript(peer.world, configureVeth, [device, ...peerAddresses]);
 }
 
-export const makeNode = (number: number): Node & { readonly spec: { readonly podCIDR: string } } => ({
+export const makeNode = (nodeNumber: number): Node & { readonly spec: { readonly podCIDR: string } } => ({
   apiVersion: 'v1',
   kind: 'Node',
-  metadata: { name: `node-${number}` },
+  metadata: { name: `node-${nodeNumber}` },
   spec: {
-    podCIDR: `10.94.${number}.0/24`,
-    podCIDRs: [`10.94.${number}.0/24`, `fd00:0:0:${number}::/64`],
+    podCIDR: `10.94.${nodeNumber}.0/24`,
+    podCIDRs: [`10.94.${nodeNumber}.0/24`, `fd00:0:0:${nodeNumber}::/64`],
   },
 });
-export const networkOf = (number: number, serviceCidr: string): PodNetwork => ({
-  name: `kl-${String(number).padStart(8, '0')}`,
-  podCidr: makeNode(number).spec.podCIDR,
+export const networkOf = (nodeNumber: number, serviceCidr: string): PodNetwork => ({
+  name: `kl-${String(nodeNumber).padStart(8, '0')}`,
+  podCidr: makeNode(nodeNumber).spec.podCIDR,
   serviceCidr,
-  ipv6Cidr: `fd00:0:0:${number}::/64`,
+  ipv6Cidr: `fd00:0:0:${nodeNumber}::/64`,
 });
 
 /** The IPv6 address of the pod or node that has this IPv4 address. */
 export function ipv6Of(address: string): string {
-  const [, , number, lastOctet] = address.split('.');
-  return `fd00:0:0:${number}::${lastOctet}`;
+  const [, , nodeNumber, lastOctet] = address.split('.');
+  return `fd00:0:0:${nodeNumber}::${lastOctet}`;
 }
 
 /**

@@ -17,9 +17,9 @@ function runFilter(
   args: readonly bigint[] = [],
   table: SyscallTable = x64,
 ): number {
-  const number = table.syscalls.get(name) ?? Number(name);
+  const syscallNumber = table.syscalls.get(name) ?? Number(name);
   const data = new DataView(new ArrayBuffer(64));
-  data.setUint32(0, number, true);
+  data.setUint32(0, syscallNumber, true);
   data.setUint32(4, table.audit, true);
   for (const [index, value] of args.entries()) data.setBigUint64(16 + 8 * index, value, true);
   const code = new DataView(program.buffer);

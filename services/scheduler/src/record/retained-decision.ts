@@ -57,11 +57,11 @@ export function parseDecisionAnnotation(pod: string, text: string | undefined): 
   try {
     const recorded: AnnotatedDecision = JSON.parse(text);
     const { timeMs, tookMs, attempt, nodes, looked, feasible } = recorded;
-    const numbers = { timeMs, tookMs, attempt, nodes, looked, feasible };
-    if (!Object.values(numbers).every((value) => Number.isFinite(value) && value < timeMsMax))
+    const numericFields = { timeMs, tookMs, attempt, nodes, looked, feasible };
+    if (!Object.values(numericFields).every((value) => Number.isFinite(value) && value < timeMsMax))
       return undefined;
     return {
-      ...numbers,
+      ...numericFields,
       pod,
       outcome: 'scheduled',
       message: '',

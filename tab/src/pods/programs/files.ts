@@ -10,9 +10,9 @@ import { matchesWildcards } from '../system/wildcards.js';
 const cat: Program = async (task, args) => {
   const options = new Options(args, 'n');
   const input = inputOf(task, options.positionals);
-  let number = 0;
+  let lineNumber = 0;
   if (!options.has('n')) for await (const text of input) task.stdout(text);
-  else for await (const line of linesOf(input)) task.stdout(`${String(++number).padStart(6)}\t${line}\n`);
+  else for await (const line of linesOf(input)) task.stdout(`${String(++lineNumber).padStart(6)}\t${line}\n`);
   return 0;
 };
 

@@ -3,7 +3,7 @@ import { declare, type Library } from '../functions.js';
 import { EvaluationError, Uint, type Value } from '../values.js';
 import { int, isLess, uint } from './standard.js';
 
-const numbers = ['int', 'uint', 'double'];
+const numericTypes = ['int', 'uint', 'double'];
 const uintMax = 2n ** 64n - 1n;
 
 function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boolean): Library {
@@ -15,10 +15,10 @@ function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boole
   const title = name === 'min' ? 'least' : 'greatest';
   const ofPair = (a: Value, b: Value) => ofList([a, b]);
   return [
-    ...numbers.flatMap((type) => [
+    ...numericTypes.flatMap((type) => [
       declare(`math.${title}(${type}): ${type}`, (value: Value) => value),
       declare(`math.${title}(list<${type}>): ${type}`, (list: Value[]) => ofList(list), listCost),
-      ...numbers.map((otherType) =>
+      ...numericTypes.map((otherType) =>
         declare(`math.${title}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`, ofPair),
       ),
     ]),

@@ -121,10 +121,10 @@ export function isLess(a: Value, b: Value): boolean {
   return typeof left === typeof right ? left < right : Number(left) < Number(right);
 }
 
-const numbers = ['int', 'uint', 'double'];
+const numericTypes = ['int', 'uint', 'double'];
 const comparable = [
   ...['bool', 'string', 'bytes', 'timestamp', 'duration'].map((type) => [type, type]),
-  ...numbers.flatMap((a) => numbers.map((b) => [a, b])),
+  ...numericTypes.flatMap((a) => numericTypes.map((b) => [a, b])),
 ];
 const isNan = (a: Value, b: Value) => Number.isNaN(a) || Number.isNaN(b);
 const comparisons: Library = comparable.flatMap(([a, b]) => [

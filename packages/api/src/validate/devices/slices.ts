@@ -26,10 +26,10 @@ import {
 const placements = ['nodeName', 'nodeSelector', 'allNodes', 'perDeviceNodeSelection'] as const;
 const placementText =
   'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
-const number = '(0|[1-9]\\d*)';
-const prerelease = `(${number}|\\d*[a-zA-Z-][\\da-zA-Z-]*)`;
+const numberPattern = '(0|[1-9]\\d*)';
+const prerelease = `(${numberPattern}|\\d*[a-zA-Z-][\\da-zA-Z-]*)`;
 const semanticVersion = new RegExp(
-  `^${number}(\\.${number}){2}(-${prerelease}(\\.${prerelease})*)?(\\+[\\da-zA-Z-]+(\\.[\\da-zA-Z-]+)*)?$`,
+  `^${numberPattern}(\\.${numberPattern}){2}(-${prerelease}(\\.${prerelease})*)?(\\+[\\da-zA-Z-]+(\\.[\\da-zA-Z-]+)*)?$`,
 );
 
 export const deviceClassValidator: Validator<DeviceClass> = {

@@ -72,9 +72,9 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
   else if (service === undefined) backend.invalid('resource or service backend is required', '');
   else {
     service.need('name')?.format(serviceName(service));
-    const [portName, number] = [service.at('port').ifSet('name'), service.at('port').ifSet('number')];
-    const port = portName ?? number;
-    if (portName && number) backend.invalid('cannot set both port name & port number', '');
+    const [portName, portNumber] = [service.at('port').ifSet('name'), service.at('port').ifSet('number')];
+    const port = portName ?? portNumber;
+    if (portName && portNumber) backend.invalid('cannot set both port name & port number', '');
     else if (port === undefined) backend.required('port name or number is required');
     else checkPort(port);
   }

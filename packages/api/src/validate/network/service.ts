@@ -100,14 +100,14 @@ function checkServicePorts(ports: Cursor<ServicePort[]>): void {
 
 function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
   const ports = spec.each('ports');
-  const [nodePorts, numbers] = [new Set(), new Set()];
+  const [nodePorts, seenPorts] = [new Set(), new Set()];
   if (spec.fields.type === 'ClusterIP')
     for (const port of ports) port.ifSet('nodePort')?.forbidden("may not be used when `type` is 'ClusterIP'");
   for (const port of ports)
     port.ifSet('nodePort')?.unique(nodePorts, `${port.fields.nodePort}/${port.fields.protocol}`);
   for (const item of ports) {
     const { port, protocol } = item.fields;
-    item.holding({ port, protocol }).unique(numbers, `${port}/${protocol}`);
+    item.holding({ port, protocol }).unique(seenPorts, `${port}/${protocol}`);
   }
 }
 

@@ -112,10 +112,10 @@ function checkContainer(container: Cursor<Container>, pod: PodContext): void {
 function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
   const seenNames = new Set();
   for (const port of ports.items()) {
-    const [name, number] = [port.ifSet('name'), port.at('containerPort')];
+    const [name, containerPort] = [port.ifSet('name'), port.at('containerPort')];
     if (name?.format(portName)) name.unique(seenNames);
-    if (number.number === 0) number.required();
-    else checkPort(number);
+    if (containerPort.number === 0) containerPort.required();
+    else checkPort(containerPort);
     port.ifSet('hostPort')?.check(checkPort);
     port.need('protocol')?.oneOf(protocols);
   }

@@ -79,8 +79,8 @@ async function podTarget(
     throw statusErrors.serviceUnavailable(
       `error trying to reach service: pod "${name}" has no port named "${port}"`,
     );
-  const number = declaredPort ?? (scheme === 'https' ? 443 : 80);
-  return throughKubelet(request, pod, number, context, tls);
+  const portNumber = declaredPort ?? (scheme === 'https' ? 443 : 80);
+  return throughKubelet(request, pod, portNumber, context, tls);
 }
 
 /** The parts of a request that are needed to connect to a pod or Service. */
@@ -132,12 +132,12 @@ export async function serviceTarget(
         metadata.namespace === namespace && metadata.labels?.['kubernetes.io/service-name'] === name,
     )
     .flatMap((slice) => {
-      const number = slice.ports?.find((slicePort) => (slicePort.name ?? '') === portName)?.port;
+      const portNumber = slice.ports?.find((slicePort) => (slicePort.name ?? '') === portName)?.port;
       const ready = (slice.endpoints ?? []).filter(
         ({ conditions, targetRef }) =>
           conditions?.ready !== false && (!podsOnly || isPodIn(namespace, targetRef)),
       );
-      return number === undefined ? [] : ready.map((endpoint) => ({ endpoint, number }));
+      return portNumber === undefined ? [] : ready.map((endpoint) => ({ endpoint, number: portNumber }));
     });
   const choice = choices[world.random.int(Math.max(1, choices.length))];
   if (choice === undefined)

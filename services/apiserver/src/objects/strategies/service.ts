@@ -175,8 +175,8 @@ export class ServiceAllocator {
     const errors: FieldError[] = [];
     const hasNodePorts = spec.type === 'NodePort' || spec.type === 'LoadBalancer';
     const requested = ports.filter(({ nodePort = 0 }) => nodePort !== 0);
-    const numbers = new Map(requested.map(({ port, nodePort }) => [port, nodePort ?? 0]));
-    const chosenPorts = new Set(numbers.values());
+    const nodePortByPort = new Map(requested.map(({ port, nodePort }) => [port, nodePort ?? 0]));
+    const chosenPorts = new Set(nodePortByPort.values());
 
     for (const [index, port] of ports.entries()) {
       if (!hasNodePorts) delete port.nodePort;
@@ -184,12 +184,12 @@ export class ServiceAllocator {
       else {
         if ((port.nodePort ?? 0) === 0)
           port.nodePort =
-            numbers.get(port.port) ?? (await this.#findFreePort(chosenPorts, isPreferable(ports, port.port)));
+            nodePortByPort.get(port.port) ?? (await this.#findFreePort(chosenPorts, isPreferable(ports, port.port)));
         const { nodePort = 0 } = port;
         const field = `spec.ports[${index}].nodePort`;
 
         chosenPorts.add(nodePort);
-        numbers.set(port.port, nodePort);
+        nodePortByPort.set(port.port, nodePort);
         errors.push(...(await this.#portErrors(nodePort, field, held)));
       }
     }
@@ -336,8 +336,8 @@ export class ServiceAllocator {
 }
 
 /** Only TCP ports get the few preferred NodePorts, because those are published for TCP only. */
-function isPreferable(ports: readonly ServicePort[], number: number): boolean {
-  return ports.some(({ port, protocol = 'TCP' }) => port === number && protocol === 'TCP');
+function isPreferable(ports: readonly ServicePort[], portNumber: number): boolean {
+  return ports.some(({ port, protocol = 'TCP' }) => port === portNumber && protocol === 'TCP');
 }
 
 const addressKey = (address: string) => `${ipPrefix}${canonicalAddress(address)}`;

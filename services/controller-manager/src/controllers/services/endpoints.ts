@@ -142,10 +142,10 @@ export function groupByPorts(
   const groups = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
   for (const pod of pods) {
     const ports = (service.spec?.ports ?? []).flatMap((port): ResolvedPort[] => {
-      const number = targetPort(port, pod);
-      return number === undefined
+      const portNumber = targetPort(port, pod);
+      return portNumber === undefined
         ? []
-        : [{ name: port.name ?? '', port: number, protocol: port.protocol ?? 'TCP', ...appProtocolOf(port) }];
+        : [{ name: port.name ?? '', port: portNumber, protocol: port.protocol ?? 'TCP', ...appProtocolOf(port) }];
     });
     const key = JSON.stringify(ports);
     const group = groups.get(key) ?? { ports, pods: [] };

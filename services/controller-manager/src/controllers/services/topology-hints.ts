@@ -104,8 +104,8 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
   for (const { zone, cpu } of nodeCapacities) cpus.set(zone, (cpus.get(zone) ?? 0) + cpu);
   if (cpus.size < 2 || nodeCapacities.some(({ zone, cpu }) => zone === '' || cpu === 0))
     return 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes';
-  const numbers = `(${count} endpoints, ${cpus.size} zones)`;
-  if (count < cpus.size) return `Insufficient number of endpoints ${numbers}`;
+  const countsText = `(${count} endpoints, ${cpus.size} zones)`;
+  if (count < cpus.size) return `Insufficient number of endpoints ${countsText}`;
   const total = nodeCapacities.reduce((sum, { cpu }) => sum + cpu, 0);
   const shares = new Map<string, number>();
   let needed = 0;
@@ -116,7 +116,7 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
     shares.set(zone, Math.max(exact, minimum));
   }
   if (needed <= count) return shares;
-  return `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${numbers}`;
+  return `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${countsText}`;
 }
 
 const enabled = 'Topology Aware Hints has been enabled';

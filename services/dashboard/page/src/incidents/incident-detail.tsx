@@ -62,7 +62,7 @@ function IncidentReport(props: {
   const selectedStep = Number(query.get('step'));
   useEffect(() => document.getElementById(`step-${selectedStep}`)?.scrollIntoView({ block: 'nearest' }), [selectedStep]);
   const folded = timelineRows(incident, { all: false });
-  const stepLink = (number: number) => `${link('/incidents', address)}?${showAll ? 'all=1&' : ''}step=${number}`;
+  const stepLink = (stepNumber: number) => `${link('/incidents', address)}?${showAll ? 'all=1&' : ''}step=${stepNumber}`;
   const rows = showAll ? timelineRows(incident, { all: showAll }) : folded;
   return (
     <article class="story incident">

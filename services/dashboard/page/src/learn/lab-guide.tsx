@@ -135,7 +135,7 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
         <p>
           <LabText text={run.lab.goal} />
         </p>
-        <LabSteps numbers={slide.steps} run={run} />
+        <LabSteps stepNumbers={slide.steps} run={run} />
       </>
     );
   const { explain, ask, answer, look = [] } = slide.lesson;
@@ -154,7 +154,7 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
     );
   return (
     <>
-      <LabSteps numbers={slide.steps} run={run} />
+      <LabSteps stepNumbers={slide.steps} run={run} />
       {slide.isComplete && answer !== undefined ? (
         <Callout class="lab-answer">
           {slide.expected ? <p class="muted">You expected: {slide.expected}</p> : null}

@@ -5,12 +5,12 @@ import { type LabRun, type StepRow, stepRowsOf } from './model/lab-slides.js';
  * Lists the lab steps with the given numbers, as one sentence each. Routine checks that have passed are
  * collapsed.
  */
-export function LabSteps({ numbers, run }: { readonly numbers: readonly number[]; readonly run: LabRun }) {
+export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly number[]; readonly run: LabRun }) {
   const listRef = useRef<HTMLOListElement>(null);
   useEffect(() => {
     listRef.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
-  }, [numbers.length]);
-  const { shown, folded } = stepRowsOf(run, numbers);
+  }, [stepNumbers.length]);
+  const { shown, folded } = stepRowsOf(run, stepNumbers);
   return (
     <>
       <ol class="lab-steps" aria-live="polite" ref={listRef}>

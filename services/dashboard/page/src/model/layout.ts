@@ -241,8 +241,8 @@ function machineNameOf(name: string, names: readonly string[]): string | undefin
   const instance = parseInstanceName(name);
   if (instance === undefined) return undefined;
   const { perNode, page } = instance.description;
-  const number = perNode || runsInContainers(names) ? machineOf(instance) : undefined;
-  if (number !== undefined) return `node-${number}`;
+  const machineNumber = perNode || runsInContainers(names) ? machineOf(instance) : undefined;
+  if (machineNumber !== undefined) return `node-${machineNumber}`;
   return page.zone === 'machine' ? otherNodes : undefined;
 }
 

@@ -188,13 +188,13 @@ export function raftService(receiver: RaftReceiver): WireService {
         const { from } = propertiesOf(head);
         if (typeof from !== 'string')
           throw new WireError('invalidArgument', 'snapshot: from must be a member');
-        const numbers = {
+        const numericFields = {
           term: readUnsignedInt(head, 'term'),
           index: readUnsignedInt(head, 'index'),
           bytes: readUnsignedInt(head, 'bytes'),
           checksum: readUnsignedInt(head, 'checksum'),
         };
-        const sink = await receiver.snapshot({ from, ...numbers });
+        const sink = await receiver.snapshot({ from, ...numericFields });
         let isComplete = false;
         try {
           stream.send({ head: { offset: sink.offset }, payload: noBytes });

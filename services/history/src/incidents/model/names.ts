@@ -22,6 +22,6 @@ export const carriesTraffic = (name: string): boolean =>
 /** Returns the Docker Compose container, such as `machine-1`, whose network the component shares, if any. */
 export function machineNameOf(component: string): string | undefined {
   const instance = parseInstanceName(component);
-  const number = instance && machineOf(instance);
-  return number === undefined ? undefined : `machine-${number}`;
+  const machineNumber = instance && machineOf(instance);
+  return machineNumber === undefined ? undefined : `machine-${machineNumber}`;
 }

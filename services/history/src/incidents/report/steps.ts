@@ -77,7 +77,7 @@ export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
       ([event], index, { length }) =>
         length <= stepsMax || index < edge || index >= length - edge || (keepsMain && main.has(event)),
     );
-  const numbers = new Map(retained.map(([event], index) => [event, index + 1]));
+  const stepNumbers = new Map(retained.map(([event], index) => [event, index + 1]));
   return retained.map(([event, timeMs], index) => ({
     number: index + 1,
     timeMs,
@@ -86,7 +86,7 @@ export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
     kind: event.kind,
     subject: event.subject,
     causes: (graph.links.get(event) ?? []).flatMap(({ cause, rule }) => {
-      const step = numbers.get(cause);
+      const step = stepNumbers.get(cause);
       return step === undefined ? [] : { step, inferred: rule !== undefined, rule };
     }),
     inferred: event.inferred === true,

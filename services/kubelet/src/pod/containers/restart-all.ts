@@ -12,14 +12,14 @@ import { restarts, ruleActionOf } from './restart-policy.js';
  */
 
 export interface Round {
-  readonly number: number;
+  readonly roundNumber: number;
   /** The latest runs of the containers that have not started in this round. */
   readonly outdated: readonly ContainerStatus[];
   /** No container has been created in this round yet. */
   readonly isNew: boolean;
 }
 
-const firstRound: Round = { number: 0, outdated: [], isNew: false };
+const firstRound: Round = { roundNumber: 0, outdated: [], isNew: false };
 const roundNumberOf = (run: ContainerStatus) => Number(run.annotations?.[roundAnnotation] ?? 0);
 
 export function restartsAll(container: Container, { state, exitCode }: ContainerStatus): boolean {
@@ -48,7 +48,7 @@ export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Ro
     const run = exitOf(container);
     return run !== undefined && restartsAll(container, run) && !wasCompleteAt(run.finishedAtMs);
   });
-  const number = needsNewRound ? latestRoundNumber + 1 : latestRoundNumber;
-  const outdated = latest.filter((run) => roundNumberOf(run) < number);
-  return { number, outdated, isNew: number > 0 && outdated.length === latest.length };
+  const roundNumber = needsNewRound ? latestRoundNumber + 1 : latestRoundNumber;
+  const outdated = latest.filter((run) => roundNumberOf(run) < roundNumber);
+  return { roundNumber, outdated, isNew: roundNumber > 0 && outdated.length === latest.length };
 }

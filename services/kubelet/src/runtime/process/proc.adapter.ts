@@ -84,10 +84,10 @@ export async function proportionalAnonymousBytes(pids: readonly number[]): Promi
  * Returns a function that looks up a field by its number in proc(5): `PID (COMMAND) STATE PPID PGRP SESSION
  * ...`. The command may contain any character, including brackets.
  */
-export function statFields(text: string): (number: number) => number {
+export function statFields(text: string): (fieldNumber: number) => number {
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   // proc(5) counts fields from 1; the first element here is field 3.
-  return (number) => Number(fields[number - 3] ?? 0);
+  return (fieldNumber) => Number(fields[fieldNumber - 3] ?? 0);
 }
 
 export function parseStat(text: string): ProcessRow | undefined {

@@ -40,8 +40,8 @@ interface CertificateFields {
 }
 
 export function keyPem({ fields }: RsaKey): string {
-  const numbers = der('octets', sequence(...fields.map(integer)));
-  return pem('PRIVATE KEY', sequence(integer(0n), algorithm(oids.rsa), numbers));
+  const privateKey = der('octets', sequence(...fields.map(integer)));
+  return pem('PRIVATE KEY', sequence(integer(0n), algorithm(oids.rsa), privateKey));
 }
 
 export function certificatePem(key: RsaKey, { subject, hosts, validity }: CertificateFields): string {

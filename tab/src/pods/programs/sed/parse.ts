@@ -130,9 +130,9 @@ class Parser {
     const flags: string[] = scanner.take(/[gpiI\d \t]*/y)?.match(/\d+|\S/g) ?? [];
     const unsupportedFlag = scanner.peek(/[wemM]/y);
     if (unsupportedFlag !== undefined) throw new UnsupportedError(`the flag ${unsupportedFlag} of s`);
-    const numbers = flags.filter((flag) => /\d/.test(flag)).map(Number);
+    const occurrences = flags.filter((flag) => /\d/.test(flag)).map(Number);
     const isRepeated = (flag: string) => flags.indexOf(flag) !== flags.lastIndexOf(flag);
-    if (numbers.length > 1 || numbers[0] === 0 || isRepeated('g') || isRepeated('p')) {
+    if (occurrences.length > 1 || occurrences[0] === 0 || isRepeated('g') || isRepeated('p')) {
       throw new ProgramError(`invalid flags for s: ${flags.join('')}`);
     }
     const pattern = this.#compile(text, flags.includes('i') || flags.includes('I'));
@@ -141,7 +141,7 @@ class Parser {
       kind: 's',
       pattern,
       replacement,
-      occurrence: numbers[0] ?? 1,
+      occurrence: occurrences[0] ?? 1,
       isGlobal: flags.includes('g'),
       prints: flags.includes('p'),
     };

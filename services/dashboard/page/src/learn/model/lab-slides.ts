@@ -70,11 +70,11 @@ export interface StepRow {
 }
 
 /** Splits the steps into those to show and the routine checks that have passed. */
-export function stepRowsOf(run: LabRun, numbers: readonly number[]): { shown: StepRow[]; folded: StepRow[] } {
+export function stepRowsOf(run: LabRun, stepNumbers: readonly number[]): { shown: StepRow[]; folded: StepRow[] } {
   const shown: StepRow[] = [];
   const folded: StepRow[] = [];
   for (const [number, { state, text }] of run.steps) {
-    if (!numbers.includes(number)) continue;
+    if (!stepNumbers.includes(number)) continue;
     // A number after the last step stands for a problem in the cleanup or in the final correctness check.
     const { sentence = 'The lab cleans up and checks the result.', isRoutine = false } =
       run.lab.outline[number - 1] ?? {};

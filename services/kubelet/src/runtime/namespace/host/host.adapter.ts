@@ -11,7 +11,7 @@ import { codeOf } from '@kubelab/world/helpers';
 /** Returns the capabilities that this process can pass on. */
 export async function ownCapabilities(): Promise<string[]> {
   const [, bits = '0'] = /^CapBnd:\s+(\w+)$/m.exec(await readFile('/proc/self/status', 'utf8')) ?? [];
-  return capabilityNames.filter((_, number) => ((BigInt(`0x${bits}`) >> BigInt(number)) & 1n) === 1n);
+  return capabilityNames.filter((_, bitIndex) => ((BigInt(`0x${bits}`) >> BigInt(bitIndex)) & 1n) === 1n);
 }
 
 export interface FolderEntry {
@@ -64,9 +64,9 @@ export async function hostDevices(folder = '/dev'): Promise<string[]> {
 export function sendStopSignal(pid: number, name: string): void {
   const [, base = '', offset = '0'] = /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
   const signalNumbers: Readonly<Record<string, number>> = { ...system.signals, SIGRTMIN: 34, SIGRTMAX: 64 };
-  const number = (signalNumbers[`SIG${base}`] ?? Number(base)) + Number(offset);
+  const signalNumber = (signalNumbers[`SIG${base}`] ?? Number(base)) + Number(offset);
   try {
-    kill(pid, number >= 1 && number <= 64 ? number : 'SIGTERM');
+    kill(pid, signalNumber >= 1 && signalNumber <= 64 ? signalNumber : 'SIGTERM');
   } catch (error) {
     if (codeOf(error) !== 'ESRCH') throw error;
   }

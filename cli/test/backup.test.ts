@@ -39,7 +39,7 @@ function archiveOf(...entries: Buffer[]): Promise<Buffer> {
 
 function fileOf(bytes: Buffer): OpenFile {
   const read = async (position: number, length: number) => bytes.subarray(position, position + length);
-  return { path: 'lab.tar', bytes: bytes.length, read, close: async () => {} };
+  return { path: 'lab.tar', sizeBytes: bytes.length, read, close: async () => {} };
 }
 
 t.test('a backup is a tar archive whose parts can be read back', async (t) => {

@@ -32,10 +32,10 @@ export async function serve(
 ): Promise<HttpsServer> {
   const server = createServer({ cert, key, keepAliveTimeout: 0 }, async (request, response) => {
     const chunks: Buffer[] = [];
-    let bytes = 0;
+    let bodyBytes = 0;
     for await (const chunk of request) {
-      bytes += chunk.length;
-      if (bytes > bodyBytesMax) return void request.destroy();
+      bodyBytes += chunk.length;
+      if (bodyBytes > bodyBytesMax) return void request.destroy();
       chunks.push(chunk);
     }
     handle(Buffer.concat(chunks).toString(), response, request);

@@ -7,7 +7,7 @@ import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 
-const bytes = (text: string) => new Uint8Array(Buffer.from(text));
+const toBytes = (text: string) => new Uint8Array(Buffer.from(text));
 
 t.test('three members elect a leader, commit, replace a killed leader, and a watch continues', async (t) => {
   const directory = t.testdir();
@@ -67,8 +67,8 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
     await Promise.all(members.map((member) => member.stop()));
   });
   const put = (value: string) =>
-    store.txn({ compare: [], success: [{ type: 'put', key: bytes('k'), value: bytes(value) }], failure: [] });
-  const watch = store.watch({ key: bytes('k'), startRevision: 2 });
+    store.txn({ compare: [], success: [{ type: 'put', key: toBytes('k'), value: toBytes(value) }], failure: [] });
+  const watch = store.watch({ key: toBytes('k'), startRevision: 2 });
   t.equal((await put('1')).header.revision, 2);
   await members.find((member) => member.role() === 'leader')?.stop();
   // If the connection breaks during the write, it may or may not have been
@@ -77,7 +77,7 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
     if (error instanceof StoreError && error.mayHaveExecuted) return put('2');
     throw error;
   });
-  const { kvs } = await store.range({ key: bytes('k') });
+  const { kvs } = await store.range({ key: toBytes('k') });
   t.equal(Buffer.from(kvs[0]?.value ?? []).toString(), '2');
   const seen: string[] = [];
   for await (const { events } of watch) {

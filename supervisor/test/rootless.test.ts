@@ -109,11 +109,11 @@ const readUntilClose = (socket: Socket): Promise<string> =>
 t.test('a client that closes its sending side first receives the whole response', async (t) => {
   // Responds with the length of everything that it received.
   const target = createServer({ allowHalfOpen: true }, (socket) => {
-    let bytes = 0;
+    let byteCount = 0;
     socket.on('data', (chunk: Buffer) => {
-      bytes += chunk.length;
+      byteCount += chunk.length;
     });
-    socket.on('end', () => void socket.end(`${bytes}`));
+    socket.on('end', () => void socket.end(`${byteCount}`));
   });
   const port = await listenOnFreePort(target);
   // Like a server that is received over IPC, this server starts without allowHalfOpen.

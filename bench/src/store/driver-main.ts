@@ -15,7 +15,7 @@ const gapWriteTimeoutMs = 100;
 const probeTimeoutMs = 500;
 const leaseSeconds = 3_600;
 
-const bytes = (text: string) => new Uint8Array(Buffer.from(text));
+const toBytes = (text: string) => new Uint8Array(Buffer.from(text));
 
 /**
  * The load generator for kubelab's store. The store benchmark runs it as a child process, passes a
@@ -57,7 +57,7 @@ class Driver {
   }
 
   #key(n: number): Uint8Array {
-    return bytes(`bench/${String(n % this.#task.keys).padStart(8, '0')}`);
+    return toBytes(`bench/${String(n % this.#task.keys).padStart(8, '0')}`);
   }
 
   #put(key: Uint8Array): TxnRequest {
@@ -85,7 +85,7 @@ class Driver {
         await store.range({ key, serializable: true });
         return;
       case 'range': {
-        const prefix = bytes('bench/');
+        const prefix = toBytes('bench/');
         await store.range({ key: prefix, rangeEnd: prefixEnd(prefix), limit: 1_000 });
         return;
       }
@@ -128,7 +128,7 @@ class Driver {
     const { clients, warmUpSeconds, seconds } = this.#task;
     const { clock, timers } = this.#world;
     let received = 0;
-    const prefix = bytes('watched/');
+    const prefix = toBytes('watched/');
     const ready = Array.from({ length: clients }, (_, n) => {
       const watch = this.#store(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
       return new Promise<void>((resolve) => {
@@ -148,7 +148,7 @@ class Driver {
     for (let puts = 0; clock.monotonicMs() < untilMs; puts += 1) {
       if (clock.monotonicMs() > fromMs) warmUpEvents ??= received;
       while (puts - received / clients > aheadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
-      await this.#store(0).txn(this.#put(bytes(`watched/${puts % 100}`)));
+      await this.#store(0).txn(this.#put(toBytes(`watched/${puts % 100}`)));
     }
     const operations = received - (warmUpEvents ?? 0);
     return { operations, seconds: (clock.monotonicMs() - fromMs) / 1_000, p50Ms: 0, p99Ms: 0 };
@@ -177,7 +177,7 @@ class Driver {
   async #untilWritten(): Promise<DriverReport> {
     for (;;) {
       try {
-        await this.#store(0).txn(this.#put(bytes('probe')), { deadlineMs: probeTimeoutMs });
+        await this.#store(0).txn(this.#put(toBytes('probe')), { deadlineMs: probeTimeoutMs });
         const nowMs = this.#world.clock.nowMs();
         // The latency fields carry the timestamp of the successful write.
         return { operations: 1, seconds: 0, p50Ms: nowMs, p99Ms: nowMs };
@@ -199,7 +199,7 @@ class Driver {
     let done = 0;
     while (clock.monotonicMs() < untilMs) {
       const acknowledged = await this.#store(0)
-        .txn(this.#put(bytes('gap')), { deadlineMs: gapWriteTimeoutMs })
+        .txn(this.#put(toBytes('gap')), { deadlineMs: gapWriteTimeoutMs })
         .then(
           () => true,
           () => false,

@@ -24,7 +24,7 @@ const tlsOf = (name: string) =>
 const serverOptions = { tls: await tlsOf('server'), messageBytesMax: 100 };
 const clientOptions = { tls: await tlsOf('client'), messageBytesMax: 50, timeoutMs: 30_000 };
 
-const bytes = (...texts: string[]) => texts.map((text) => Buffer.from(text));
+const toBuffers = (...texts: string[]) => texts.map((text) => Buffer.from(text));
 const textOf = (data: Uint8Array) => Buffer.from(data).toString();
 
 type Check = (t: Test, world: World, folder: string) => Promise<void>;
@@ -74,9 +74,9 @@ async function connected(t: Test, world: World, port = 0) {
 
 inEachWorld('messages arrive whole and in order, from a known peer', async (t, world) => {
   const { client, server } = await connected(t, world);
-  client.connection.send(bytes('a', 'b'));
-  client.connection.send(bytes('c'));
-  server.connection.send(bytes('d'));
+  client.connection.send(toBuffers('a', 'b'));
+  client.connection.send(toBuffers('c'));
+  server.connection.send(toBuffers('d'));
   t.strictSame(server.messages, [], 'messages are not delivered synchronously');
   await waitUntil(world, () => server.messages.length + client.messages.length === 3);
   t.strictSame([server.messages, client.messages], [['ab', 'c'], ['d']]);
@@ -88,10 +88,10 @@ inEachWorld('a close follows the last message, and each side hears of it once', 
   // Several rounds, because the simulated delays are random.
   for (let round = 0; round < 5; round += 1) {
     const { client, server, untilClosed } = await connected(t, world);
-    client.connection.send(bytes('last'));
+    client.connection.send(toBuffers('last'));
     client.connection.close(1000, 'done');
     client.connection.close(1000, 'again');
-    client.connection.send(bytes('late'));
+    client.connection.send(toBuffers('late'));
     await untilClosed();
     t.strictSame([server.messages, server.closes, client.closes], [['last'], ['1000 done'], ['1000 done']]);
   }
@@ -103,9 +103,9 @@ inEachWorld("a message above the receiver's limit closes the connection", async 
     ['server', 'client', 50],
   ] as const) {
     const pair = await connected(t, world);
-    pair[sender].connection.send(bytes('x'.repeat(limit)));
+    pair[sender].connection.send(toBuffers('x'.repeat(limit)));
     await waitUntil(world, () => pair[to].messages.length > 0);
-    pair[sender].connection.send(bytes('x'.repeat(limit), 'y'));
+    pair[sender].connection.send(toBuffers('x'.repeat(limit), 'y'));
     await pair.untilClosed();
     t.equal(pair[to].messages.length, 1);
     t.match(pair[sender].closes, [/^1009 /]);
@@ -131,7 +131,7 @@ inEachWorld('a file is written, read and truncated at positions', async (t, { di
   const path = `${folder}/file`;
   await t.rejects(disk.open(path), { code: 'notFound' });
   const file = await disk.open(path, { create: true });
-  await file.write(1, bytes('ab', 'cd'));
+  await file.write(1, toBuffers('ab', 'cd'));
   await file.sync();
   t.equal(textOf(await file.read(0, 100)), '\0abcd');
   await file.truncate(2);

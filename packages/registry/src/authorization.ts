@@ -103,10 +103,10 @@ function tryParseJson(text: string): unknown {
 /** Reads a response to its end. Rejects with RegistryError if it is longer than `bytesMax`. */
 export async function readBody(response: HttpResponse, bytesMax: number): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
-  let bytes = 0;
+  let totalBytes = 0;
   for await (const chunk of response.body) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) {
+    totalBytes += chunk.length;
+    if (totalBytes > bytesMax) {
       response.discard();
       throw new RegistryError('invalid', `a response of more than ${bytesMax} bytes`);
     }

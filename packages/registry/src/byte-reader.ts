@@ -8,28 +8,28 @@ export class ByteReader {
   }
 
   /** Returns the next bytes without consuming them. Returns fewer only at the end of the stream. */
-  async peek(bytes: number): Promise<Buffer> {
+  async peek(byteCount: number): Promise<Buffer> {
     const parts = [this.#buffer];
-    for (let have = this.#buffer.length; have < bytes; ) {
+    for (let have = this.#buffer.length; have < byteCount; ) {
       const chunk = await this.#nextChunk();
       if (chunk === undefined) break;
       parts.push(chunk);
       have += chunk.length;
     }
     if (parts.length > 1) this.#buffer = Buffer.concat(parts);
-    return this.#buffer.subarray(0, bytes);
+    return this.#buffer.subarray(0, byteCount);
   }
 
   /** Returns the next bytes. Returns fewer only at the end of the stream. */
-  async take(bytes: number): Promise<Buffer> {
-    const taken = this.#buffer.length < bytes ? await this.peek(bytes) : this.#buffer.subarray(0, bytes);
+  async take(byteCount: number): Promise<Buffer> {
+    const taken = this.#buffer.length < byteCount ? await this.peek(byteCount) : this.#buffer.subarray(0, byteCount);
     this.#buffer = this.#buffer.subarray(taken.length);
     return taken;
   }
 
   /** Yields the next bytes as they arrive, and returns how many were missing at the end of the stream. */
-  async *pieces(bytes = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
-    let left = bytes;
+  async *pieces(byteCount = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
+    let left = byteCount;
     while (left > 0) {
       const chunk = this.#buffer.length > 0 ? this.#buffer : await this.#nextChunk();
       if (chunk === undefined) break;
@@ -42,9 +42,9 @@ export class ByteReader {
   }
 
   /** Discards the next bytes and returns their count, which is lower only at the end of the stream. */
-  async discard(bytes: number): Promise<number> {
+  async discard(byteCount: number): Promise<number> {
     let discarded = 0;
-    for await (const piece of this.pieces(bytes)) discarded += piece.length;
+    for await (const piece of this.pieces(byteCount)) discarded += piece.length;
     return discarded;
   }
 

@@ -45,11 +45,11 @@ async function appendResponse(writer: BlobWriter, { descriptor, open, signal }: 
   const { digest, size } = descriptor;
   const { start, chunks, close } = await open(writer.bytes);
   async function* limited(): AsyncGenerator<Uint8Array> {
-    let bytes = start;
+    let receivedBytes = start;
     for await (const chunk of chunks) {
       signal?.throwIfAborted();
-      bytes += chunk.length;
-      if (bytes > size) throw new RegistryError('invalid', `blob ${digest} is longer than ${size} bytes`);
+      receivedBytes += chunk.length;
+      if (receivedBytes > size) throw new RegistryError('invalid', `blob ${digest} is longer than ${size} bytes`);
       yield chunk;
     }
   }

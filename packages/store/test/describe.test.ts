@@ -3,16 +3,16 @@ import { encodeWatch, encodeWatchResponse } from '../src/codec.js';
 import type { StoreEvent } from '../src/contract.js';
 import { describeStoreMessage } from '../src/describe.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 const put = (key: string): StoreEvent => ({
   type: 'put',
-  kv: { key: bytes(key), value: bytes('{}'), createRevision: 3, modRevision: 7, version: 2, lease: 0n },
+  kv: { key: toBytes(key), value: toBytes('{}'), createRevision: 3, modRevision: 7, version: 2, lease: 0n },
 });
 
 t.test('messages of a watch are described with their keys', async (t) => {
   const keyOf = (payload: Uint8Array) => describeStoreMessage('store.watch', { head: null, payload }).key;
   const header = { clusterId: 'a87ed295cb011e0c', memberId: '00000000000000ff', revision: 300, raftTerm: 4 };
-  t.equal(keyOf(encodeWatch({ key: bytes('/registry/'), rangeEnd: bytes('/registry0') })), '/registry/');
+  t.equal(keyOf(encodeWatch({ key: toBytes('/registry/'), rangeEnd: toBytes('/registry0') })), '/registry/');
   t.equal(keyOf(encodeWatchResponse({ header, events: [] })), '');
   t.equal(keyOf(encodeWatchResponse({ header, events: [put('/a')] })), '/a');
   t.equal(keyOf(encodeWatchResponse({ header, events: [put('/a'), put('/b'), put('/c')] })), '/a and 2 more');

@@ -9,7 +9,7 @@ import { prefixEnd } from '../src/keys.js';
 import { type EtcdCluster, startEtcd } from './etcd-process.js';
 
 const world = createRealWorld({ host: 'test' });
-const bytes = (text: string) => Buffer.from(text);
+const toBytes = (text: string) => Buffer.from(text);
 const toText = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toString();
 
 let etcd: EtcdCluster;
@@ -28,7 +28,7 @@ t.teardown(async () => {
 });
 
 async function put(key: string, value: string, lease = 0n) {
-  const operation = { type: 'put', key: bytes(key), value: bytes(value), lease } as const;
+  const operation = { type: 'put', key: toBytes(key), value: toBytes(value), lease } as const;
   return store.txn({ compare: [], success: [operation], failure: [] });
 }
 
@@ -54,7 +54,7 @@ t.test('written values can be read at any revision, with their versions', async 
   await put('/a/2', 'other');
   t.equal(secondPut.header.revision, firstPut.header.revision + 1);
   t.match(firstPut.header.clusterId, /^[0-9a-f]{16}$/);
-  const range = { key: bytes('/a/'), rangeEnd: prefixEnd(bytes('/a/')) };
+  const range = { key: toBytes('/a/'), rangeEnd: prefixEnd(toBytes('/a/')) };
   const now = await store.range({ ...range, limit: 1 });
   t.match([now.count, now.more, toText(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
   const earlier = await store.range({ ...range, revision: firstPut.header.revision });
@@ -68,22 +68,22 @@ t.test('written values can be read at any revision, with their versions', async 
 
 t.test('a transaction compares, returns a result for each operation, and may be nested', async (t) => {
   await put('/t', 'v1');
-  const key = bytes('/t');
+  const key = toBytes('/t');
   const response = await store.txn({
     compare: [
-      { key, result: 'equal', target: 'value', bytes: bytes('v1') },
+      { key, result: 'equal', target: 'value', bytes: toBytes('v1') },
       { key, result: 'greater', target: 'modRevision', number: 1 },
-      { key: bytes('/none'), result: 'equal', target: 'version', number: 0 },
+      { key: toBytes('/none'), result: 'equal', target: 'version', number: 0 },
     ],
     success: [
       { type: 'range', key },
       {
         type: 'txn',
         compare: [],
-        success: [{ type: 'put', key, value: bytes('v2'), prevKv: true }],
+        success: [{ type: 'put', key, value: toBytes('v2'), prevKv: true }],
         failure: [],
       },
-      { type: 'deleteRange', key: bytes('/none') },
+      { type: 'deleteRange', key: toBytes('/none') },
     ],
     failure: [],
   });
@@ -99,19 +99,19 @@ t.test('errors keep their type on the way to the client', async (t) => {
   const { header } = await put('/e', '1');
   await put('/e', '2');
   await store.compact(header.revision + 1, { physical: true });
-  await t.rejects(store.range({ key: bytes('/e'), revision: header.revision }), {
+  await t.rejects(store.range({ key: toBytes('/e'), revision: header.revision }), {
     code: 'compacted',
     mayHaveExecuted: false,
   });
-  await t.rejects(store.range({ key: bytes('/e'), revision: header.revision + 1_000 }), {
+  await t.rejects(store.range({ key: toBytes('/e'), revision: header.revision + 1_000 }), {
     code: 'futureRevision',
   });
   await t.rejects(store.compact(header.revision), { code: 'compacted' });
   await t.rejects(put('/e', '3', 12345n), { code: 'leaseNotFound' });
-  const twice = { type: 'put', key: bytes('/e'), value: bytes('x') } as const;
+  const twice = { type: 'put', key: toBytes('/e'), value: toBytes('x') } as const;
   await t.rejects(store.txn({ compare: [], success: [twice, twice], failure: [] }), { code: 'duplicateKey' });
   await t.rejects(put('/e', 'x'.repeat(1_600_000)), { code: 'requestTooLarge' });
-  await t.rejects(store.range({ key: bytes('') }), { code: 'invalidArgument' });
+  await t.rejects(store.range({ key: toBytes('') }), { code: 'invalidArgument' });
 });
 
 t.test('a lease is granted, renewed, read and revoked with its keys', async (t) => {
@@ -120,21 +120,21 @@ t.test('a lease is granted, renewed, read and revoked with its keys', async (t) 
   t.strictSame([granted.id, granted.ttl], [id, 60]);
   await t.rejects(store.leaseGrant({ id, ttl: 60 }), { code: 'leaseExists' });
   await put('/l', 'x', id);
-  t.equal((await store.range({ key: bytes('/l') })).kvs[0]?.lease, id);
+  t.equal((await store.range({ key: toBytes('/l') })).kvs[0]?.lease, id);
   const renewed = await store.leaseKeepAlive(id);
   t.strictSame([renewed.id, renewed.ttl], [id, 60]);
   const left = await store.leaseTimeToLive(id, { keys: true });
   t.strictSame([left.grantedTtl, left.keys.map(toText)], [60, ['/l']]);
   t.ok((await store.leaseLeases()).ids.includes(id));
   await store.leaseRevoke(id);
-  t.equal((await store.range({ key: bytes('/l') })).count, 0);
+  t.equal((await store.range({ key: toBytes('/l') })).count, 0);
   t.equal((await store.leaseTimeToLive(id)).ttl, -1);
   t.equal((await store.leaseKeepAlive(id)).ttl, 0);
   await t.rejects(store.leaseRevoke(id), { code: 'leaseNotFound' });
 });
 
 function watchPrefix(prefix: string, startRevision = 0): StoreWatch {
-  return store.watch({ key: bytes(prefix), rangeEnd: prefixEnd(bytes(prefix)), startRevision, prevKv: true });
+  return store.watch({ key: toBytes(prefix), rangeEnd: prefixEnd(toBytes(prefix)), startRevision, prevKv: true });
 }
 
 t.test('a watch delivers events from a revision, or new ones only', async (t) => {
@@ -147,8 +147,8 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   await store.txn({
     compare: [],
     success: [
-      { type: 'put', key: bytes('/w/2'), value: bytes('b') },
-      { type: 'deleteRange', key: bytes('/w/1') },
+      { type: 'put', key: toBytes('/w/2'), value: toBytes('b') },
+      { type: 'deleteRange', key: toBytes('/w/1') },
     ],
     failure: [],
   });
@@ -198,11 +198,11 @@ t.test(
 );
 
 t.test('a revision that is too large for one response is split into fragments, as in etcd', async (t) => {
-  const watch = store.watch({ key: bytes('/f/'), rangeEnd: prefixEnd(bytes('/f/')), fragment: true });
+  const watch = store.watch({ key: toBytes('/f/'), rangeEnd: prefixEnd(toBytes('/f/')), fragment: true });
   const responses = watch[Symbol.asyncIterator]();
   const { header } = await nextResponse(responses);
   const put3 = [1, 2, 3].map(
-    (n) => ({ type: 'put', key: bytes(`/f/${n}`), value: Buffer.alloc(450_000, n) }) as const,
+    (n) => ({ type: 'put', key: toBytes(`/f/${n}`), value: Buffer.alloc(450_000, n) }) as const,
   );
   await store.txn({ compare: [], success: put3, failure: [] });
   await store.txn({ compare: [], success: put3, failure: [] });
@@ -219,10 +219,10 @@ t.test('a large range read returns all keys at a single revision despite concurr
   const keys = Array.from({ length: 12_000 }, (_, index) => `/big/${String(index).padStart(6, '0')}`);
   const value = Buffer.alloc(1_000, 1);
   for (let index = 0; index < keys.length; index += 120) {
-    const success = keys.slice(index, index + 120).map((key) => ({ type: 'put', key: bytes(key), value }) as const);
+    const success = keys.slice(index, index + 120).map((key) => ({ type: 'put', key: toBytes(key), value }) as const);
     await store.txn({ compare: [], success, failure: [] });
   }
-  const range = store.range({ key: bytes('/big/'), rangeEnd: prefixEnd(bytes('/big/')) });
+  const range = store.range({ key: toBytes('/big/'), rangeEnd: prefixEnd(toBytes('/big/')) });
   for (let n = 0; n < 20; n += 1) await put(keys[keys.length - 1 - n] ?? '', 'late');
   const { kvs, count, more, header } = await range;
   t.strictSame([kvs.length, count, more], [keys.length, keys.length, false]);
@@ -269,8 +269,8 @@ t.test(
   'if all members are down, calls fail at their deadline; after close() they fail at once',
   async (t) => {
     const unreachable = connectEtcd({ world }, { endpoints: [{ host: '127.0.0.1', port: 1 }], plain: true });
-    await t.rejects(unreachable.range({ key: bytes('k') }, { deadlineMs: 100 }), { code: 'timeout' });
-    const operation = { type: 'put', key: bytes('k'), value: bytes('v') } as const;
+    await t.rejects(unreachable.range({ key: toBytes('k') }, { deadlineMs: 100 }), { code: 'timeout' });
+    const operation = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
     const write = unreachable.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 100 });
     await t.rejects(write, { code: 'timeout', mayHaveExecuted: false });
     await unreachable.close();
@@ -282,7 +282,7 @@ t.test('one unavailable member has no effect while another responds', async (t) 
   const endpoints = [{ host: '127.0.0.1', port: 1 }, ...etcd.endpoints];
   for (let n = 0; n < 3; n += 1) {
     const client = connectEtcd({ world }, { endpoints, plain: true });
-    t.equal((await client.range({ key: bytes('/nothing') })).count, 0);
+    t.equal((await client.range({ key: toBytes('/nothing') })).count, 0);
     await client.close();
   }
 });

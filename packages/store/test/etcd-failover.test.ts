@@ -12,7 +12,7 @@ import { type EtcdCluster, type EtcdMember, startEtcd } from './etcd-process.js'
 
 /** Three members with mutual TLS are killed and paused while a client writes and watches. */
 const world = createRealWorld({ host: 'test' });
-const bytes = (text: string) => Buffer.from(text);
+const toBytes = (text: string) => Buffer.from(text);
 const toText = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toString();
 
 let etcd: EtcdCluster;
@@ -56,10 +56,10 @@ t.teardown(async () => {
  * would wait 6 s for a leader that has died.
  */
 async function put(key: string, value: string): Promise<void> {
-  const operation = { type: 'put', key: bytes(key), value: bytes(value) } as const;
+  const operation = { type: 'put', key: toBytes(key), value: toBytes(value) } as const;
   for (;;) {
     try {
-      const compare = [{ key: bytes(key), target: 'version', result: 'equal', number: 0 } as const];
+      const compare = [{ key: toBytes(key), target: 'version', result: 'equal', number: 0 } as const];
       await store.txn({ compare, success: [operation], failure: [] }, { deadlineMs: 1_500 });
       return;
     } catch (error) {
@@ -83,14 +83,14 @@ async function clientTls() {
 
 t.test('clients without a certificate of the CA, and servers of another CA, are refused', async (t) => {
   for (const untrusted of untrustedClients)
-    await t.rejects(untrusted.range({ key: bytes('k') }, { deadlineMs: 300 }), {
+    await t.rejects(untrusted.range({ key: toBytes('k') }, { deadlineMs: 300 }), {
       code: 'timeout',
       mayHaveExecuted: false,
     });
 });
 
 t.test('members are killed and restarted: no event is lost, repeated or out of order', async (t) => {
-  const watch = store.watch({ key: bytes('/f/'), rangeEnd: prefixEnd(bytes('/f/')) });
+  const watch = store.watch({ key: toBytes('/f/'), rangeEnd: prefixEnd(toBytes('/f/')) });
   const responses = watch[Symbol.asyncIterator]();
   const firstResult = await responses.next();
   const started: WatchResponse | undefined = firstResult.value;
@@ -151,7 +151,7 @@ t.test('a server is refused if its certificate has another name', async (sub) =>
   });
   sub.teardown(() => misnamed.stop());
   const client = connect({ endpoints: misnamed.endpoints, tls: await clientTls() });
-  await sub.rejects(client.range({ key: bytes('k') }, { deadlineMs: 2_000 }), {
+  await sub.rejects(client.range({ key: toBytes('k') }, { deadlineMs: 2_000 }), {
     message: /altnames|cert's list/,
   });
 });
@@ -184,7 +184,7 @@ async function ensureConnectedToFollower(): Promise<void> {
 }
 
 t.test('a client fails over from a member that hangs, and its watches continue elsewhere', async (t) => {
-  const watch = store.watch({ key: bytes('/h/'), rangeEnd: prefixEnd(bytes('/h/')) });
+  const watch = store.watch({ key: toBytes('/h/'), rangeEnd: prefixEnd(toBytes('/h/')) });
   const responses = watch[Symbol.asyncIterator]();
   await responses.next();
   const nextKeys = async () => {
@@ -193,7 +193,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
     return response?.events.map(({ kv }) => toText(kv.key));
   };
   await withPausedMember(async (name) => {
-    t.equal((await store.range({ key: bytes('/f/0') })).count, 1);
+    t.equal((await store.range({ key: toBytes('/f/0') })).count, 1);
     t.not((await store.status()).name, name);
     await put('/h/1', 'x');
     t.strictSame(await nextKeys(), ['/h/1']);
@@ -202,7 +202,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
   // seconds goes to another member.
   await ensureConnectedToFollower();
   await withPausedMember(async () => {
-    const operation = { type: 'put', key: bytes('/h/2'), value: bytes('x') } as const;
+    const operation = { type: 'put', key: toBytes('/h/2'), value: toBytes('x') } as const;
     const write = () => store.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 2_400 });
     const lost = write().catch((error: unknown) => error);
     await world.timers.sleep(2_050);
@@ -217,11 +217,11 @@ t.test('a client fails over from a member that hangs, and its watches continue e
 t.test('a write without a response may or may not have been executed', async (t) => {
   for (const member of etcd.members) member.pause();
   try {
-    const operation = { type: 'put', key: bytes('/u'), value: bytes('v') } as const;
+    const operation = { type: 'put', key: toBytes('/u'), value: toBytes('v') } as const;
     const write = store.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 300 });
     await t.rejects(write, { code: 'timeout', mayHaveExecuted: true });
   } finally {
     for (const member of etcd.members) member.resume();
   }
-  t.ok((await store.range({ key: bytes('/u') })).count <= 1);
+  t.ok((await store.range({ key: toBytes('/u') })).count <= 1);
 });

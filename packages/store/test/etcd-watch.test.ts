@@ -16,7 +16,7 @@ import { compareKeys, inRange, prefixEnd } from '../src/keys.js';
  * provoke with a real etcd.
  */
 const world = createRealWorld({ host: 'test' });
-const bytes = (text: string) => Buffer.from(text);
+const toBytes = (text: string) => Buffer.from(text);
 const toText = (value: Uint8Array) => Buffer.from(value).toString();
 
 type EtcdResponse = Message<typeof etcdMessages.watchResponse>;
@@ -40,7 +40,7 @@ function reply(revision: number, fields: Partial<EtcdResponse> = {}): EtcdRespon
 }
 
 function kv(key: string, modRevision: number, version = 1): KeyValue {
-  return { key: bytes(key), value: bytes(''), createRevision: 1, modRevision, version, lease: 0n };
+  return { key: toBytes(key), value: toBytes(''), createRevision: 1, modRevision, version, lease: 0n };
 }
 
 const put = (key: string, revision: number, version = 1) => ({
@@ -114,7 +114,7 @@ async function take(responses: AsyncIterator<WatchResponse>, count: number): Pro
 }
 
 const broken = new GrpcError({ code: grpcCodes.unavailable, details: 'the member died' });
-const watchAllKeys = { key: bytes('/'), rangeEnd: prefixEnd(bytes('/')), startRevision: 5 };
+const watchAllKeys = { key: toBytes('/'), rangeEnd: prefixEnd(toBytes('/')), startRevision: 5 };
 
 t.test('if a stream breaks between the fragments of a revision, each event is delivered once', async (t) => {
   const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
@@ -181,7 +181,7 @@ function oldServerWith(
       const { revision = 0, minModRevision = 0, countOnly } = request;
       const keys = new Map<string, KeyValue>();
       for (const [changeRevision, key, alive] of changes) {
-        if (changeRevision > revision || !inRange(bytes(key), request)) continue;
+        if (changeRevision > revision || !inRange(toBytes(key), request)) continue;
         if (alive) keys.set(key, kv(key, changeRevision));
         else keys.delete(key);
       }
@@ -275,7 +275,7 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
 });
 
 t.test('a paged read uses a single revision, and starts over if that revision is compacted', async (t) => {
-  const keys = Array.from({ length: 25_000 }, (_, at) => bytes(`/k/${String(at).padStart(6, '0')}`));
+  const keys = Array.from({ length: 25_000 }, (_, at) => toBytes(`/k/${String(at).padStart(6, '0')}`));
   const requests: RangeRequest[] = [];
   let revision = 10;
   let compactAt = 0;
@@ -287,7 +287,7 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     revision += 1;
     return { header: header(revision - 1), kvs, more: inside.length > kvs.length, count: inside.length };
   };
-  const range = { key: bytes('/k/'), rangeEnd: prefixEnd(bytes('/k/')) };
+  const range = { key: toBytes('/k/'), rangeEnd: prefixEnd(toBytes('/k/')) };
   const whole = await readInPages(range, readRange);
   t.strictSame(
     [whole.kvs.length, whole.count, whole.more, whole.header.revision],

@@ -4,7 +4,7 @@ import * as m from '../src/etcd/messages.js';
 
 const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 const fromHex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex');
-const bytes = (text: string) => Buffer.from(text);
+const toBytes = (text: string) => Buffer.from(text);
 
 /** Responses recorded from Debian's etcd 3.4.23: keys foo (with a lease), foo2, foo3, and their events. */
 const recorded: readonly (readonly [Roundtrip, string])[] = [
@@ -85,7 +85,7 @@ interface Roundtrip {
 t.test('a range request has the bytes that the protobuf specification prescribes', async (t) => {
   // 0a 01 61: field 1, 1 byte, "a"; 12 01 62: field 2; 18 ac 02: field 3, 300; 28 02: field 5,
   // DESCEND; 38 01: field 7, true.
-  const request = { key: bytes('a'), rangeEnd: bytes('b'), limit: 300 };
+  const request = { key: toBytes('a'), rangeEnd: toBytes('b'), limit: 300 };
   const encoded = m.rangeRequest.encode({ ...request, sortOrder: 'descend', serializable: true });
   t.equal(hexOf(encoded), '0a016112016218ac0228023801');
   const decoded = m.rangeRequest.decode(encoded);
@@ -150,16 +150,16 @@ t.test('transactions nest', async (t) => {
   const innerTxn = {
     compare: [],
     success: [],
-    failure: [{ put: { key: bytes('k'), value: bytes('v'), lease: 7n } }],
+    failure: [{ put: { key: toBytes('k'), value: toBytes('v'), lease: 7n } }],
   };
-  const encoded = m.txnRequest.encode({ success: [{ txn: innerTxn }, { deleteRange: { key: bytes('k') } }] });
+  const encoded = m.txnRequest.encode({ success: [{ txn: innerTxn }, { deleteRange: { key: toBytes('k') } }] });
   const decoded = m.txnRequest.decode(encoded);
   t.equal(decoded.success[0]?.txn?.failure[0]?.put?.lease, 7n);
-  t.equal(hexOf(decoded.success[1]?.deleteRange?.key ?? bytes('')), '6b');
+  t.equal(hexOf(decoded.success[1]?.deleteRange?.key ?? toBytes('')), '6b');
 });
 
 t.test('invalid bytes are refused: incomplete, with wrong lengths, nested too deeply', async (t) => {
-  const whole = m.txnRequest.encode({ success: [{ put: { key: bytes('key'), value: bytes('value') } }] });
+  const whole = m.txnRequest.encode({ success: [{ put: { key: toBytes('key'), value: toBytes('value') } }] });
   for (let end = 1; end < whole.byteLength; end += 1)
     t.throws(() => m.txnRequest.decode(whole.subarray(0, end)), ProtobufError, `cut after ${end} bytes`);
   t.throws(() => m.putRequest.decode(fromHex('0a ff ff ff ff 0f 61')), ProtobufError);
@@ -188,5 +188,5 @@ t.test('long lists keep their order', async (t) => {
 
 t.test('values larger than any previous buffer are written completely', async (t) => {
   const value = Buffer.alloc(1_000_000, 7);
-  t.ok(Buffer.from(m.putRequest.decode(m.putRequest.encode({ key: bytes('k'), value })).value).equals(value));
+  t.ok(Buffer.from(m.putRequest.decode(m.putRequest.encode({ key: toBytes('k'), value })).value).equals(value));
 });

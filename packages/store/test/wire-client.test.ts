@@ -17,8 +17,8 @@ import {
 const port = 2380;
 const hosts = ['a', 'b', 'c'];
 const addressesOf = (hostNames: readonly string[]): readonly Address[] => hostNames.map((host) => ({ host, port }));
-const bytes = (text: string) => Buffer.from(text);
-const put = { type: 'put', key: bytes('k'), value: bytes('v') } as const;
+const toBytes = (text: string) => Buffer.from(text);
+const put = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
 const write = { compare: [], success: [put], failure: [] };
 
 function tlsOf(commonName: string): TlsMaterial {
@@ -136,7 +136,7 @@ async function timed(cluster: Cluster, call: () => Promise<unknown>): Promise<nu
   return cluster.simulation.nowMs - sinceMs;
 }
 
-const range = { key: bytes('k') };
+const range = { key: toBytes('k') };
 const seeds = Array.from({ length: 20 }, (_, seed) => seed + 1);
 
 t.test('a client reuses one healthy connection, and clients spread over all members', async (t) => {

@@ -13,24 +13,24 @@ export class LogFile {
   readonly #path: string;
   readonly #bytesMax: number;
   #fd: number;
-  #bytes: number;
+  #fileBytes: number;
 
   constructor(path: string, bytesMax: number) {
     this.#path = path;
     this.#bytesMax = bytesMax;
     mkdirSync(dirname(path), { recursive: true });
     this.#fd = openSync(path, 'a', 0o600);
-    this.#bytes = fstatSync(this.#fd).size;
+    this.#fileBytes = fstatSync(this.#fd).size;
   }
 
   write(line: string): void {
     const bytes = Buffer.from(line);
-    const isFull = this.#bytesMax > 0 && this.#bytes > 0 && this.#bytes + bytes.length > this.#bytesMax;
+    const isFull = this.#bytesMax > 0 && this.#fileBytes > 0 && this.#fileBytes + bytes.length > this.#bytesMax;
     try {
       if (isFull) this.#rotate();
       let written = 0;
       while (written < bytes.length) written += writeSync(this.#fd, bytes, written);
-      this.#bytes += written;
+      this.#fileBytes += written;
     } catch {
       // If the disk is full or fails, log lines are lost. This cannot be reported anywhere, and the component
       // continues.
@@ -42,6 +42,6 @@ export class LogFile {
     const newFd = openSync(this.#path, 'a', 0o600);
     closeSync(this.#fd);
     this.#fd = newFd;
-    this.#bytes = 0;
+    this.#fileBytes = 0;
   }
 }

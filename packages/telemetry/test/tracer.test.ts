@@ -43,10 +43,10 @@ t.test('new traces are sampled by ratio, based on their ids', async (t) => {
   t.equal(sampledFraction(1), 1);
   const half = sampledFraction(0.5);
   t.ok(half > 0.4 && half < 0.6, `${half} of 0.5`);
-  const bytes = { bytes: (length: number) => new Uint8Array(length).fill(7) };
+  const fixedRandom = { bytes: (length: number) => new Uint8Array(length).fill(7) };
   t.equal(
-    rootTraceparent(bytes, 0.5),
-    rootTraceparent(bytes, 0.5),
+    rootTraceparent(fixedRandom, 0.5),
+    rootTraceparent(fixedRandom, 0.5),
     'the same random bytes give the same context',
   );
 });

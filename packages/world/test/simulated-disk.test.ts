@@ -1,7 +1,7 @@
 import t from 'tap';
 import { createSimulation, type Disk, type Simulation } from '../src/index.js';
 
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const toBytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 
 /** Runs `body` with the disk of host "a", and advances virtual time until `body` finishes. */
@@ -32,7 +32,7 @@ const readTestFile = async (disk: Disk) => new TextDecoder().decode(await disk.r
 
 async function createSynced(disk: Disk, content: string) {
   const file = await disk.open('d/file', { create: true });
-  await file.write(0, [bytes(content)]);
+  await file.write(0, [toBytes(content)]);
   await file.sync();
   await disk.syncDirectory('d');
   return file;
@@ -48,7 +48,7 @@ t.test('a power cut may keep, lose or tear unsynced writes, but never changes sy
   const syncedText = 'h'.repeat(512);
   const outcomes = await collectCrashOutcomes(async (disk) => {
     const file = await createSynced(disk, syncedText);
-    await file.write(512, [bytes(tail)]);
+    await file.write(512, [toBytes(tail)]);
   }, readTestFile);
   for (const content of outcomes) t.ok(content.startsWith(syncedText));
   t.ok(outcomes.includes(syncedText), 'lost');
@@ -96,15 +96,15 @@ t.test('truncating shortens or pads with zeros, and removed bytes stay removed',
   const outcomes = await collectCrashOutcomes(
     async (disk) => {
       const file = await createSynced(disk, 'abcdef');
-      await file.write(6, [bytes('ghi')]);
+      await file.write(6, [toBytes('ghi')]);
       await file.truncate(3);
       await file.truncate(5);
-      t.strictSame(await file.read(0, 10), bytes('abc\0\0'));
+      t.strictSame(await file.read(0, 10), toBytes('abc\0\0'));
       await file.sync();
     },
     (disk) => disk.readFile('d/file'),
   );
-  for (const content of outcomes) t.strictSame(content, bytes('abc\0\0'));
+  for (const content of outcomes) t.strictSame(content, toBytes('abc\0\0'));
 });
 
 t.test(
@@ -116,14 +116,14 @@ t.test(
       const file = await createSynced(disk, 'here');
       faults.full = true;
       t.equal(await disk.freeBytes('d'), 0);
-      await t.rejects(file.write(4, [bytes('more')]), { code: 'noSpace' });
+      await t.rejects(file.write(4, [toBytes('more')]), { code: 'noSpace' });
       await t.rejects(disk.writeFileAtomic('d/other', 'x'), { code: 'noSpace' });
       t.equal(await readTestFile(disk), 'here');
       faults.full = false;
       faults.failing = true;
       await t.rejects(file.sync(), { code: 'io' });
       faults.failing = false;
-      await file.write(4, [bytes(' and more')]);
+      await file.write(4, [toBytes(' and more')]);
       t.equal(await readTestFile(disk), 'here and more');
       await t.rejects(disk.open('d/absent'), { code: 'notFound' });
     });

@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import t from 'tap';
 import { type Connection, createSimulation, type Simulation, type TlsMaterial } from '../src/index.js';
 
-const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const toBytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const toText = (data: Uint8Array): string => new TextDecoder().decode(data);
 
 function tls(commonName: string): TlsMaterial {
@@ -52,7 +52,7 @@ async function faultyRun(seed: number): Promise<{ hash: string; received: string
   const simulation = createSimulation({ seed });
   const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { lossRate: 0.3, duplicateRate: 0.3, reorderRate: 0.5 });
-  for (let index = 0; index < 100; index += 1) client.send([bytes(String(index))], { datagram: true });
+  for (let index = 0; index < 100; index += 1) client.send([toBytes(String(index))], { datagram: true });
   await advance(simulation, 1000);
   return { hash: simulation.hash(), received };
 }
@@ -109,7 +109,7 @@ t.test('datagrams get lost, duplicated and reordered', async (t) => {
   const { client, received } = await connectPair(simulation);
   const send = async () => {
     received.length = 0;
-    for (let index = 0; index < 50; index += 1) client.send([bytes(String(index))], { datagram: true });
+    for (let index = 0; index < 50; index += 1) client.send([toBytes(String(index))], { datagram: true });
     await advance(simulation, 1000);
     return received.length;
   };
@@ -130,7 +130,7 @@ t.test('on a slow and lossy link, reliable messages arrive late but in order', a
   const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
   const sent = Array.from({ length: 50 }, (_, index) => String(index));
-  for (const message of sent) client.send([bytes(message)]);
+  for (const message of sent) client.send([toBytes(message)]);
   await advance(simulation, 99);
   t.strictSame(received, []);
   await advance(simulation, 1000);
@@ -143,12 +143,12 @@ t.test(
     const simulation = createSimulation({ seed: 3 });
     const { client, received, closed } = await connectPair(simulation);
     simulation.network.setFaults('b', 'a', { blocked: true });
-    client.send([bytes('passes')]);
+    client.send([toBytes('passes')]);
     await advance(simulation, 10);
     t.strictSame(received, ['passes']);
     simulation.network.setFaults('a', 'b', { blocked: true });
-    client.send([bytes('waits')]);
-    client.send([bytes('is lost')], { datagram: true });
+    client.send([toBytes('waits')]);
+    client.send([toBytes('is lost')], { datagram: true });
     await advance(simulation, 1000);
     simulation.network.heal();
     await advance(simulation, 1000);
@@ -161,7 +161,7 @@ t.test('a link that stays blocked breaks existing connections, and new connectio
   const simulation = createSimulation({ seed: 3 });
   const { client, closed } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { blocked: true });
-  client.send([bytes('never')]);
+  client.send([toBytes('never')]);
   await advance(simulation, 10_000);
   t.strictSame(closed.toSorted(), ['client 1006', 'server 1006']);
   const again = { address: { host: 'b', port: 1 }, tls: tls('a'), messageBytesMax: 1000, timeoutMs: 500 };

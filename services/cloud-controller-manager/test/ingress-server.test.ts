@@ -115,8 +115,8 @@ t.test('requests and responses may have 64 KiB of headers', async (t) => {
   const port = await startIngress(t, ({ headers }, response) => {
     response.writeHead(200, { 'set-cookie': headers.cookie }).end();
   });
-  const sendRequest = async (bytes: number) => {
-    const headers = { cookie: 'c'.repeat(bytes) };
+  const sendRequest = async (cookieBytes: number) => {
+    const headers = { cookie: 'c'.repeat(cookieBytes) };
     const [response] = await once(
       request({ host, port, headers, maxHeaderSize, agent: false }).end(),
       'response',

@@ -9,7 +9,7 @@ import { type Link, PodFaults } from '../src/index.js';
 const addresses = { app: '10.64.1.2', db: '10.64.2.2', other: '10.64.2.3' };
 const podRef = (name: string) => ({ namespace: 'default', name });
 const appToDb = { from: podRef('app'), to: podRef('db') };
-const bytes = 1_000;
+const packetBytes = 1_000;
 const faultTemplates = [
   { kind: 'podPartition' },
   { kind: 'podDelay', delayMs: 5 },
@@ -62,7 +62,7 @@ function expectedEffects(activeFaults: readonly DesiredFault<PodNetworkFault>[])
     return { datagramsMs: [], streamMs: Number.POSITIVE_INFINITY, resets: false };
   const segments: readonly Omit<PodLinkFault, 'kind'>[] = onPath;
   const delayMs = segments.reduce((sum, segment) => sum + (segment.delayMs ?? 0), 0);
-  const transmitMs = segments.map(({ bandwidthBytesPerSecond: rate }) => (rate ? (bytes * 1_000) / rate : 0));
+  const transmitMs = segments.map(({ bandwidthBytesPerSecond: rate }) => (rate ? (packetBytes * 1_000) / rate : 0));
   const firstMs = transmitMs.reduce((sum, ms) => sum + ms, delayMs);
   const gapMs = Math.max(0, ...transmitMs);
   return {
@@ -97,11 +97,11 @@ t.test(
           });
         await faults.set(activeFaults);
         const tcp = linkToDb(faults, 'TCP');
-        const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.hold('toBackend', bytes)());
+        const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.hold('toBackend', packetBytes)());
         const datagramsMs: number[] = [];
         const startMs = simulation.nowMs + 1_000;
         const arrive = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
-        const send = (): void => void linkToDb(faults, 'UDP').forwardDatagram('toBackend', bytes, arrive);
+        const send = (): void => void linkToDb(faults, 'UDP').forwardDatagram('toBackend', packetBytes, arrive);
         simulation.schedule(1_000, send);
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
@@ -120,8 +120,8 @@ t.test('after a fault is healed, queued data is delayed only by the remaining fa
   await faults.add('f2', { kind: 'podDelay', ...appToDb, delayMs: 50 });
   const startMs = simulation.nowMs;
   const arrivalsMs: number[] = [];
-  linkToDb(faults, 'UDP').forwardDatagram('toClient', bytes, () => arrivalsMs.push(simulation.nowMs - startMs));
-  const holdMs = linkToDb(faults, 'TCP').hold('toBackend', bytes);
+  linkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () => arrivalsMs.push(simulation.nowMs - startMs));
+  const holdMs = linkToDb(faults, 'TCP').hold('toBackend', packetBytes);
   t.equal(holdMs(), 100_000);
   await slow.heal();
   await simulation.run({ untilMs: startMs + 1_000 });

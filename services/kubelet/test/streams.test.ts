@@ -17,7 +17,7 @@ import {
   world,
 } from './cluster.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 
 /** Acts as the apiserver on a stream to the kubelet: sends input and records the kubelet's messages. */
 class Caller {
@@ -49,7 +49,7 @@ class Caller {
   }
 
   sendText(channel: number, text: string, end = false): void {
-    this.#incoming.push({ head: { channel, end }, payload: bytes(text) });
+    this.#incoming.push({ head: { channel, end }, payload: toBytes(text) });
     this.#wake();
   }
 
@@ -78,7 +78,7 @@ function openStream(kubelet: TestKubelet, method: string, head: object) {
   if (handler === undefined) throw new Error(method);
   const peer = { commonName: 'apiserver-0', organizations: ['kubelab:apiservers'] };
   const context = { method, peer, from: 'apiserver-0', trace: undefined, signal: caller.stream.signal };
-  const served = (async () => handler(caller.stream, { head, payload: bytes('') }, context))();
+  const served = (async () => handler(caller.stream, { head, payload: toBytes('') }, context))();
   served.catch(() => undefined);
   return { caller, served };
 }

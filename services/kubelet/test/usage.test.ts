@@ -18,7 +18,7 @@ interface ContainerSample {
   /** Total CPU time. Omitted for a container that has exited. */
   readonly cpuSeconds?: number;
   /** The total number of network bytes that the pod has received. */
-  readonly bytes?: number;
+  readonly receivedBytes?: number;
 }
 
 /** Builds a node's cumulative usage counters at the time `seconds`, with one container per pod. */
@@ -54,13 +54,13 @@ function counters(seconds: number, samples: readonly ContainerSample[]): Counter
     atMs: seconds * 1_000,
     snapshot: { nodeName: 'node-1', timeMs: 0, kubelet, machine, pods },
     containers: samples.map(statusOf),
-    networks: samples.flatMap(({ pod, bytes }) =>
-      bytes === undefined
+    networks: samples.flatMap(({ pod, receivedBytes }) =>
+      receivedBytes === undefined
         ? []
         : [
             {
               podSandboxId: pod,
-              interfaces: [{ name: 'eth0', received: { bytes, errors: 0 }, sent: { bytes: 0, errors: 0 } }],
+              interfaces: [{ name: 'eth0', received: { bytes: receivedBytes, errors: 0 }, sent: { bytes: 0, errors: 0 } }],
             },
           ],
     ),
@@ -72,12 +72,12 @@ const namesOf = (name: string) => ({ uid: name, name, namespace: 'default', work
 
 t.test('the usage of pods and of the node is computed from two samples', async (t) => {
   const previousCounters = counters(100, [
-    { pod: 'steady', attempt: 0, cpuSeconds: 50, bytes: 1_000 },
+    { pod: 'steady', attempt: 0, cpuSeconds: 50, receivedBytes: 1_000 },
     { pod: 'restarted', attempt: 3, cpuSeconds: 9 },
     { pod: 'crashing', attempt: 1 },
   ]);
   const now = counters(110, [
-    { pod: 'steady', attempt: 0, cpuSeconds: 55, bytes: 3_000 },
+    { pod: 'steady', attempt: 0, cpuSeconds: 55, receivedBytes: 3_000 },
     { pod: 'restarted', attempt: 5, cpuSeconds: 1 },
     { pod: 'crashing', attempt: 1 },
     { pod: 'done', attempt: 0 },

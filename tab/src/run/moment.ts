@@ -61,10 +61,10 @@ export function decodeMoment(text: string): Moment {
 function unpack(data: string): unknown {
   const deflated = Buffer.from(data, 'base64url');
   const pieces: Uint8Array[] = [];
-  let bytes = 0;
+  let totalBytes = 0;
   const inflate = new Inflate((piece) => {
-    bytes += piece.length;
-    if (bytes > jsonBytesMax) throw tooLarge(`${limits.inputBytesMax / 1024} KiB of inputs`);
+    totalBytes += piece.length;
+    if (totalBytes > jsonBytesMax) throw tooLarge(`${limits.inputBytesMax / 1024} KiB of inputs`);
     pieces.push(piece);
   });
   try {

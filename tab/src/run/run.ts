@@ -89,12 +89,12 @@ export class Run {
     const input: unknown = JSON.parse(json);
     if (!isInput(input)) throw new TabError('A cluster in a browser tab does not support this request.');
     const id = this.#inputs.length;
-    const bytes = this.#inputBytes + Buffer.byteLength(json);
-    if (id >= limits.inputsMax || bytes > limits.inputBytesMax)
+    const totalBytes = this.#inputBytes + Buffer.byteLength(json);
+    if (id >= limits.inputsMax || totalBytes > limits.inputBytesMax)
       throw new TabError(
         `A cluster in a tab accepts at most ${limits.inputsMax} inputs totalling ${limits.inputBytesMax / 1024} KiB. Rewind it, or start over.`,
       );
-    this.#inputBytes = bytes;
+    this.#inputBytes = totalBytes;
     this.#inputs = [...this.#inputs, { atUs: this.#nowUs, input }];
     this.onInput?.(markOf({ atUs: this.#nowUs, input }));
     if (input.type === 'drop') this.messages.drop(input.message);

@@ -81,14 +81,14 @@ async function save(
   const manifest = { version: host.version, created, withVolumes: options.volumes };
   // Gaps are messages about volume data that could not be saved.
   const gaps = () => saver.gaps.toArray();
-  const bytes = await writeAtomically(
+  const archiveBytes = await writeAtomically(
     path,
     writeArchive({ manifest, snapshot, volumes: saver.entries(volumesToSave), gaps }),
   );
   for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
   const data = options.volumes ? ` and ${counted(saver.saved.size, 'volume')}` : '';
-  terminal.print(`saved revision ${revision}${data} in ${file} (${(bytes / 2 ** 20).toFixed(1)} MiB)`);
+  terminal.print(`saved revision ${revision}${data} in ${file} (${(archiveBytes / 2 ** 20).toFixed(1)} MiB)`);
   if (!options.volumes && allVolumes.length > 0)
     terminal.progress(
       `the data of ${counted(allVolumes.length, 'volume')} is not included; add --volumes to include it`,

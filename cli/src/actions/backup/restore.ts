@@ -136,7 +136,7 @@ async function stageForFirstStart(
     const paths = pendingBackupPaths(dataDirectory);
     for (const path of Object.values(paths)) await world.disk.remove(path);
     const path = options.volumes === false ? paths.withoutVolumes : paths.whole;
-    await writeAtomically(path, readChunks(file, { from: 0, to: file.bytes }));
+    await writeAtomically(path, readChunks(file, { from: 0, to: file.sizeBytes }));
   } finally {
     await lock.release();
   }

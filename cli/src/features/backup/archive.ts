@@ -93,14 +93,14 @@ async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent)
 
 /** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */
 export async function readArchive(file: OpenFile): Promise<Archive> {
-  const { path, bytes } = file;
-  if (bytes === 0) throw new UsageError(`${path} is empty`);
+  const { path, sizeBytes } = file;
+  if (sizeBytes === 0) throw new UsageError(`${path} is empty`);
   const firstBlock = Buffer.from(await file.read(0, blockBytes));
   try {
     if (firstBlock.length >= boltMagic.offset + 4 && firstBlock.readUInt32LE(boltMagic.offset) === boltMagic.value)
       return {
         manifest: undefined,
-        snapshot: snapshotAt(file, { from: 0, to: bytes }),
+        snapshot: snapshotAt(file, { from: 0, to: sizeBytes }),
         volumes: new Map(),
         gaps: [],
       };
@@ -134,7 +134,7 @@ export async function* readChunks(file: OpenFile, { from, to }: ByteRange): Asyn
 async function readManifest(file: OpenFile): Promise<BackupManifest> {
   const parts: Buffer[] = [];
   let sizeBytes: number | undefined;
-  for await (const part of readTar(readChunks(file, { from: 0, to: file.bytes }))) {
+  for await (const part of readTar(readChunks(file, { from: 0, to: file.sizeBytes }))) {
     if (Buffer.isBuffer(part)) parts.push(part);
     else if (sizeBytes !== undefined) break;
     else if (part.sizeBytes > manifestBytesMax) throw new TarError(`${entryNames.manifest} is too large`);
@@ -151,7 +151,7 @@ async function readManifest(file: OpenFile): Promise<BackupManifest> {
 }
 
 async function verifyChecksum(file: OpenFile): Promise<void> {
-  const to = Math.max(0, file.bytes - trailerBytes);
+  const to = Math.max(0, file.sizeBytes - trailerBytes);
   const trailer = Buffer.from(await file.read(to, trailerBytes));
   if (!trailer.toString('latin1').startsWith(`${entryNames.checksum}\0`))
     throw new TarError('it does not end with its checksum, so it may be truncated');
@@ -166,7 +166,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   let currentVolume: { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder } | undefined;
   let gaps: string[] = [];
   let position = 0;
-  for await (const part of readTar(readChunks(file, { from: 0, to: file.bytes - trailerBytes }), {
+  for await (const part of readTar(readChunks(file, { from: 0, to: file.sizeBytes - trailerBytes }), {
     sparse: true,
   })) {
     const from = position;
@@ -198,7 +198,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
     currentVolume.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
   }
   if (snapshot === undefined) throw new TarError(`its second entry is not ${entryNames.snapshot}`);
-  if (position !== file.bytes - trailerBytes) throw new TarError('it has extra data after its entries');
+  if (position !== file.sizeBytes - trailerBytes) throw new TarError('it has extra data after its entries');
   const volumes = new Map([...spans].map(([volume, span]) => [volume, () => readChunks(file, span)]));
   return { snapshot: snapshotAt(file, snapshot), volumes, gaps };
 }

@@ -16,7 +16,7 @@ import { withCleanUp } from '../../host/signals.adapter.js';
  */
 export interface OpenFile {
   readonly path: string;
-  readonly bytes: number;
+  readonly sizeBytes: number;
   /** Returns fewer bytes only at the end of the file. */
   read(position: number, length: number): Promise<Uint8Array>;
   close(): Promise<void>;
@@ -52,7 +52,7 @@ export async function openFile(path: string): Promise<OpenFile> {
   const leadingHex = Buffer.from(await file.read(0, 8)).toString('hex');
   if (leadingHex.startsWith(gzipMagic))
     return fileOf(path, await withHandle(handle, () => gunzipToTempFile(path, handle)));
-  const [program] = Object.entries(unsupportedMagics).find(([, bytes]) => leadingHex.startsWith(bytes)) ?? [];
+  const [program] = Object.entries(unsupportedMagics).find(([, magic]) => leadingHex.startsWith(magic)) ?? [];
   if (program === undefined) return file;
   await file.close();
   throw new UsageError(`${path} is compressed, but not with gzip; unpack it with ${program} first`);
@@ -97,7 +97,7 @@ async function fileOf(path: string, handle: FileHandle): Promise<OpenFile> {
     const { bytesRead } = await handle.read(buffer, 0, buffer.length, position).catch(handleError);
     return buffer.subarray(0, bytesRead);
   };
-  return { path, bytes: stats.size, read, close: () => handle.close() };
+  return { path, sizeBytes: stats.size, read, close: () => handle.close() };
 }
 
 /**

@@ -21,8 +21,8 @@ export interface PathStep {
  * spans. If there is none, the last write of an object.
  */
 export function lastEffect(spans: readonly SpanRecord[]): SpanRecord | undefined {
-  const bytes = spans.filter(({ name }) => name === 'first proxied byte');
-  const effects = bytes.length > 0 ? bytes : spans.filter(isWrite);
+  const firstByteSpans = spans.filter(({ name }) => name === 'first proxied byte');
+  const effects = firstByteSpans.length > 0 ? firstByteSpans : spans.filter(isWrite);
   return effects.toSorted((a, b) => a.endMs - b.endMs).at(-1);
 }
 

@@ -14,8 +14,8 @@ export interface Cidr {
 }
 
 const widths = { 4: 32, 6: 128 } as const;
-const byte = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
-const ipv4 = new RegExp(`^${byte}(\\.${byte}){3}$`);
+const octetPattern = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
+const ipv4 = new RegExp(`^${octetPattern}(\\.${octetPattern}){3}$`);
 
 /** Returns 4 or 6, or 0 if the text is not an IP address. */
 export function isIP(text: string): 0 | 4 | 6 {

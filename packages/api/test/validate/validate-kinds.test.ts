@@ -420,9 +420,9 @@ t.test('ConfigMaps and Secrets need valid keys and at most 1 MiB of data', async
   t.strictSame(errorsOf(configMapKind, { data: { a: `x${'ü'.repeat(2 ** 19)}` } }), [
     '[]: Too long: may not be more than 1048576 bytes',
   ]);
-  const bytes = (count: number) => ({ data: { a: Buffer.alloc(count).toString('base64') } });
-  t.strictSame(errorsOf(secretKind, bytes(2 ** 20)), [], 'the limit applies to the decoded bytes');
-  t.strictSame(errorsOf(secretKind, bytes(2 ** 20 + 1)), [
+  const secretOfSize = (count: number) => ({ data: { a: Buffer.alloc(count).toString('base64') } });
+  t.strictSame(errorsOf(secretKind, secretOfSize(2 ** 20)), [], 'the limit applies to the decoded bytes');
+  t.strictSame(errorsOf(secretKind, secretOfSize(2 ** 20 + 1)), [
     'data: Too long: may not be more than 1048576 bytes',
   ]);
 });

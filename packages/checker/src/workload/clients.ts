@@ -256,8 +256,8 @@ class Client {
     isPrefix = false,
   ): Promise<Map<string, string> | undefined> {
     const { name, world, store, recorder, workload, session } = this.#dependencies;
-    const bytes = encoder.encode(key);
-    const range = isPrefix ? { key: bytes, rangeEnd: prefixEnd(bytes) } : { key: bytes };
+    const keyBytes = encoder.encode(key);
+    const range = isPrefix ? { key: keyBytes, rangeEnd: prefixEnd(keyBytes) } : { key: keyBytes };
     const calledAtMs = world.clock.monotonicMs();
     const sessionBefore = session?.();
     const outcome = await this.#attempt(
@@ -340,10 +340,10 @@ function returnTimeMs(world: World, outcome: Attempt<unknown>): number {
 }
 
 function put(key: string, value: Value): Operation {
-  const bytes = encoder.encode(key);
+  const keyBytes = encoder.encode(key);
   return value === undefined
-    ? { type: 'deleteRange', key: bytes }
-    : { type: 'put', key: bytes, value: encoder.encode(value) };
+    ? { type: 'deleteRange', key: keyBytes }
+    : { type: 'put', key: keyBytes, value: encoder.encode(value) };
 }
 
 function get(key: string): Operation {
@@ -351,10 +351,10 @@ function get(key: string): Operation {
 }
 
 function equals(key: string, value: Value): Compare {
-  const bytes = encoder.encode(key);
+  const keyBytes = encoder.encode(key);
   return value === undefined
-    ? { key: bytes, target: 'version', result: 'equal', number: 0 }
-    : { key: bytes, target: 'value', result: 'equal', bytes: encoder.encode(value) };
+    ? { key: keyBytes, target: 'version', result: 'equal', number: 0 }
+    : { key: keyBytes, target: 'value', result: 'equal', bytes: encoder.encode(value) };
 }
 
 function valuesOf(response: TxnResponse): Map<string, string> {

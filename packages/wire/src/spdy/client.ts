@@ -107,7 +107,7 @@ export class SpdyClient {
 /** Buffers the data of a stream until it is read. */
 class Inbox implements AsyncIterable<Uint8Array> {
   readonly #unread: Uint8Array[] = [];
-  #bytes = 0;
+  #unreadBytes = 0;
   #closed = false;
   #wakeReader: () => void = () => {};
   #wakeWriter: () => void = () => {};
@@ -116,9 +116,9 @@ class Inbox implements AsyncIterable<Uint8Array> {
   add(payload: Uint8Array): Promise<void> | undefined {
     if (this.#closed) return undefined;
     this.#unread.push(payload);
-    this.#bytes += payload.length;
+    this.#unreadBytes += payload.length;
     this.#wakeReader();
-    if (this.#bytes <= unreadBytesMax) return undefined;
+    if (this.#unreadBytes <= unreadBytesMax) return undefined;
     return new Promise((resolve) => {
       this.#wakeWriter = resolve;
     });
@@ -135,8 +135,8 @@ class Inbox implements AsyncIterable<Uint8Array> {
       for (;;) {
         const chunk = this.#unread.shift();
         if (chunk !== undefined) {
-          this.#bytes -= chunk.length;
-          if (this.#bytes <= unreadBytesMax) this.#wakeWriter();
+          this.#unreadBytes -= chunk.length;
+          if (this.#unreadBytes <= unreadBytesMax) this.#wakeWriter();
           yield chunk;
         } else if (this.#closed) return;
         else

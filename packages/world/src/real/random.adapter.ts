@@ -10,7 +10,7 @@ const pool = new Uint8Array(4_096);
 const pooledLengthMax = 64;
 let usedBytes = pool.length;
 
-function bytes(length: number): Uint8Array {
+function takeRandomBytes(length: number): Uint8Array {
   if (length > pooledLengthMax) return new Uint8Array(randomBytes(length));
   if (usedBytes + length > pool.length) {
     randomFillSync(pool);
@@ -25,7 +25,7 @@ function bytes(length: number): Uint8Array {
 export const realRandom: Random = {
   next: () => Math.random(),
   int: (maxExclusive) => randomInt(maxExclusive),
-  bytes,
+  bytes: takeRandomBytes,
   uuid: () => randomUUID(),
   id: (size) => nanoid(size),
 };

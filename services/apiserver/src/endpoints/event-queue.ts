@@ -15,7 +15,7 @@ interface QueuedEvent extends StreamChunk {
 /** Bounded queue between the watch cache and one watcher. */
 export class EventQueue {
   #items: QueuedEvent[] = [];
-  #bytes = 0;
+  #queuedBytes = 0;
   #wake: (() => void) | undefined;
   #finished = false;
   /** Called after the queue has exceeded a limit and dropped its events. */
@@ -38,11 +38,11 @@ export class EventQueue {
       return;
     }
     this.#items.push(event);
-    this.#bytes += bytes.byteLength;
+    this.#queuedBytes += bytes.byteLength;
     this.#wake?.();
-    if (this.#items.length <= queueMax && this.#bytes <= queueBytesMax) return;
+    if (this.#items.length <= queueMax && this.#queuedBytes <= queueBytesMax) return;
     this.#items = [];
-    this.#bytes = 0;
+    this.#queuedBytes = 0;
     this.overflow();
   }
 
@@ -52,7 +52,7 @@ export class EventQueue {
     this.#finished = true;
     if (finalEvent !== undefined) {
       this.#items.push({ bytes: finalEvent, trace: undefined });
-      this.#bytes += finalEvent.byteLength;
+      this.#queuedBytes += finalEvent.byteLength;
     }
     this.#wake?.();
   }
@@ -63,7 +63,7 @@ export class EventQueue {
       const batch = this.#items;
       this.#items = [];
       for (const event of batch) {
-        this.#bytes -= event.bytes.byteLength;
+        this.#queuedBytes -= event.bytes.byteLength;
         event.span?.end();
         yield event;
       }

@@ -139,10 +139,10 @@ export class KubeletHttps {
 
   async #readBody(response: IncomingMessage, bytesMax: number): Promise<Uint8Array> {
     const parts: Uint8Array[] = [];
-    let bytes = 0;
+    let totalBytes = 0;
     for await (const part of this.#chunks(response)) {
-      bytes += part.length;
-      if (bytes > bytesMax) throw this.#unavailable(`an answer of more than ${bytesMax} bytes`);
+      totalBytes += part.length;
+      if (totalBytes > bytesMax) throw this.#unavailable(`an answer of more than ${bytesMax} bytes`);
       parts.push(part);
     }
     return Buffer.concat(parts);

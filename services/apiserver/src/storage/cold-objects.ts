@@ -18,14 +18,14 @@ export function packColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>
   let bytesLeft = bytesPerCallMax;
   for (const cache of caches) {
     const block: StoredObject[] = [];
-    let bytes = 0;
+    let blockBytes = 0;
     for (const stored of cache.coldObjects()) {
-      if (bytes >= bytesLeft) break;
+      if (blockBytes >= bytesLeft) break;
       block.push(stored);
-      bytes += stored.bytes;
+      blockBytes += stored.bytes;
     }
-    if (bytes < blockBytesMin) continue;
+    if (blockBytes < blockBytesMin) continue;
     StoredObject.pack(block);
-    bytesLeft -= bytes;
+    bytesLeft -= blockBytes;
   }
 }

@@ -176,7 +176,7 @@ export class Storage {
 
   /** Total size of the keys and values that were written to the store since this server started. */
   get writtenBytes(): number {
-    return this.#feed.bytes;
+    return this.#feed.writtenBytes;
   }
 
   /** Lets the caches drop events up to `revision`, which the store has compacted. */

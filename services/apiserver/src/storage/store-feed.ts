@@ -34,7 +34,7 @@ export class StoreFeed {
   readonly waitingListeners = new Set<FeedListener>();
   #watch: StoreWatch | undefined;
   #revision = 0;
-  #bytes = 0;
+  #writtenBytes = 0;
   #stopped = false;
 
   constructor(world: World, store: Store, log: Logger) {
@@ -49,8 +49,8 @@ export class StoreFeed {
   }
 
   /** Total size of the keys and values in all events, which is the growth of the store's history. */
-  get bytes(): number {
-    return this.#bytes;
+  get writtenBytes(): number {
+    return this.#writtenBytes;
   }
 
   /** The number of key prefixes that have a listener. */
@@ -125,7 +125,7 @@ export class StoreFeed {
   }
 
   #dispatch(type: 'put' | 'delete', kv: KeyValue): void {
-    this.#bytes += kv.key.byteLength + kv.value.byteLength;
+    this.#writtenBytes += kv.key.byteLength + kv.value.byteLength;
     const key = textOf(kv.key);
     const listeners = this.#listeners.get(prefixOf(key));
     if (listeners !== undefined) for (const listener of listeners) listener.event(type, key, kv);

@@ -5,7 +5,7 @@ const server = await readyServer();
 t.teardown(() => server.stop());
 const { call } = server;
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
-const bytes = (value: unknown) =>
+const toBytes = (value: unknown) =>
   new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value));
 
 const types = {
@@ -259,7 +259,7 @@ for (const row of rows) {
     await call('DELETE', `${configMapsPath}/a`);
     await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { k: '1' } } });
     const response = await call('PATCH', `${configMapsPath}/${row.of ?? 'a'}`, {
-      body: bytes(row.body),
+      body: toBytes(row.body),
       headers: { 'content-type': types[row.type] },
       ...(row.query === undefined ? {} : { query: row.query }),
     });

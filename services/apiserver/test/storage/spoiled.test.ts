@@ -7,9 +7,9 @@ import { eventually, pick, readyServer, startServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 
 const maps = '/api/v1/namespaces/default/configmaps';
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 const put = (store: Store, key: string, value: string) =>
-  store.txn({ compare: [], success: [{ type: 'put', key: bytes(key), value: bytes(value) }], failure: [] });
+  store.txn({ compare: [], success: [{ type: 'put', key: toBytes(key), value: toBytes(value) }], failure: [] });
 const keyOf = (name: string) => `/registry/core/configmaps/default/${name}`;
 
 t.test('a list skips corrupt stored values with a warning, and returns the valid objects', async (t) => {
@@ -58,5 +58,5 @@ t.test('a store that a newer version has written is not opened', async (t) => {
     /the store was written by a newer version .*format 3; .*up to format 2.*Nothing is damaged/,
   );
   t.notOk(newer.apiserver.ready());
-  t.strictSame((await store.range({ key: bytes('/registry/'), rangeEnd: bytes('/registry0') })).kvs, []);
+  t.strictSame((await store.range({ key: toBytes('/registry/'), rangeEnd: toBytes('/registry0') })).kvs, []);
 });

@@ -20,7 +20,7 @@ import { FaultyStore } from '../faulty-store.js';
 import { eventually } from '../harness.js';
 import { openMemoryStore } from '../test-store.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 
 /** Counts requests. Tests can delay its responses to range requests. */
 class CountingStore extends FaultyStore {
@@ -58,8 +58,8 @@ class CountingStore extends FaultyStore {
 
   async put(kind: string, name: string): Promise<void> {
     const value = { apiVersion: 'v1', kind, metadata: { name, namespace: 'default' } };
-    const key = bytes(`/registry/core/${kind.toLowerCase()}s/default/${name}`);
-    const success = [{ type: 'put' as const, key, value: bytes(JSON.stringify(value)) }];
+    const key = toBytes(`/registry/core/${kind.toLowerCase()}s/default/${name}`);
+    const success = [{ type: 'put' as const, key, value: toBytes(JSON.stringify(value)) }];
     await this.txn({ compare: [], success, failure: [] });
   }
 }
@@ -152,7 +152,7 @@ t.test('a kind with many objects is read in pages of one revision', async (t) =>
 t.test('a write outside of the watched range does not delay a list', async (t) => {
   const { storage, store } = await startStorage(t);
   await storage.fresh(podKind);
-  const success = [{ type: 'put' as const, key: bytes('/elsewhere'), value: bytes('x') }];
+  const success = [{ type: 'put' as const, key: toBytes('/elsewhere'), value: toBytes('x') }];
   await store.txn({ compare: [], success, failure: [] });
   const cache = await storage.fresh(eventKind);
   t.equal(cache.revision, await storage.currentRevision());
@@ -162,8 +162,8 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   const sorted = new SortedObjects();
   const stored = (name: string, revision: number) =>
     new StoredObject(configMapKind, {
-      key: bytes(`/p/${name}`),
-      value: bytes(JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })),
+      key: toBytes(`/p/${name}`),
+      value: toBytes(JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })),
       createRevision: 1,
       modRevision: revision,
       version: 1,

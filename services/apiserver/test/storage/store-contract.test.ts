@@ -25,7 +25,7 @@ import { openMemoryStore } from '../test-store.js';
 const world = createRealWorld({ host: 'test' });
 const seeds = [1, 2, 3, 4, 5, 6, 7, 8];
 const stepsPerSeed = 120;
-const bytes = (text: string) => Buffer.from(text);
+const toBytes = (text: string) => Buffer.from(text);
 const keys = ['a', 'ab', 'b', 'c', 'ca', 'd'];
 const lease = 0x7001n;
 
@@ -57,13 +57,13 @@ class RequestGenerator {
   }
 
   key(): Uint8Array {
-    return this.yes(60) ? bytes('') : bytes(`${this.#prefix}${this.of(keys)}`);
+    return this.yes(60) ? toBytes('') : toBytes(`${this.#prefix}${this.of(keys)}`);
   }
 
   range() {
     const key = this.key();
     if (this.yes(2)) return { key };
-    return { key, rangeEnd: this.of([prefixEnd(key), this.key(), prefixEnd(bytes(this.#prefix))]) };
+    return { key, rangeEnd: this.of([prefixEnd(key), this.key(), prefixEnd(toBytes(this.#prefix))]) };
   }
 
   /** Returns a random revision close to the current one. */
@@ -97,7 +97,7 @@ class RequestGenerator {
     return {
       type,
       key: this.key(),
-      value: ignoreValue && !this.yes(10) ? new Uint8Array() : bytes(this.of(['1', '2', '33', ''])),
+      value: ignoreValue && !this.yes(10) ? new Uint8Array() : toBytes(this.of(['1', '2', '33', ''])),
       lease: ignoreLease && !this.yes(10) ? 0n : this.of([0n, 0n, 0n, lease]),
       prevKv: this.yes(2),
       ignoreValue,
@@ -108,7 +108,7 @@ class RequestGenerator {
   compare(): Compare {
     const base = { ...this.range(), result: this.of(['equal', 'notEqual', 'greater', 'less'] as const) };
     const target = this.of(['version', 'createRevision', 'modRevision', 'lease', 'value'] as const);
-    if (target === 'value') return { ...base, target, bytes: bytes(this.of(['1', '2', '33', ''])) };
+    if (target === 'value') return { ...base, target, bytes: toBytes(this.of(['1', '2', '33', ''])) };
     if (target === 'lease') return { ...base, target, lease: this.of([0n, lease]) };
     return { ...base, target, number: target === 'version' ? this.#random.int(4) : this.near() };
   }
@@ -199,14 +199,14 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     for (const filters of [[], ['noPut'], ['noDelete']] as const) {
       // Old versions of etcd report no progress to watches with filters, so the last event must
       // be one that passes the filter.
-      const key = bytes(`${prefix}z`);
+      const key = toBytes(`${prefix}z`);
       for (const store of [real, memory]) {
         await store.txn({ compare: [], success: [{ type: 'put', key, value: key }], failure: [] });
         if (filters[0] !== 'noPut') continue;
         await store.txn({ compare: [], success: [{ type: 'deleteRange', key }], failure: [] });
       }
       const through = (await memory.status()).header.revision;
-      const range = { key: bytes(prefix), rangeEnd: prefixEnd(bytes(prefix)) };
+      const range = { key: toBytes(prefix), rangeEnd: prefixEnd(toBytes(prefix)) };
       const request = { ...range, startRevision: initialRevision + 1, prevKv: true, filters };
       const [memoryResult, etcdResult] = await runOnBoth((store) => eventsOf(store, request, through));
       t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
@@ -222,7 +222,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
   }
   const revokeAndList = async (store: Store) => {
     await store.leaseRevoke(lease);
-    return store.range({ key: bytes('/'), rangeEnd: prefixEnd(bytes('/')) });
+    return store.range({ key: toBytes('/'), rangeEnd: prefixEnd(toBytes('/')) });
   };
   t.equal(
     await outcome(revokeAndList(memory)),

@@ -2,7 +2,7 @@ import t from 'tap';
 import { jsonOfValue } from '../../src/storage/stored-json.js';
 import { readyServer } from '../harness.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 
 t.test('the JSON of a stored value contains the resourceVersion of the object', async (t) => {
   // Undefined means that the stored text has an unexpected layout, so the resourceVersion cannot be inserted
@@ -20,9 +20,9 @@ t.test('the JSON of a stored value contains the resourceVersion of the object', 
     ['{ "kind": "A", "metadata": {"name": "a"}}', undefined],
   ];
   for (const [value, json] of cases) {
-    const actualJson = jsonOfValue(bytes(`${value}\n`), 7);
+    const actualJson = jsonOfValue(toBytes(`${value}\n`), 7);
     t.equal(
-      jsonOfValue(bytes(value), 7),
+      jsonOfValue(toBytes(value), 7),
       undefined,
       'a value without the trailing line feed (the old format) needs full decoding',
     );

@@ -14,7 +14,7 @@ import t, { type Test } from 'tap';
 import { WebSocket, WebSocketServer } from 'ws';
 import { eventually, readyServer, type TestServer } from '../harness.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 const podsPath = '/api/v1/namespaces/default/pods';
 const page = '<a href="/next">é</a>';
 
@@ -76,7 +76,7 @@ function startFakeKubelet(server: TestServer): Promise<WireServer> {
     },
     'kubelet.containerLogs': (stream) => {
       stream.send({ head: null, payload: noBytes });
-      for (const line of ['first\n', 'zweite Größe\n']) stream.send({ head: null, payload: bytes(line) });
+      for (const line of ['first\n', 'zweite Größe\n']) stream.send({ head: null, payload: toBytes(line) });
     },
   } satisfies NonNullable<Parameters<typeof serveWire>[1]['services'][number]['stream']>;
   return serveWire(context, { address: { host: '127.0.0.1', port: 0 }, tls, services: [{ stream }] });

@@ -23,7 +23,7 @@ import { portForwardOverSpdy } from '../../src/streaming/spdy/port-forward.js';
 import { fakeWireStream, Pipe } from './stream-pair.js';
 
 const world = createRealWorld({ host: 'spdy-test' });
-const bytes = (toText: string) => new TextEncoder().encode(toText);
+const toBytes = (toText: string) => new TextEncoder().encode(toText);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
 
 /** An SPDY client like kubectl. It opens streams, sends data, and collects what the server sends. */
@@ -76,7 +76,7 @@ class Client {
 
 t.test('frames are reassembled regardless of chunk boundaries', (t) => {
   const allBytes = concatBytes([
-    synStreamFrame(1, bytes('block'), true),
+    synStreamFrame(1, toBytes('block'), true),
     dataFrames(1, new Uint8Array(70_000).fill(7)),
     pingFrame(3),
     finFrame(1),
@@ -98,7 +98,7 @@ t.test('frames are reassembled regardless of chunk boundaries', (t) => {
 });
 
 t.test('data that are not SPDY are refused, and at most one frame is buffered', (t) => {
-  t.throws(() => new FrameReader().push(bytes('GET / HTTP/1.1\r\n\r\n')), SpdyError);
+  t.throws(() => new FrameReader().push(toBytes('GET / HTTP/1.1\r\n\r\n')), SpdyError);
   t.throws(() => new FrameReader().push(Uint8Array.of(0x80, 2, 0, 1, 0, 0, 0, 0)), /SPDY version 2/);
   t.throws(() => new FrameReader().push(Uint8Array.of(0x80, 3, 0, 1, 0, 0, 0, 0)), SpdyError);
   for (let round = 0; round < 2_000; round += 1) {
@@ -115,9 +115,9 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
   const block = deflateSync(
     concatBytes([
       Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 10),
-      bytes('streamtype'),
+      toBytes('streamtype'),
       Uint8Array.of(0, 0, 0, 5),
-      bytes('error'),
+      toBytes('error'),
     ]),
     { dictionary: headerDictionary },
   );
@@ -133,9 +133,9 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
     );
   const bomb = await sender
     .encode(new Map([['port', 'x'.repeat(1_000_000)]]).set('a', 'b'))
-    .catch(() => bytes('-'));
+    .catch(() => toBytes('-'));
   await t.rejects(receiver.decode(bomb), SpdyError);
-  await t.rejects(new HeaderCodec().decode(bytes('not zlib')), SpdyError);
+  await t.rejects(new HeaderCodec().decode(toBytes('not zlib')), SpdyError);
 });
 
 t.test('exec: each channel is a stream, and the last message a Status', async (t) => {
@@ -146,20 +146,20 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   const close = () => {
     closed += 1;
   };
-  incoming.put({ head: { channel: channels.stdout }, payload: bytes('early ') });
+  incoming.put({ head: { channel: channels.stdout }, payload: toBytes('early ') });
   const served = commandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.openStream(1, { streamtype: 'error' }, true);
   await client.openStream(3, { streamtype: 'stdin' });
   t.equal(client.received(5), '', 'nothing is sent before every stream is open');
   await client.openStream(5, { streamtype: 'stdout' });
   await client.openStream(7, { streamType: 'stderr' });
-  client.sendFrames(dataFrames(3, bytes('hello')), finFrame(3), pingFrame(1));
-  t.match(await sent.next(), { value: { head: { channel: 0 }, payload: bytes('hello') } });
+  client.sendFrames(dataFrames(3, toBytes('hello')), finFrame(3), pingFrame(1));
+  t.match(await sent.next(), { value: { head: { channel: 0 }, payload: toBytes('hello') } });
   t.match(await sent.next(), { value: { head: { channel: 0, end: true } } });
   await client.waitForFrame((frame) => frame.type === 'ping' && frame.id === 1);
-  incoming.put({ head: { channel: channels.stdout }, payload: bytes('out') });
-  incoming.put({ head: { channel: channels.stderr }, payload: bytes('err') });
-  incoming.put({ head: { channel: channels.error }, payload: bytes('{"status":"Success"}') });
+  incoming.put({ head: { channel: channels.stdout }, payload: toBytes('out') });
+  incoming.put({ head: { channel: channels.stderr }, payload: toBytes('err') });
+  incoming.put({ head: { channel: channels.error }, payload: toBytes('{"status":"Success"}') });
   incoming.end();
   for (const id of [1, 5, 7]) await client.ended(id);
   t.equal(client.received(5), 'early out');
@@ -206,11 +206,11 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   refusedStream.incoming.end(new WireError('failedPrecondition', 'connection refused'));
   await client.ended(7);
   t.match(client.received(5), /error forwarding port 81: connection refused/);
-  client.sendFrames(dataFrames(3, bytes('ask')), finFrame(3));
-  t.match(await workingStream.sent.next(), { value: { payload: bytes('ask') } });
+  client.sendFrames(dataFrames(3, toBytes('ask')), finFrame(3));
+  t.match(await workingStream.sent.next(), { value: { payload: toBytes('ask') } });
   t.equal((await workingStream.sent.next()).done, true, "the client's FIN ends the stream to the kubelet");
   workingStream.incoming.put({ head: { code: 101 }, payload: noBytes });
-  workingStream.incoming.put({ head: null, payload: bytes('answer') });
+  workingStream.incoming.put({ head: null, payload: toBytes('answer') });
   workingStream.incoming.end();
   await client.ended(3);
   t.equal(client.received(3), 'answer');
@@ -229,7 +229,7 @@ t.test('a client that breaks the protocol loses its connection', async (t) => {
     dial,
     close: () => {},
   });
-  client.sendFrames(synStreamFrame(1, bytes('not zlib'), false));
+  client.sendFrames(synStreamFrame(1, toBytes('not zlib'), false));
   await t.rejects(served, SpdyError);
   t.ok(client.closed);
 });
@@ -246,7 +246,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
   });
   const connection = new SpdyConnection(side(toServer, toClient), {
     opened: () => {},
-    data: (stream, payload) => stream.write(bytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
+    data: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
     ended: (stream) => void stream.end(),
     reset: () => {},
   });
@@ -255,7 +255,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
   const streams = [];
   for (const type of ['stdin', 'error']) streams.push(await client.open(new Map([['streamtype', type]])));
   const responses = streams.map(async (stream) => {
-    await stream.write(bytes('hello'));
+    await stream.write(toBytes('hello'));
     await stream.end();
     let response = '';
     for await (const part of stream.data) response += text(part);

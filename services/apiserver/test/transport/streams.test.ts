@@ -17,7 +17,7 @@ import { proxyReference } from '../../src/endpoints/subresources/proxy.js';
 import { serveUpgrade } from '../../src/streaming/upgrade.adapter.js';
 import { eventually, readyServer, type TestServer } from '../harness.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 const podsPath = '/api/v1/namespaces/default/pods';
 const execRequests: unknown[] = [];
 
@@ -43,7 +43,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
             stream.send({ head: { code: 101 }, payload: noBytes });
             const exitCode = ['true', 'false'].indexOf(String(valueAt(head, 'command', 0)));
             if (exitCode >= 0) {
-              const status = bytes(JSON.stringify(exitStatusOf(exitCode)));
+              const status = toBytes(JSON.stringify(exitStatusOf(exitCode)));
               stream.send({ head: { channel: channels.error }, payload: status });
               return;
             }
@@ -57,7 +57,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
               await stream.writable();
               if (header.end === true) break;
             }
-            stream.send({ head: { channel: channels.error }, payload: bytes('{"status":"Success"}') });
+            stream.send({ head: { channel: channels.error }, payload: toBytes('{"status":"Success"}') });
           },
           'kubelet.portForward': async (stream, { head }) => {
             if (propertiesOf(head).port === 9)
@@ -69,7 +69,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
               const extraHeaders = 'location: /there\r\nconnection: close';
               stream.send({
                 head: null,
-                payload: bytes(
+                payload: toBytes(
                   `HTTP/1.1 202 Ok\r\n${extraHeaders}\r\ncontent-length: ${response.length}\r\n\r\n${response}`,
                 ),
               });
@@ -77,7 +77,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
           },
         },
         unary: {
-          'kubelet.page': () => ({ head: { code: 200, contentType: 'text/plain' }, payload: bytes('ok') }),
+          'kubelet.page': () => ({ head: { code: 200, contentType: 'text/plain' }, payload: toBytes('ok') }),
         },
       },
     ],

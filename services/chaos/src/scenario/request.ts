@@ -3,7 +3,7 @@ import { UserFileError } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ScenarioFiles } from './parse.js';
 
-const scenarioBytesMax = 2 ** 20;
+const scenarioLengthMax = 2 ** 20;
 
 /**
  * Returns the files that a caller has sent with a scenario. Throws WireError if the scenario and its files
@@ -14,10 +14,10 @@ export function filesOfRequest(scenario: string, files: unknown): ScenarioFiles 
     ([name, text]) => [name, String(text)] as const,
   );
   const size = scenario.length + fileEntries.reduce((sum, [, text]) => sum + text.length, 0);
-  if (size > scenarioBytesMax)
+  if (size > scenarioLengthMax)
     throw new WireError(
       'invalidArgument',
-      `a scenario and its files must not exceed ${scenarioBytesMax} characters`,
+      `a scenario and its files must not exceed ${scenarioLengthMax} characters`,
     );
   return Object.fromEntries(fileEntries);
 }

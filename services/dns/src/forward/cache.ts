@@ -15,7 +15,7 @@ interface Entry {
 /** Caches upstream responses for their TTL. When it is full, the least recently used ones are dropped. */
 export class AnswerCache {
   readonly #entries = new Map<string, Entry>();
-  #bytes = 0;
+  #totalBytes = 0;
 
   get(
     key: string,
@@ -41,18 +41,18 @@ export class AnswerCache {
     if (existingEntry !== undefined) this.#drop(key, existingEntry);
     this.#put(key, { answer, atMs: nowMs, expiresAtMs: nowMs + keepMs });
     for (const [oldest, entry] of this.#entries) {
-      if (this.#entries.size <= entriesMax && this.#bytes <= bytesMax) break;
+      if (this.#entries.size <= entriesMax && this.#totalBytes <= bytesMax) break;
       this.#drop(oldest, entry);
     }
   }
 
   #put(key: string, entry: Entry): void {
     this.#entries.set(key, entry);
-    this.#bytes += entry.answer.message.length;
+    this.#totalBytes += entry.answer.message.length;
   }
 
   #drop(key: string, entry: Entry): void {
     this.#entries.delete(key);
-    this.#bytes -= entry.answer.message.length;
+    this.#totalBytes -= entry.answer.message.length;
   }
 }

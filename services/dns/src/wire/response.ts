@@ -66,7 +66,7 @@ export function writeError({ id, flags, rcode }: { id: number; flags: number; rc
 
 /** Returns the same query for another name. */
 export function queryFor(query: Query, name: string): Query {
-  const bytes = Buffer.concat([nameBytes(name), query.questionBytes.subarray(-4)]);
+  const bytes = Buffer.concat([encodeName(name), query.questionBytes.subarray(-4)]);
   return { ...query, questionBytes: bytes, question: { ...query.question, labels: name.split('.') } };
 }
 
@@ -108,11 +108,11 @@ class Writer {
   readonly parts: Uint8Array[] = [];
   readonly #positions = new Map<string, number>();
   readonly #bytesMax: number;
-  #bytes = headerBytes;
+  #bytesWritten = headerBytes;
 
   constructor(question: Uint8Array, bytesMax: number) {
     this.#bytesMax = bytesMax;
-    this.#remember(Buffer.from(question.subarray(0, -4)), this.#bytes);
+    this.#remember(Buffer.from(question.subarray(0, -4)), this.#bytesWritten);
     this.#add([question]);
   }
 
@@ -125,18 +125,18 @@ class Writer {
   #record(record: ResourceRecord): boolean {
     const owner = this.#owner(record.name);
     const recordBody = recordBytes(record).subarray(1);
-    if (this.#bytes + owner.length + recordBody.length > this.#bytesMax) return false;
-    this.#remember(owner, this.#bytes);
+    if (this.#bytesWritten + owner.length + recordBody.length > this.#bytesMax) return false;
+    this.#remember(owner, this.#bytesWritten);
     // The type, class, TTL and length take 10 bytes. In SRV records, three numbers precede the name.
-    if (record.type === 'CNAME') this.#remember(recordBody.subarray(10), this.#bytes + owner.length + 10);
-    if (record.type === 'SRV') this.#remember(recordBody.subarray(16), this.#bytes + owner.length + 16);
+    if (record.type === 'CNAME') this.#remember(recordBody.subarray(10), this.#bytesWritten + owner.length + 10);
+    if (record.type === 'SRV') this.#remember(recordBody.subarray(16), this.#bytesWritten + owner.length + 16);
     this.#add([owner, recordBody]);
     return true;
   }
 
   #owner(name: string): Buffer {
     const position = this.#positions.get(name.toLowerCase());
-    if (position === undefined) return nameBytes(name);
+    if (position === undefined) return encodeName(name);
     const pointer = Buffer.alloc(2);
     pointer.writeUInt16BE(pointerFlag | position);
     return pointer;
@@ -160,10 +160,10 @@ class Writer {
 
   #add(parts: readonly Uint8Array[]): void {
     this.parts.push(...parts);
-    for (const { length } of parts) this.#bytes += length;
+    for (const { length } of parts) this.#bytesWritten += length;
   }
 }
 
-function nameBytes(name: string): Buffer {
+function encodeName(name: string): Buffer {
   return encode({ questions: [{ type: 'A', name }] }).subarray(headerBytes, -4);
 }

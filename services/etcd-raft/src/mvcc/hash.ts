@@ -42,11 +42,11 @@ export function* hashVersions({ pieces, kept, body }: HashedVersions): Generator
     for (const version of piece) {
       if (!kept(version)) continue;
       const keyBytes = revisionKeyBytes(version);
-      const bytes = keyBytes + keyValueBytes(version);
-      if (scratch.byteLength < bytes) scratch = Buffer.allocUnsafe(2 * bytes);
+      const entryBytes = keyBytes + keyValueBytes(version);
+      if (scratch.byteLength < entryBytes) scratch = Buffer.allocUnsafe(2 * entryBytes);
       writeRevisionKey(scratch, 0, version);
       writeKeyValue(scratch, keyBytes, version, body(version));
-      crc = crc32c(scratch.subarray(0, bytes), crc);
+      crc = crc32c(scratch.subarray(0, entryBytes), crc);
     }
     yield;
   }

@@ -115,7 +115,7 @@ export class LmdbBackend implements Backend {
     for (const file of readdirSync(dirname(this.#path)))
       if (file.startsWith(`${basename(this.#path)}.defragment-`)) rmSync(join(dirname(this.#path), file));
     this.#database = openPrivateDatabase(this.#path);
-    this.#fileBytes = fileBytes(this.#database);
+    this.#fileBytes = measureFile(this.#database);
   }
 
   get durableIndex(): number {
@@ -305,7 +305,7 @@ export class LmdbBackend implements Backend {
     const durable = await this.#transaction(database, batch);
     if (!durable) throw new Error('a transaction was not executed');
     database.resetReadTxn();
-    this.#fileBytes = fileBytes(database);
+    this.#fileBytes = measureFile(database);
     if (epoch !== this.#epoch) return;
     if (batch.state !== undefined) this.#durableIndex = batch.state.value?.appliedIndex ?? 0;
     this.#cache(batch);
@@ -364,7 +364,7 @@ export class LmdbBackend implements Backend {
     await rename(path, this.#path);
     await sync(dirname(this.#path));
     this.#database = database;
-    this.#fileBytes = fileBytes(database);
+    this.#fileBytes = measureFile(database);
     await old.close();
     rmSync(`${path}-lock`, { force: true });
   }
@@ -450,7 +450,7 @@ interface FileBytes {
 }
 
 /** Computes the sizes from getStats(), which the library does not type. */
-function fileBytes(database: RootDatabase<Buffer, Buffer>): FileBytes {
+function measureFile(database: RootDatabase<Buffer, Buffer>): FileBytes {
   const stats = new Map<string, unknown>(Object.entries(database.getStats()));
   const readStat = (name: string): number => {
     const value = stats.get(name);

@@ -99,7 +99,7 @@ export function* toResponses(
 ): Generator<PositionedResponse, void, undefined> {
   const { through, fragment, toEvent, header } = options;
   let events: StoreEvent[] = [];
-  let bytes = 0;
+  let responseBytes = 0;
   let [start] = versions;
   let main = start?.main ?? 0;
   for (const version of versions) {
@@ -109,17 +109,17 @@ export function* toResponses(
     if (
       start !== undefined &&
       events.length > 0 &&
-      bytes + eventSize > responseBytesMax &&
+      responseBytes + eventSize > responseBytesMax &&
       (startsRevision || fragment)
     ) {
       const revision = startsRevision ? version.main - 1 : main;
       yield { response: { header: header(revision), events, fragment: !startsRevision }, start };
       events = [];
-      bytes = 0;
+      responseBytes = 0;
       start = version;
     }
     events.push(event);
-    bytes += eventSize;
+    responseBytes += eventSize;
     main = version.main;
   }
   if (start !== undefined) yield { response: { header: header(through), events, fragment: false }, start };

@@ -243,7 +243,7 @@ function callerOf(options: StoreCallOptions | undefined): Caller {
 class SoloWatch implements StoreWatch {
   readonly #watch: ServerWatch | undefined;
   #queue: WatchResponse[] = [];
-  #bytes = 0;
+  #queuedBytes = 0;
   #failure: StoreError | undefined;
   #closed = false;
   #wake: (() => void) | undefined;
@@ -298,13 +298,13 @@ class SoloWatch implements StoreWatch {
   #sink(): WatchSink {
     return {
       deliver: ({ header, events, fragment }) => {
-        if (this.#bytes > watchBytesMax) return false;
+        if (this.#queuedBytes > watchBytesMax) return false;
         this.#push(fragment ? { header, events, fragment } : { header, events });
         return true;
       },
       writable: () =>
         new Promise((resolve) => {
-          if (this.#bytes === 0) resolve();
+          if (this.#queuedBytes === 0) resolve();
           else this.#writableWaiters.push(resolve);
         }),
       canceled: ({ compactRevision, message }) => {
@@ -319,13 +319,13 @@ class SoloWatch implements StoreWatch {
 
   #push(response: WatchResponse): void {
     this.#queue.push(response);
-    this.#bytes += bytesOf(response);
+    this.#queuedBytes += bytesOf(response);
     this.#wake?.();
   }
 
   #onConsumed(response: WatchResponse): void {
-    this.#bytes -= bytesOf(response);
-    if (this.#bytes > 0) return;
+    this.#queuedBytes -= bytesOf(response);
+    if (this.#queuedBytes > 0) return;
     for (const resolve of this.#writableWaiters.splice(0)) resolve();
   }
 }

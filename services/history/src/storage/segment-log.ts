@@ -136,7 +136,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   status(): Omit<PartStatus, 'name'> {
     const oldestMs = Math.min(...this.#segments.map(({ fromMs }) => fromMs));
     return {
-      bytes: this.#bytes(),
+      bytes: this.#totalBytes(),
       bytesMax: this.#limits.bytesMax,
       oldestMs: Number.isFinite(oldestMs) ? oldestMs : undefined,
     };
@@ -243,13 +243,13 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     for (;;) {
       const [segment] = this.#segments;
       if (segment === undefined || this.#isOpen(segment)) return;
-      if (this.#bytes() <= bytesMax && segment.toMs >= oldestMs) return;
+      if (this.#totalBytes() <= bytesMax && segment.toMs >= oldestMs) return;
       await this.#world.disk.remove(this.#pathOf(segment));
       this.#segments.shift();
     }
   }
 
-  #bytes(): number {
+  #totalBytes(): number {
     return this.#segments.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 

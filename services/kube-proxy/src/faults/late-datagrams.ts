@@ -20,7 +20,7 @@ interface DelayedPacket {
 export class LateDatagrams {
   readonly #world: World;
   readonly #waitingPackets = new Set<DelayedPacket>();
-  #bytes = 0;
+  #waitingBytes = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -35,13 +35,13 @@ export class LateDatagrams {
     }
     const send = () => this.add(later, transfer, deliver);
     const { bytes } = transfer;
-    if (this.#waitingPackets.size >= waitingPacketsMax || this.#bytes + bytes > waitingBytesMax) return;
+    if (this.#waitingPackets.size >= waitingPacketsMax || this.#waitingBytes + bytes > waitingBytesMax) return;
     const extraMs = fault.shaper.packetMs(this.#world, transfer);
     if (extraMs === undefined) return;
     const timer = this.#world.timers.setTimeout(() => this.#send(packet), fault.segment.delayMs + extraMs);
     const packet: DelayedPacket = { fault, bytes, send, timer };
     this.#waitingPackets.add(packet);
-    this.#bytes += bytes;
+    this.#waitingBytes += bytes;
   }
 
   /** Ends the delay of a healed fault early. Its packets continue through any remaining faults. */
@@ -52,7 +52,7 @@ export class LateDatagrams {
   #send(packet: DelayedPacket): void {
     packet.timer.cancel();
     this.#waitingPackets.delete(packet);
-    this.#bytes -= packet.bytes;
+    this.#waitingBytes -= packet.bytes;
     packet.send();
   }
 }

@@ -35,21 +35,21 @@ class RotatingLog {
   readonly #folder: string;
   #part: number;
   #fd: number;
-  #bytes: number;
+  #partBytes: number;
 
   constructor(folder: string) {
     this.#folder = folder;
     if (!existsSync(folder)) mkdirSync(folder);
     this.#part = Math.max(0, ...readdirSync(folder).map(Number));
     this.#fd = this.#open(this.#part);
-    this.#bytes = fstatSync(this.#fd).size;
+    this.#partBytes = fstatSync(this.#fd).size;
   }
 
   append(entries: readonly Uint8Array[]): void {
-    if (this.#bytes >= logPartBytesMax) this.#rotate();
+    if (this.#partBytes >= logPartBytesMax) this.#rotate();
     const data = Buffer.concat(entries);
     for (let offset = 0; offset < data.length; ) offset += writeSync(this.#fd, data, offset);
-    this.#bytes += data.length;
+    this.#partBytes += data.length;
   }
 
   close(): void {
@@ -65,7 +65,7 @@ class RotatingLog {
     this.close();
     this.#part += 1;
     this.#fd = fd;
-    this.#bytes = 0;
+    this.#partBytes = 0;
     if (this.#part >= logPartsMax) removePart(this.#folder, this.#part - logPartsMax);
   }
 }

@@ -99,7 +99,7 @@ export function evictionMessage(threshold: Threshold, availableBytes: number, ca
   return summary + overRequest.join('');
 }
 
-const formatKi = (bytes: number) => `${Math.floor(bytes / 1024)}Ki`;
+const formatKi = (availableBytes: number) => `${Math.floor(availableBytes / 1024)}Ki`;
 
 export interface EvictionDependencies {
   readonly world: World;
@@ -137,11 +137,11 @@ export class EvictionManager {
     const { thresholds, available, candidates, evict, log } = this.#dependencies;
     try {
       for (const threshold of thresholds) {
-        const bytes = await available(threshold.signal);
-        if (bytes === undefined || bytes >= threshold.bytes) continue;
+        const availableBytes = await available(threshold.signal);
+        if (availableBytes === undefined || availableBytes >= threshold.bytes) continue;
         const [victim] = rankForMemory(await candidates());
         if (victim === undefined) return;
-        const message = evictionMessage(threshold, bytes, victim);
+        const message = evictionMessage(threshold, availableBytes, victim);
         log.warn({ pod: victim.pod.metadata.name, message }, 'a pod is evicted');
         evict(victim.pod, message, threshold.signal);
         return;

@@ -109,11 +109,11 @@ function getOnce(
   return new Promise((resolve, reject) => {
     const onResponse = (response: IncomingMessage) => {
       const done = () => resolve({ code: response.statusCode ?? 0, location: response.headers.location });
-      let bytes = 0;
+      let receivedBytes = 0;
       response.on('error', reject).on('end', done);
       response.on('data', (chunk: Buffer) => {
-        bytes += chunk.length;
-        if (bytes < bodyBytesMax) return;
+        receivedBytes += chunk.length;
+        if (receivedBytes < bodyBytesMax) return;
         done();
         response.destroy();
       });

@@ -52,14 +52,14 @@ export class RemovedLogs {
       const path = `${this.#directory}/${id}/log`;
       const origin = await readRecord<ContainerOrigin>(this.#world, originPath(path));
       if (origin === undefined || !(await disk.exists(path))) await disk.remove(`${this.#directory}/${id}`);
-      else this.#logs.set({ id, path, origin, state: 'removed' }, await this.#bytesOf(path));
+      else this.#logs.set({ id, path, origin, state: 'removed' }, await this.#measureLog(path));
     }
   }
 
   /** Moves a log here from its container's folder, unless the log is empty. */
   async add(log: ContainerLog): Promise<void> {
     const { disk } = this.#world;
-    const bytes = await this.#bytesOf(log.path);
+    const bytes = await this.#measureLog(log.path);
     if (bytes === 0) return;
     const path = `${this.#directory}/${log.id}/log`;
     await disk.makeDirectory(`${this.#directory}/${log.id}`, { private: true });
@@ -91,12 +91,12 @@ export class RemovedLogs {
       const [oldest] = await partsOf(this.#world, largest.path);
       // history-0 may have stored and released the log meanwhile.
       if (oldest !== undefined) await unlessAbsent(removePart(this.#world, largest.path, oldest));
-      const bytes = await this.#bytesOf(largest.path);
+      const bytes = await this.#measureLog(largest.path);
       if (this.#logs.has(largest)) this.#logs.set(largest, bytes);
     }
   }
 
-  async #bytesOf(path: string): Promise<number> {
+  async #measureLog(path: string): Promise<number> {
     let bytes = 0;
     for (const part of await partsOf(this.#world, path))
       bytes += (await unlessAbsent(this.#world.disk.fileSize(`${path}/${part}`))) ?? 0;

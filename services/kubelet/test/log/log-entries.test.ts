@@ -1,16 +1,16 @@
 import t from 'tap';
 import { contentBytesMax, encodeEntries, logTime, parseEntries, tailOffset } from '../../src/log/entry.js';
 
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (data: Uint8Array) => new TextDecoder().decode(data);
 const time = logTime(Date.UTC(2026, 0, 2, 3, 4, 5, 678));
 const encoded = (content: string) =>
-  new Uint8Array(Buffer.concat(encodeEntries('stdout', time, bytes(content))));
+  new Uint8Array(Buffer.concat(encodeEntries('stdout', time, toBytes(content))));
 
 t.test('log entries have the format of CRI: time, stream, partial or full, text', (t) => {
   t.equal(time, '2026-01-02T03:04:05.678000000Z');
   t.equal(toText(encoded('one\n\ntwo')), `${time} stdout F one\n${time} stdout F \n${time} stdout P two\n`);
-  const errors = Buffer.concat(encodeEntries('stderr', time, bytes('x\n')));
+  const errors = Buffer.concat(encodeEntries('stderr', time, toBytes('x\n')));
   t.equal(toText(errors), `${time} stderr F x\n`);
   t.match(parseEntries(errors).entries, [{ time, stream: 'stderr', endsLine: true }]);
   t.end();
@@ -21,7 +21,7 @@ t.test('output is decoded to the same bytes, however it is split', (t) => {
   for (const size of [1, 7, 1_000, output.length]) {
     let log = '';
     for (let offset = 0; offset < output.length; offset += size) log += toText(encoded(output.slice(offset, offset + size)));
-    const { entries, bytes: used } = parseEntries(bytes(log));
+    const { entries, bytes: used } = parseEntries(toBytes(log));
     t.equal(used, log.length);
     t.equal(entries.map(({ content }) => toText(content)).join(''), output);
   }
@@ -37,7 +37,7 @@ t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
     ['2026-01-02T05:04:05.123456789+02:00', '2026-01-02T03:04:05.123456789Z'],
     ['2026-01-01T21:34:05.5-05:30', '2026-01-02T03:04:05.500000000Z'],
   ];
-  const log = bytes(rows.map(([written]) => `${written} stderr F said\n`).join(''));
+  const log = toBytes(rows.map(([written]) => `${written} stderr F said\n`).join(''));
   const { entries } = parseEntries(log);
   t.strictSame(
     entries.map((entry) => [entry.time, entry.stream, toText(entry.content)]),

@@ -22,7 +22,7 @@ import { varLogReader } from '../../src/streaming/var-log.js';
 import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from '../cluster.js';
 
 const world = createRealWorld({ host: 'volumes-test' });
-const bytes = (text: string) => new TextEncoder().encode(text);
+const toBytes = (text: string) => new TextEncoder().encode(text);
 
 /** In-memory ConfigMaps, Secrets, PVCs and PVs that tests fill in for volumes to refer to. */
 class FakeSources implements EnvSources {
@@ -78,8 +78,8 @@ t.test('a ConfigMap volume has a symlink for each key, and is updated atomically
   const { sources, mount } = await setUp(t);
   const volume = { name: 'config', configMap: { name: 'app' } };
   sources.objects.set('configmap/app', {
-    color: bytes('red'),
-    size: bytes('1'),
+    color: toBytes('red'),
+    size: toBytes('1'),
     raw: new Uint8Array([0, 255]),
   });
   const volumePath = await mount(volume);
@@ -92,7 +92,7 @@ t.test('a ConfigMap volume has a symlink for each key, and is updated atomically
   const firstDataDirectory = await readlink(`${volumePath}/..data`);
   await mount(volume);
   t.equal(await readlink(`${volumePath}/..data`), firstDataDirectory, 'an unchanged volume is not rewritten');
-  sources.objects.set('configmap/app', { color: bytes('blue') });
+  sources.objects.set('configmap/app', { color: toBytes('blue') });
   await mount(volume);
   t.equal(await readFile(`${volumePath}/color`, 'utf8'), 'blue');
   t.not(await readlink(`${volumePath}/..data`), firstDataDirectory);
@@ -106,13 +106,13 @@ t.test('a ConfigMap volume has a symlink for each key, and is updated atomically
 t.test('a link that a container left in a volume does not cause deletions elsewhere', async (t) => {
   const { directory, sources, mount } = await setUp(t);
   const volume = { name: 'config', configMap: { name: 'colors' } };
-  sources.objects.set('configmap/colors', { sky: bytes('blue') });
+  sources.objects.set('configmap/colors', { sky: toBytes('blue') });
   const path = await mount(volume);
   await mkdir(`${directory}/elsewhere`);
   await writeFile(`${directory}/elsewhere/precious`, 'kept');
   await rm(`${path}/..data`);
   await symlink('../../elsewhere', `${path}/..data`);
-  sources.objects.set('configmap/colors', { sky: bytes('grey') });
+  sources.objects.set('configmap/colors', { sky: toBytes('grey') });
   await mount(volume);
   t.equal(await readFile(`${path}/sky`, 'utf8'), 'grey');
   t.equal(await readFile(`${directory}/elsewhere/precious`, 'utf8'), 'kept');
@@ -146,7 +146,7 @@ t.test('volumes can be mounted inside a ConfigMap volume, even after the ConfigM
     },
   };
   for (const color of ['blue', 'grey']) {
-    sources.objects.set('configmap/colors', { sky: bytes(color) });
+    sources.objects.set('configmap/colors', { sky: toBytes(color) });
     const path = (await setUpVolumes(world, pod, sandbox, sources)).get('config') ?? '';
     t.ok((await stat(`${path}/var/cache`)).isDirectory());
     t.ok((await stat(`${path}/more.conf`)).isFile());
@@ -164,7 +164,7 @@ t.test('volumes can be mounted inside a ConfigMap volume, even after the ConfigM
 
 t.test('items select keys and set file modes; a missing key or source is an error', async (t) => {
   const { sources, mount } = await setUp(t);
-  sources.objects.set('secret/db', { user: bytes('u'), password: bytes('p') });
+  sources.objects.set('secret/db', { user: toBytes('u'), password: toBytes('p') });
   const items = [
     { key: 'user', path: 'a/name' },
     { key: 'password', path: 'a/word', mode: 0o400 },
@@ -203,7 +203,7 @@ t.test('items select keys and set file modes; a missing key or source is an erro
 
 t.test('projected volumes combine sources, and follow changes of the pod', async (t) => {
   const { sources, mount } = await setUp(t);
-  sources.objects.set('configmap/ca', { 'ca.crt': bytes('CA') });
+  sources.objects.set('configmap/ca', { 'ca.crt': toBytes('CA') });
   const limit = { containerName: 'main', resource: 'limits.cpu', divisor: '1m' };
   const memory = { containerName: 'main', resource: 'limits.memory', divisor: '1Gi' };
   const projected = {
@@ -376,7 +376,7 @@ t.test(
     t.strictSame(await readVarLog(''), ['containers/', 'pods/']);
     t.equal(await readVarLog('pods/default_web'), undefined);
     await writeFile(`${logPath}/11`, `${'x'.repeat(8 * 2 ** 20)}\nlast\n`);
-    t.strictSame([...((await readVarLog('pods/default_web_u/main/3.log')) ?? [])], [...bytes('last\n')]);
+    t.strictSame([...((await readVarLog('pods/default_web_u/main/3.log')) ?? [])], [...toBytes('last\n')]);
   },
 );
 
@@ -384,7 +384,7 @@ t.test('modes of volumes do not depend on the umask', async (t) => {
   const { directory, sources, mount } = await setUp(t);
   const originalUmask = process.umask(0o077);
   t.teardown(() => void process.umask(originalUmask));
-  sources.objects.set('configmap/app', { key: bytes('') });
+  sources.objects.set('configmap/app', { key: toBytes('') });
   await mount({ name: 'c', configMap: { name: 'app', items: [{ key: 'key', path: 'a/b/key' }] } });
   await mount({ name: 'h', hostPath: { path: `${directory}/made/deep`, type: 'DirectoryOrCreate' } });
   for (const path of ['volumes/c', 'volumes/c/a', 'volumes/c/a/b', 'made', 'made/deep'])

@@ -37,18 +37,18 @@ export class ClientLog {
   firstReadMs: number | undefined;
   /** The first reason why the log cannot be trusted. */
   defect: string | undefined;
-  bytes = 0;
+  receivedBytes = 0;
   readonly #decoder = new TextDecoder();
   #partialLine = '';
   /** The number of the first line that mentions an error, but not in the form of an operation. */
   #strayErrorLine: number | undefined;
 
   get isFull(): boolean {
-    return this.bytes > logBytesMax;
+    return this.receivedBytes > logBytesMax;
   }
 
   append(bytes: Uint8Array): void {
-    this.bytes += bytes.length;
+    this.receivedBytes += bytes.length;
     if (this.isFull) {
       this.defect ??= 'the client printed more than 20 MiB';
       return;

@@ -205,7 +205,7 @@ export class RunningClient {
       if (stream.code !== 200) return `the request for the log got status ${stream.code}`;
       let position = 0;
       for await (const { bytes } of stream) {
-        this.log.append(bytes.subarray(this.log.bytes - position));
+        this.log.append(bytes.subarray(this.log.receivedBytes - position));
         position += bytes.length;
         if (this.log.isFull) break;
       }

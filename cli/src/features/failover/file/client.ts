@@ -131,7 +131,7 @@ async function jobTemplate(folder: TestFolder, map: YamlMap): Promise<PodTemplat
 
 async function readFiles(folder: TestFolder, map: YamlMap): Promise<Record<string, string>> {
   const files = new Map<string, string>();
-  let bytes = 0;
+  let totalBytes = 0;
   for (const item of clientFormat.read(map, 'files')) {
     const path = await existingPath(folder, item);
     const name = basename(path);
@@ -139,8 +139,8 @@ async function readFiles(folder: TestFolder, map: YamlMap): Promise<Record<strin
       throw errorAt(item, "files need distinct names of letters, digits, '-', '_' and '.'");
     // A shell cannot run a script that was saved with CRLF.
     const text = (await readUserFile(folder.disk, path)).replaceAll('\r\n', '\n');
-    bytes += Buffer.byteLength(text);
-    if (bytes > filesBytesMax)
+    totalBytes += Buffer.byteLength(text);
+    if (totalBytes > filesBytesMax)
       throw errorAt(item, 'files may have 1 MiB in total; put larger ones in the image');
     files.set(name, text);
   }

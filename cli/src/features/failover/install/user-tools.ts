@@ -56,10 +56,10 @@ export function streamTool(host: CommandHost, toolCall: ToolCall): AsyncGenerato
 
 export async function runTool(host: CommandHost, toolCall: ToolCall): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
-  let bytes = 0;
+  let totalBytes = 0;
   for await (const chunk of streamTool(host, toolCall)) {
-    bytes += chunk.length;
-    if (bytes > userFileBytesMax) throw new ToolError(toolCall, null, 'its output is too large');
+    totalBytes += chunk.length;
+    if (totalBytes > userFileBytesMax) throw new ToolError(toolCall, null, 'its output is too large');
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -99,7 +99,7 @@ export function marksOf(
 
 const digits = (value: number) => String(Number(value.toPrecision(3)));
 
-function bytes(value: number): string {
+function formatBytes(value: number): string {
   const unitNames = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.max(
     0,
@@ -111,8 +111,8 @@ function bytes(value: number): string {
 const formats: Readonly<Record<Unit, (value: number) => string>> = {
   // As in Kubernetes, `m` is a thousandth of a core.
   cores: (value) => (Math.abs(value) >= 1 || value === 0 ? digits(value) : `${digits(value * 1_000)}m`),
-  bytes,
-  bytesPerSecond: (value) => `${bytes(value)}/s`,
+  bytes: formatBytes,
+  bytesPerSecond: (value) => `${formatBytes(value)}/s`,
   seconds: (value) => (value >= 1 ? `${digits(value)} s` : `${digits(value * 1_000)} ms`),
   perSecond: (value) => `${digits(value)}/s`,
   count: (value) => (value >= 100 ? String(Math.round(value)) : digits(value)),

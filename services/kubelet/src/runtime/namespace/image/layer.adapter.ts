@@ -152,14 +152,14 @@ class LowerLayers {
     const target = name.startsWith(whiteoutPrefix) ? name.slice(whiteoutPrefix.length) : name;
     if (target === '' || target === '.' || target === '..')
       throw new TarError(`${quoteTarName(path)} is a whiteout without a name`);
-    const bytes = Buffer.from(target, 'latin1');
-    const stats = await lstat(join(hostFolder, bytes)).catch(ignoreMissing);
+    const nameBytes = Buffer.from(target, 'latin1');
+    const stats = await lstat(join(hostFolder, nameBytes)).catch(ignoreMissing);
     if (!('isDirectory' in stats)) {
       if (type === 'directory' && target === name) this.#newFolder = `${path}/`;
       return;
     }
     const stays = target === name && (type === 'device' || (type === 'directory' && stats.isDirectory()));
-    if (!stays) await this.#remove(hostFolder, bytes);
+    if (!stays) await this.#remove(hostFolder, nameBytes);
   }
 
   async #find(folder: string): Promise<Buffer | undefined> {
@@ -195,18 +195,18 @@ async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
   };
   let includesCurrentEntry = false;
   let batchedChunks: Buffer[] = [];
-  let bytes = 0;
+  let batchedBytes = 0;
   for await (const item of entries) {
     if (!Buffer.isBuffer(item)) includesCurrentEntry = shouldExtract(item);
     if (!includesCurrentEntry) continue;
     const part = Buffer.isBuffer(item) ? item : item.header;
     const isLarge = part.length >= writeBytesMin;
     if (!isLarge) batchedChunks.push(part);
-    bytes += part.length;
-    if (bytes < writeBytesMin) continue;
+    batchedBytes += part.length;
+    if (batchedBytes < writeBytesMin) continue;
     if (batchedChunks.length > 0) yield Buffer.concat(batchedChunks);
     if (isLarge) yield part;
-    [batchedChunks, bytes] = [[], 0];
+    [batchedChunks, batchedBytes] = [[], 0];
   }
   yield Buffer.concat([...batchedChunks, Buffer.alloc(1024)]);
 }

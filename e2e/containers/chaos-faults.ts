@@ -72,8 +72,8 @@ const apiFaultTest: ClusterTest = {
   run: async (t, { kubelab, kubectl }) => {
     const conflict = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=1'];
     const { id } = JSON.parse(await kubelab('chaos', 'inject', ...conflict, '-o', 'json'));
-    const create = async () => (await kubectl.result(['create', 'configmap', 'unlucky'])).code;
-    t.strictSame([await create(), await create()], [1, 0]);
+    const tryCreate = async () => (await kubectl.result(['create', 'configmap', 'unlucky'])).code;
+    t.strictSame([await tryCreate(), await tryCreate()], [1, 0]);
     await kubelab('chaos', 'heal', id);
     t.match(await kubelab('chaos', 'list'), /command +1 +API for all clients/);
     await kubectl('delete', 'configmap', 'unlucky');

@@ -20,12 +20,12 @@ const reportedOutageTest: ClusterTest = {
   title: 'the outage in the story of a paused leader is the one that a steady client sees',
   run: async (t, cluster) => {
     const leader = (await cluster.kubelab('which', 'leader')).trim();
-    const create = configMapWriter(cluster);
+    const createConfigMap = configMapWriter(cluster);
     const servedAtMs: number[] = [];
     // Writes are sent on a timer, so that a hanging write does not delay later writes. The longest gap
     // between successes is the outage.
     const write = () =>
-      create(`steady-${Date.now()}`).then(
+      createConfigMap(`steady-${Date.now()}`).then(
         () => servedAtMs.push(Date.now()),
         () => undefined,
       );

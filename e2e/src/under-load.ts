@@ -10,7 +10,7 @@ import { sleep, until } from './run.js';
  */
 export async function underLoad(cluster: TestCluster, prefix: string, injectFault: () => Promise<number>) {
   const kubectl = cluster.kubectl();
-  const create = async (name: string) => {
+  const createConfigMap = async (name: string) => {
     const manifest = JSON.stringify({
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -21,7 +21,7 @@ export async function underLoad(cluster: TestCluster, prefix: string, injectFaul
     // If the response to a write was lost, the object may exist already when kubectl tries again.
     if (code !== 0 && !stderr.includes('AlreadyExists')) throw new Error(stderr);
   };
-  const writes = writeLoad(create, prefix);
+  const writes = writeLoad(createConfigMap, prefix);
   const requests = curlLoad(echoUrl);
   await sleep(500);
   const atMs = await injectFault();

@@ -123,8 +123,8 @@ async function untilClusterReady(): Promise<void> {
 /** One writer for each machine, which uses only that machine's port. */
 function startWriters(prefix: string): Map<Machine, Load> {
   const writer = (machine: Machine) => {
-    const create = async (name: string) => void (await callApi(machine, configMaps, { metadata: { name } }));
-    return writeLoad(create, `${prefix}-through-${machine.number}`, loadPauseMs);
+    const createConfigMap = async (name: string) => void (await callApi(machine, configMaps, { metadata: { name } }));
+    return writeLoad(createConfigMap, `${prefix}-through-${machine.number}`, loadPauseMs);
   };
   return new Map(machines.map((machine) => [machine, writer(machine)]));
 }

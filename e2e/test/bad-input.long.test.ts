@@ -54,7 +54,7 @@ t.test('invalid flags, unknown components and an absent cluster have clear error
 t.test('invalid manifests get the same errors as in Kubernetes, and are not stored', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
-  const create = (text: string) => kubectl.result(['create', '-f', '-'], text);
+  const createFromText = (text: string) => kubectl.result(['create', '-f', '-'], text);
   const configMap = (extraFields: string) =>
     `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"bad"},${extraFields}}`;
   const cases: readonly (readonly [string, RegExp])[] = [
@@ -71,7 +71,7 @@ t.test('invalid manifests get the same errors as in Kubernetes, and are not stor
     ],
   ];
   for (const [text, expected] of cases) {
-    const { code, stderr } = await create(text);
+    const { code, stderr } = await createFromText(text);
     t.not(code, 0, String(expected));
     t.match(stderr, expected);
   }

@@ -79,7 +79,7 @@ function untilLine(query: LogQuery, expectedLine: string): Promise<string[]> {
 
 const shell = (name: string, script: string) => ({ name, image: 'busybox', command: ['sh', '-c', script] });
 
-async function create(name: string, spec: object): Promise<void> {
+async function createPod(name: string, spec: object): Promise<void> {
   const json = { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
   await until(
     `${name} is created`,
@@ -89,7 +89,7 @@ async function create(name: string, spec: object): Promise<void> {
 }
 
 t.test('lines of init containers, containers and deleted pods are stored', async (t) => {
-  await create('short', {
+  await createPod('short', {
     initContainers: [shell('init', 'echo prepared')],
     containers: [shell('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done")],
   });
@@ -149,7 +149,7 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
 
 t.test('no line is lost or repeated when history-0 is down and the kubelet is killed', async (t) => {
   const script = "trap 'echo end $n; exit' TERM; n=0; while :; do echo $n; n=$((n+1)); sleep 0.05; done";
-  await create('counter', { containers: [shell('main', `exec 2>/dev/null; ${script}`)] });
+  await createPod('counter', { containers: [shell('main', `exec 2>/dev/null; ${script}`)] });
   await untilLine({ pod: 'counter' }, '3');
   await cluster.kubelab('stop', 'history-0');
   await sendRequest(credentials, `${podsUrl}/counter`, { method: 'DELETE' });

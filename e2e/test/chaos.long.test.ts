@@ -125,8 +125,8 @@ t.test('pods', async (t) => {
 t.test('both apiservers share the --count of an API fault, and `chaos list` shows its hits', async (t) => {
   const conflicts = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=2'];
   const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflicts, '-o', 'json'));
-  const create = async () => (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
-  t.strictSame([await create(), await create(), await create()], [1, 1, 0]);
+  const createConfigMap = async () => (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
+  t.strictSame([await createConfigMap(), await createConfigMap(), await createConfigMap()], [1, 1, 0]);
   await cluster.kubelab('chaos', 'heal', id);
   t.match(await cluster.kubelab('chaos', 'list'), /command +2 +API for all clients .* fail with 409/);
 });

@@ -71,10 +71,10 @@ async function layoutProblemsOf(name: string): Promise<string[]> {
 t.test('the topology keeps a failure visible while a client repeats a change', waitOptions, async (t) => {
   await page.goto(`${site.url}#/?seed=1`);
   await press('Terminal');
-  const create = (name: string, image: string) =>
+  const deployCommand = (name: string, image: string) =>
     `kubectl create deployment ${name} --image=${image} --replicas=3; kubectl expose deployment ${name} --port=80`;
-  await runInTerminal(`${create('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
-  await runInTerminal(`${create('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`);
+  await runInTerminal(`${deployCommand('web', 'nginx')}; kubectl rollout status deployment/web; curl web`);
+  await runInTerminal(`${deployCommand('payment-gateway', 'kubelab/missing')}; kubectl create configmap tick`);
   await press('Kill the leader');
   await page.locator('.happenings li', { hasText: 'is back after' }).waitFor();
   await runInTerminal('for n in 1 2 3 4; do kubectl label --overwrite configmap tick n=$n; done; curl payment-gateway');

@@ -225,15 +225,15 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
   const waitForOutput = (text: string) =>
     until(text, async () => tracing.output().stdout.includes(text), { timeoutMs: 60_000 });
   await waitForOutput('"writes":[{');
-  const create = async (path: string, object: object) =>
+  const postRaw = async (path: string, object: object) =>
     JSON.parse((await kubectl.result(['create', '--raw', path, '-f', '-'], JSON.stringify(object))).stdout);
-  const { token } = (await create('/api/v1/namespaces/default/serviceaccounts/default/token', { spec: {} }))
+  const { token } = (await postRaw('/api/v1/namespaces/default/serviceaccounts/default/token', { spec: {} }))
     .status;
   t.ok(
-    (await create('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })).status.authenticated,
+    (await postRaw('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })).status.authenticated,
   );
   const key = cluster.certificate('admin').key.toString();
-  await create('/api/v1/namespaces/default/secrets', {
+  await postRaw('/api/v1/namespaces/default/secrets', {
     metadata: { name: 'keys' },
     stringData: { key, token },
   });

@@ -52,10 +52,10 @@ const claim = {
 
 t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout: 240_000 }, async (t) => {
   const kubectl = cluster.kubectl();
-  const create = async (object: object) =>
+  const createObject = async (object: object) =>
     t.equal((await kubectl.result(['create', '-f', '-'], JSON.stringify(object))).stderr, '');
-  await create(claim);
-  await create(writer('node-2'));
+  await createObject(claim);
+  await createObject(writer('node-2'));
   const uid = (await kubectl.json('get', 'pvc', 'data')).at('metadata.uid');
   const logPath = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);
   const writers = () => {
@@ -63,7 +63,7 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
     return lines.filter((line, index) => line !== lines[index - 1]);
   };
   await until('the first pod writes', async () => writers().length === 1, waitOptions);
-  await create(writer('node-1'));
+  await createObject(writer('node-1'));
   const why = async () => (await cluster.kubelabResult('why', 'node-1')).stdout;
   await until('the second pod waits', async () => /Multi-Attach/.test(await why()), waitOptions);
   t.match(await why(), /data +disk +still attached to node-2/);

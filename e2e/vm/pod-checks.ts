@@ -13,7 +13,7 @@ function buildPod(name: string, script: string, container: object = {}): object 
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
 }
 
-const create = (...items: object[]) =>
+const createScript = (...items: object[]) =>
   `kubectl create -f - <<'END'\n${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })}\nEND`;
 const waitForPhaseScript = (phase: string, name: string) =>
   `wait_for '--for=jsonpath={.status.phase}=${phase}' pod/${name}`;
@@ -33,7 +33,7 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
   });
   await shell('kubelab image load pod-image');
   await shell(
-    create(
+    createScript(
       webService,
       buildPod('web', 'httpd -f -p 8080 -h /www', limits('500m')),
       buildPod('greedy', 'tail /dev/zero', limits('1')),
@@ -58,7 +58,7 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
   const busy = (name: string, resources: object) =>
     buildPod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });
   await shell(
-    create(
+    createScript(
       busy('small', { requests: { cpu: '100m' } }),
       busy('large', { requests: { cpu: '800m' } }),
       busy('capped', { requests: { cpu: '10m' }, limits: { cpu: '100m' } }),
@@ -88,7 +88,7 @@ export async function checkAppArmorProfile(t: Test, shell: Shell): Promise<void>
   const script =
     'mkdir -p /usr/bin; cp /bin/busybox /usr/bin/passt; exec -a cat /usr/bin/passt /proc/self/attr/current';
   const appArmorProfile = { type: 'Localhost', localhostProfile: 'docker-default' };
-  await shell(create(buildPod('confined', script, { securityContext: { appArmorProfile } })));
+  await shell(createScript(buildPod('confined', script, { securityContext: { appArmorProfile } })));
   await shell(waitForPhaseScript('Succeeded', 'confined'));
   t.equal(await shell('kubectl logs confined'), 'docker-default (enforce)\n');
 }

@@ -21,12 +21,12 @@ async function setUp(t: Test, options: StartOptions) {
   const statusOf = async (name: string): Promise<FaultObjectStatus> =>
     (await faults.get(undefined, name)).status ?? {};
   /** Creates a Fault, and returns its status when it has this phase. */
-  const create = async (name: string, spec: object, phase: string) => {
+  const createFault = async (name: string, spec: object, phase: string) => {
     await faults.create({ apiVersion: 'chaos.kubelab.dev/v1', kind: 'Fault', metadata: { name }, spec });
     await eventually(async () => (await statusOf(name)).phase === phase);
     return statusOf(name);
   };
-  return { cluster, client, faults, statusOf, create };
+  return { cluster, client, faults, statusOf, createFault };
 }
 
 const failAll = { kind: 'api', effect: 'fail', code: 500 };
@@ -34,7 +34,7 @@ const conditions = [{ type: 'Injected', status: 'True' }];
 
 t.test('an embedded cluster applies Fault objects', async (t) => {
   const example = fileURLToPath(new URL('../../../examples/chaos/api-conflicts.yaml', import.meta.url));
-  const { cluster, client, faults, statusOf, create } = await setUp(t, {
+  const { cluster, client, faults, statusOf, createFault } = await setUp(t, {
     faultObjects: true,
     manifests: [example],
   });
@@ -47,17 +47,17 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
   await cluster.heal();
   await eventually(async () => (await statusOf('api-conflicts')).phase === 'Healed');
 
-  t.match(await create('all', failAll, 'Injected'), { target: 'all clients', hits: 0, conditions });
+  t.match(await createFault('all', failAll, 'Injected'), { target: 'all clients', hits: 0, conditions });
   await t.rejects(listConfigMaps(), { code: 500 });
   await eventually(async () => (await statusOf('all')).hits === 1);
   await faults.delete({ name: 'all' });
   await eventually(async () => (await faults.list()).items.length === 1);
   await t.resolves(listConfigMaps(), 'a Fault that fails all requests can still be deleted');
 
-  t.match(await create('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
+  t.match(await createFault('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
   await t.resolves(listConfigMaps());
 
-  const failureMessage = async (name: string, spec: object) => (await create(name, spec, 'Failed')).message;
+  const failureMessage = async (name: string, spec: object) => (await createFault(name, spec, 'Failed')).message;
   t.match(
     await failureMessage('kill', { kind: 'kill', target: 'leader' }),
     "kill needs a cluster started with 'kubelab up'",
@@ -69,7 +69,7 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
 t.test(
   'the Fault CRD is absent by default, and the controller upgrades an older version of it',
   async (t) => {
-    const { client, create } = await setUp(t, {});
+    const { client, createFault } = await setUp(t, {});
     const definitions = client.for<CustomResourceDefinition>(crdKind);
     t.strictSame((await definitions.list()).items, []);
     const older = JSON.parse(JSON.stringify(faultDefinition));
@@ -89,6 +89,6 @@ t.test(
     t.teardown(() => controller.stop());
     controller.start();
     await eventually(async () => controller.synced);
-    t.match(await create('new', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
+    t.match(await createFault('new', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
   },
 );

@@ -20,13 +20,13 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   const config = new KubeConfig();
   config.loadFromString(cluster.kubeconfig.text);
   const core = config.makeApiClient(CoreV1Api);
-  const create = (name: string) => core.createNamespacedSecret({ namespace, body: { metadata: { name } } });
+  const createSecret = (name: string) => core.createNamespacedSecret({ namespace, body: { metadata: { name } } });
   const selection = { kind: 'api', user: 'kubernetes-admin', resource: 'secrets' } as const;
 
   await t.test('the retry of a write whose response was lost finds the object', async (t) => {
     const fault = await cluster.inject({ ...selection, effect: 'loseAnswer', count: 1 });
-    await t.rejects(create('lost'), { code: 'ECONNRESET' });
-    await t.rejects(create('lost'), { code: 409 });
+    await t.rejects(createSecret('lost'), { code: 'ECONNRESET' });
+    await t.rejects(createSecret('lost'), { code: 409 });
     await fault.heal();
     t.equal(fault.hits, 1);
   });
@@ -41,9 +41,9 @@ t.test('faults in a cluster of startCluster()', async (t) => {
     t.teardown(() => informer.stop());
     await informer.start();
     await eventually(() => fault.hits === 1);
-    await create('missed');
+    await createSecret('missed');
     await core.deleteNamespacedSecret({ namespace, name: 'missed' });
-    await create('stays');
+    await createSecret('stays');
     await cluster.heal();
     await eventually(() => added.includes('stays'));
     t.strictSame(added, ['lost', 'stays']);
@@ -51,7 +51,7 @@ t.test('faults in a cluster of startCluster()', async (t) => {
 
   await t.test('a fault ends after its duration', async (t) => {
     await cluster.inject({ ...selection, effect: 'delay', delayMs: 600_000, durationMs: 100 });
-    await t.resolves(create('late'));
+    await t.resolves(createSecret('late'));
   });
 
   await t.test('invalid faults are refused, and ineffective ones get a warning', async (t) => {

@@ -32,7 +32,7 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
   );
   yield memoryOf('control plane: memory with these pods', cluster.pids);
 
-  await create(cluster, '/apis/scheduling.k8s.io/v1/priorityclasses', {
+  await createObject(cluster, '/apis/scheduling.k8s.io/v1/priorityclasses', {
     metadata: { name: 'high' },
     value: 1_000,
   });
@@ -41,9 +41,9 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
   );
 
   const namespace = '/api/v1/namespaces/full';
-  await create(cluster, '/api/v1/namespaces', { metadata: { name: 'full' } });
+  await createObject(cluster, '/api/v1/namespaces', { metadata: { name: 'full' } });
   await load(32, { count: namespaceObjects }, (n) =>
-    create(cluster, `${namespace}/${n % 2 === 0 ? 'configmaps' : 'secrets'}`, {
+    createObject(cluster, `${namespace}/${n % 2 === 0 ? 'configmaps' : 'secrets'}`, {
       metadata: { name: `o-${n}` },
       data: { key: 'dmFsdWU=' },
     }),
@@ -82,7 +82,7 @@ async function untilIdle(cluster: ApiCluster): Promise<void> {
   await until('the control plane is idle', isIdle, waitOptions);
 }
 
-async function create(cluster: ApiCluster, path: string, object: object): Promise<void> {
+async function createObject(cluster: ApiCluster, path: string, object: object): Promise<void> {
   const { code, body } = await cluster.call('POST', path, object);
   if (code !== 201) throw new Error(`POST ${path}: ${code} ${body}`);
 }
@@ -94,7 +94,7 @@ async function addNodes(cluster: ApiCluster, from: number, to: number): Promise<
   await load(16, { count: to - from }, (n) => {
     const name = `node-${from + n}`;
     const metadata = { name, labels: { 'kubernetes.io/hostname': name } };
-    return create(cluster, '/api/v1/nodes', {
+    return createObject(cluster, '/api/v1/nodes', {
       metadata,
       status: { capacity, allocatable: capacity, conditions },
     });
@@ -107,7 +107,7 @@ async function addNodes(cluster: ApiCluster, from: number, to: number): Promise<
 /** Creates a Deployment, and resolves when a watch has seen each of its pods on a node. */
 async function deploy(cluster: ApiCluster, app: string, replicas: number, spec: object): Promise<void> {
   const bound = await watchBoundPods(cluster, app);
-  await create(cluster, '/apis/apps/v1/namespaces/default/deployments', {
+  await createObject(cluster, '/apis/apps/v1/namespaces/default/deployments', {
     metadata: { name: app },
     spec: { replicas, selector: { matchLabels: { app } }, template: { metadata: { labels: { app } }, spec } },
   });

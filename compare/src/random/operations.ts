@@ -139,10 +139,10 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
   };
   const replace = () => {
     const subject = pick(main, companion);
-    return [remove(subject.target, pick('Background', 'Orphan')), create(subject.makeObject(pick))];
+    return [remove(subject.target, pick('Background', 'Orphan')), createOperation(subject.makeObject(pick))];
   };
   const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
-  const operations = [create(main.makeObject(pick)), create(companion.makeObject(pick))];
+  const operations = [createOperation(main.makeObject(pick)), createOperation(companion.makeObject(pick))];
   while (operations.length < length) {
     const makeNextOperation = pick<() => Operation | Operation[]>(
       specChangerFor(main),
@@ -159,7 +159,7 @@ export function randomOperations(pick: RandomChoice, length: number): Operation[
   return operations;
 }
 
-function create(object: object): Operation {
+function createOperation(object: object): Operation {
   return { text: `create ${JSON.stringify(object)}`, run: (session) => session.create(object) };
 }
 

@@ -19,7 +19,7 @@ function hasLength(expectedLength: number) {
   return (items: unknown) => Array.isArray(items) && items.length === expectedLength;
 }
 
-function create(lab: Lab, plural: string, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
+function createWorkload(lab: Lab, plural: string, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
   return lab.create(plural, {
     metadata: { name: 'web', labels: { lab: lab.id } },
     ...workload('web', spec, podSpec),
@@ -70,11 +70,11 @@ async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, relea
 
 export const replicas: readonly Behaviour[] = [
   check('Deployments are scaled at /scale', async (lab) => {
-    await create(lab, 'deployments', { replicas: 1 }, unscheduled);
+    await createWorkload(lab, 'deployments', { replicas: 1 }, unscheduled);
     await checkScale(lab, 'deployments');
   }),
   check('ReplicaSets are scaled at /scale', async (lab) => {
-    await create(lab, 'replicasets', { replicas: 1 }, unscheduled);
+    await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduled);
     await checkScale(lab, 'replicasets');
   }),
   check('ReplicationControllers are scaled at /scale', async (lab) => {
@@ -83,7 +83,7 @@ export const replicas: readonly Behaviour[] = [
   }),
   check('StatefulSets are scaled at /scale', async (lab) => {
     const spec = { replicas: 1, serviceName: 'web', podManagementPolicy: 'Parallel' };
-    await create(lab, 'statefulsets', spec, unscheduled);
+    await createWorkload(lab, 'statefulsets', spec, unscheduled);
     await checkScale(lab, 'statefulsets');
   }),
   check('ReplicaSets adopt and release pods', (lab) =>
@@ -101,7 +101,7 @@ export const replicas: readonly Behaviour[] = [
     checkAdoption(lab, 'replicationcontrollers', replicationController(1), true),
   ),
   check('ReplicaSets take a patch of replicas, labels and template', async (lab) => {
-    await create(lab, 'replicasets', { replicas: 1 }, unscheduled);
+    await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduled);
     const change = { metadata: { labels: { step: 'two' } }, spec: { replicas: 2 } };
     await lab.patch('replicasets', 'web', change, { type: 'strategic' });
     await setTemplate(lab, 'replicasets', stepEnvPatch('two'));
@@ -148,7 +148,7 @@ export const deployments: readonly Behaviour[] = [
     'Recreate ends the old pods first',
     async (lab) => {
       const strategy = { type: 'Recreate' };
-      await create(lab, 'deployments', { replicas: 2, strategy });
+      await createWorkload(lab, 'deployments', { replicas: 2, strategy });
       await lab.until('deployments', 'web', rolloutComplete(2));
       const watch = await lab.watch('pods');
       await setTemplate(lab, 'deployments', stepEnvPatch('two'));
@@ -176,7 +176,7 @@ export const deployments: readonly Behaviour[] = [
         ...workload('web', { replicas: 1 }),
       });
       const containers = [{ ...idleContainer, env: [{ name: 'STEP', value: 'one' }] }];
-      await create(lab, 'deployments', { replicas: 1 }, { containers });
+      await createWorkload(lab, 'deployments', { replicas: 1 }, { containers });
       await lab.until('replicasets', 'old', {
         spec: { replicas: 0 },
         metadata: { ownerReferences: [{ name: 'web' }] },
@@ -190,7 +190,7 @@ export const deployments: readonly Behaviour[] = [
   check(
     'revisionHistoryLimit 0 leaves no old ReplicaSets',
     async (lab) => {
-      await create(lab, 'deployments', { replicas: 1, revisionHistoryLimit: 0 });
+      await createWorkload(lab, 'deployments', { replicas: 1, revisionHistoryLimit: 0 });
       await lab.until('deployments', 'web', rolloutComplete(1));
       await setTemplate(lab, 'deployments', stepEnvPatch('two'));
       await lab.untilList('replicasets', 'app=web', [{ status: { availableReplicas: 1 } }]);
@@ -201,7 +201,7 @@ export const deployments: readonly Behaviour[] = [
     'a Deployment that is scaled in a rollout keeps proportions',
     async (lab) => {
       const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 3, maxUnavailable: 2 } };
-      await create(lab, 'deployments', { replicas: 10, strategy });
+      await createWorkload(lab, 'deployments', { replicas: 10, strategy });
       await lab.until('deployments', 'web', rolloutComplete(10));
       await setTemplate(lab, 'deployments', missingImage);
       // The rollout is stuck at 8 old replicas (10 - maxUnavailable) and 5 new replicas (10 + maxSurge in
@@ -216,7 +216,7 @@ export const deployments: readonly Behaviour[] = [
   check(
     'a rollout that hangs gives way to the next',
     async (lab) => {
-      await create(lab, 'deployments', { replicas: 1 });
+      await createWorkload(lab, 'deployments', { replicas: 1 });
       await lab.until('deployments', 'web', rolloutComplete(1));
       await setTemplate(lab, 'deployments', missingImage);
       await lab.untilList('replicasets', 'app=web', hasLength(2));
@@ -236,7 +236,7 @@ export const deployments: readonly Behaviour[] = [
     'Deployments live from creation to deletion',
     async (lab) => {
       const watch = await lab.watch('deployments', { labelSelector: `lab=${lab.id}` });
-      await create(lab, 'deployments', { replicas: 1 });
+      await createWorkload(lab, 'deployments', { replicas: 1 });
       await watch.until({ type: 'ADDED' });
       await watch.until({ object: rolloutComplete(1) });
       await lab.patch('deployments', 'web', { spec: { replicas: 2 } });
@@ -251,7 +251,7 @@ export const deployments: readonly Behaviour[] = [
 ];
 
 function createDaemonSet(lab: Lab, podSpec: object = {}): Promise<ApiObject> {
-  return create(lab, 'daemonsets', {}, podSpec);
+  return createWorkload(lab, 'daemonsets', {}, podSpec);
 }
 
 async function untilOnEveryNode(lab: Lab, extraStatus: object = {}): Promise<ApiObject> {

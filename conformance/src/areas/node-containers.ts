@@ -39,16 +39,16 @@ const sources = [
 ] as const;
 
 const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, keyRef, field, noun }) => {
-  const create = (lab: Lab, data: object) =>
+  const createSource = (lab: Lab, data: object) =>
     lab.create(plural, { metadata: { name: 'settings' }, [field]: data });
   return [
     check(`a variable comes from ${noun}`, async (lab) => {
-      await create(lab, { color: 'red' });
+      await createSource(lab, { color: 'red' });
       const env = [{ name: 'COLOR', valueFrom: { [keyRef]: { name: 'settings', key: 'color' } } }];
       await expectEnv(lab, { env }, ['COLOR=red']);
     }),
     check(`all variables come from ${noun}`, async (lab) => {
-      await create(lab, { color: 'red', size: 'big' });
+      await createSource(lab, { color: 'red', size: 'big' });
       const { envFrom } = envFromSource(ref) as { envFrom: object[] };
       const prefixed = envFromSource(ref, 'p_') as { envFrom: object[] };
       const expectedLines = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
@@ -57,7 +57,7 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
     area(
       `a prefix of variables from ${noun} can be odd`,
       async (lab) => {
-        await create(lab, { color: 'red' });
+        await createSource(lab, { color: 'red' });
         const prefixes = ['1-', '$_-', '#$%.'];
         const envFrom = prefixes.flatMap(
           (prefix) => (envFromSource(ref, prefix) as { envFrom: object[] }).envFrom,
@@ -71,7 +71,7 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
       { needs: ['nodes'], since: 34 },
     ),
     area(`${noun} has no empty key`, async (lab) => {
-      await lab.expectRejected(422, /./, create(lab, { '': 'red' }));
+      await lab.expectRejected(422, /./, createSource(lab, { '': 'red' }));
     }),
   ];
 });

@@ -109,9 +109,9 @@ async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object
 const item = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
 const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
-  const create = (lab: Lab) => lab.create(plural, data(plural, { color: 'red', size: 'big' }));
+  const createSettings = (lab: Lab) => lab.create(plural, data(plural, { color: 'red', size: 'big' }));
   const checkAsNonRoot = (lab: Lab, fields: Fields, path: string) =>
-    create(lab).then(async () => {
+    createSettings(lab).then(async () => {
       const spec = {
         volumes: [{ name: 'lab', ...volume('settings', fields) }],
         securityContext: { runAsUser: 1000, fsGroup: 1001 },
@@ -124,24 +124,24 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
     });
   const commonChecks = [
     check(`${title} has a file for each key`, async (lab) => {
-      await create(lab);
+      await createSettings(lab);
       expect(await runWithVolume(lab, volume('settings'), ['cat', '/lab/color', '/lab/size']), 'redbig');
     }),
     check(`${title} takes a default mode`, async (lab) => {
-      await create(lab);
+      await createSettings(lab);
       expect(await modeOf(lab, volume('settings', { defaultMode: 0o400 }), '/lab/color'), '400\n');
     }),
     check(`${title} puts keys at chosen paths`, async (lab) => {
-      await create(lab);
+      await createSettings(lab);
       expect(await runWithVolume(lab, volume('settings', item), ['cat', '/lab/deep/er/hue']), 'red');
     }),
     check(`${title} takes a mode for each path`, async (lab) => {
-      await create(lab);
+      await createSettings(lab);
       const items = [{ key: 'color', path: 'hue', mode: 0o400 }];
       expect(await modeOf(lab, volume('settings', { items }), '/lab/hue'), '400\n');
     }),
     check(`${title} can be mounted twice`, async (lab) => {
-      await create(lab);
+      await createSettings(lab);
       const volumes = ['lab', 'two'].map((name) => ({ name, ...volume('settings') }));
       const mounts = [...volumeMounts, { name: 'two', mountPath: '/two' }];
       const container = { volumeMounts: mounts };
@@ -159,7 +159,7 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
       `${title} follows optional objects that come, change and go`,
       async (lab) => {
         await startWithVolumes(lab, [{ name: 'lab', ...volume('settings', { optional: true }) }]);
-        await create(lab);
+        await createSettings(lab);
         await untilFileHas(lab, '/lab/color', 'red');
         await lab.replace(plural, 'settings', ({ data: _, ...rest }) => ({
           ...rest,
@@ -179,7 +179,7 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
     area(
       `${title} follows changes`,
       async (lab) => {
-        await create(lab);
+        await createSettings(lab);
         await startWithVolumes(lab, [{ name: 'lab', ...volume('settings') }]);
         await lab.patch(plural, 'settings', { data: { color: 'blue' } });
         await untilFileHas(lab, '/lab/color', 'blue');

@@ -27,7 +27,7 @@ export const createServiceAccount: Verb = {
     session.createNamed(serviceAccountKind, {}).catch(rethrowAsFailure('create serviceaccount:')),
 };
 
-const createRole = (kind: KindInfo): Verb => ({
+const buildRoleCommand = (kind: KindInfo): Verb => ({
   name: `create ${kind.singular}`,
   usage: 'NAME --verb=VERB,... --resource=TYPE[/SUBRESOURCE],...',
   flags: [
@@ -40,7 +40,7 @@ const createRole = (kind: KindInfo): Verb => ({
   run: async (session) => session.createNamed(kind, { rules: await rulesOf(session) }),
 });
 
-const createBinding = (kind: KindInfo): Verb => ({
+const buildBindingCommand = (kind: KindInfo): Verb => ({
   name: `create ${kind.singular}`,
   usage: `NAME --${kind.namespaced ? '[cluster]' : 'cluster'}role=NAME [--user=NAME] [--serviceaccount=NAMESPACE:NAME]`,
   flags: [
@@ -68,10 +68,10 @@ const createBinding = (kind: KindInfo): Verb => ({
 });
 
 export const createRoles: readonly Verb[] = [
-  createRole(roleKind),
-  createRole(clusterRoleKind),
-  createBinding(roleBindingKind),
-  createBinding(clusterRoleBindingKind),
+  buildRoleCommand(roleKind),
+  buildRoleCommand(clusterRoleKind),
+  buildBindingCommand(roleBindingKind),
+  buildBindingCommand(clusterRoleBindingKind),
 ];
 
 /** Returns one rule for each API group. */

@@ -3,7 +3,7 @@ import { KubectlError, RefusedError } from '../contract.js';
 import { rethrowAsFailure } from '../errors.js';
 import { type Verb, writeFlags } from '../session.js';
 
-const createService = (type: string, flags: readonly string[]): Verb => ({
+const buildServiceVerb = (type: string, flags: readonly string[]): Verb => ({
   name: `create service|svc ${type.toLowerCase()}`,
   usage: type === 'ExternalName' ? 'NAME --external-name=HOST' : 'NAME --tcp=PORT[:TARGET_PORT]',
   flags: ['--tcp=PORT:TARGET_PORT', ...flags, ...writeFlags],
@@ -43,8 +43,8 @@ function portOf(text: string) {
 }
 
 export const createServices: readonly Verb[] = [
-  createService('ClusterIP', ['--clusterip=ADDRESS']),
-  createService('NodePort', ['--node-port=NUMBER']),
-  createService('LoadBalancer', []),
-  createService('ExternalName', ['--external-name=HOST']),
+  buildServiceVerb('ClusterIP', ['--clusterip=ADDRESS']),
+  buildServiceVerb('NodePort', ['--node-port=NUMBER']),
+  buildServiceVerb('LoadBalancer', []),
+  buildServiceVerb('ExternalName', ['--external-name=HOST']),
 ];

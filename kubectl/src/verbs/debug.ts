@@ -145,7 +145,7 @@ async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
     labels: onlySetsImages ? pod.metadata.labels : undefined,
     annotations: isLegacy ? pod.metadata.annotations : undefined,
   };
-  return [await create(session, metadata, spec), name];
+  return [await createPod(session, metadata, spec), name];
 }
 
 async function createNodeDebugPod(session: Session, nodeName: string): Promise<DebugTarget> {
@@ -158,7 +158,7 @@ async function createNodeDebugPod(session: Session, nodeName: string): Promise<D
     volumeMounts: volumes.map((volume) => ({ name: volume.name, mountPath: '/host' })),
   });
   if (profile === 'general') delete container.securityContext;
-  const pod = await create(
+  const pod = await createPod(
     session,
     { name: podName, labels: { 'app.kubernetes.io/managed-by': 'kubectl-debug' } },
     {
@@ -175,7 +175,7 @@ async function createNodeDebugPod(session: Session, nodeName: string): Promise<D
   return [pod, name];
 }
 
-function create({ client, namespace }: Session, metadata: Pod['metadata'], spec: PodSpec): Promise<Pod> {
+function createPod({ client, namespace }: Session, metadata: Pod['metadata'], spec: PodSpec): Promise<Pod> {
   return client
     .for<Pod>(podKind)
     .create({ apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, namespace }, spec });

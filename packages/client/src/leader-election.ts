@@ -204,7 +204,7 @@ export class LeaderElector {
     try {
       if (this.#leading !== undefined && (await this.#renewCachedLease())) return true;
       const lease = await this.#get();
-      if (lease === undefined) return await this.#create();
+      if (lease === undefined) return await this.#createLease();
       this.#observe(lease);
       if (this.#heldByAnother() && this.#untilExpiryMs() > 0 && !(await this.#holderExited())) return false;
       const expiredAfterMs = this.#untilExpiryMs() > 0 ? undefined : this.#leaseDurationMs();
@@ -274,7 +274,7 @@ export class LeaderElector {
     }
   }
 
-  async #create(): Promise<boolean> {
+  async #createLease(): Promise<boolean> {
     const lease: Lease = {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',

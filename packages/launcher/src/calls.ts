@@ -17,7 +17,7 @@ export function writeFile(plan: Plan, path: string, text: string, flags = 0): vo
 }
 
 /** Creates an empty folder or file, unless the path already exists. */
-export function create(plan: Plan, path: string, type: 'folder' | 'file'): void {
+export function createIfMissing(plan: Plan, path: string, type: 'folder' | 'file'): void {
   const created =
     type === 'file'
       ? plan.attempt('mknodat', AT.FDCWD, path, 0o644)

@@ -1,5 +1,5 @@
 import {
-  create,
+  createIfMissing,
   hideFolder,
   makeAllReadOnly,
   moveDescriptor,
@@ -112,7 +112,7 @@ function createPath(plan: Plan, path: string, type: 'folder' | 'file'): void {
   for (const index of segments.keys()) {
     const isFile = type === 'file' && index === segments.length - 1;
     const partialPath = `/${segments.slice(0, index + 1).join('/')}`;
-    create(plan, partialPath, isFile ? 'file' : 'folder');
+    createIfMissing(plan, partialPath, isFile ? 'file' : 'folder');
   }
 }
 

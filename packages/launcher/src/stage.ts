@@ -1,5 +1,5 @@
 import {
-  create,
+  createIfMissing,
   detachMounts,
   hideFolder,
   makeAllReadOnly,
@@ -82,7 +82,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
     const { at } = step;
     switch (step.type) {
       case 'folder': {
-        create(plan, at, 'folder');
+        createIfMissing(plan, at, 'folder');
         chown(at);
         if (step.mode !== undefined) plan.call(`chmod ${at}`, 'fchmodat', AT.FDCWD, at, step.mode);
         break;
@@ -142,8 +142,8 @@ function bind(
   whenFolder(
     plan,
     pinnedPath,
-    () => create(plan, at, 'folder'),
-    () => create(plan, at, 'file'),
+    () => createIfMissing(plan, at, 'folder'),
+    () => createIfMissing(plan, at, 'file'),
   );
   if (userNamespace === undefined) {
     plan.call(`mount ${sourcePath}`, 'mount', pinnedPath, at, 0, MS.BIND | MS.REC);
@@ -182,7 +182,7 @@ function bindFromNamespace(
   plan.call('return to the own mounts', 'setns', ownNamespace, NEW.mount);
   plan.call(`chdir ${directory}`, 'chdir', directory);
   for (const namespace of [ownNamespace, sourceNamespace]) plan.attempt('close', namespace);
-  create(plan, step.at, 'folder');
+  createIfMissing(plan, step.at, 'folder');
   attach(plan, tree, step.at);
 }
 

@@ -131,9 +131,9 @@ t.test('unknown fields are skipped, whatever their type', async (t) => {
 });
 
 t.test('repeated numbers are read packed and unpacked, and written packed', async (t) => {
-  const create = (filters: string) => m.watchRequest.decode(fromHex(filters)).create?.filters;
-  t.strictSame(create('0a 04 2a 02 00 01'), ['noPut', 'noDelete']);
-  t.strictSame(create('0a 04 28 00 28 01'), ['noPut', 'noDelete']);
+  const decodeFilters = (filters: string) => m.watchRequest.decode(fromHex(filters)).create?.filters;
+  t.strictSame(decodeFilters('0a 04 2a 02 00 01'), ['noPut', 'noDelete']);
+  t.strictSame(decodeFilters('0a 04 28 00 28 01'), ['noPut', 'noDelete']);
   t.equal(hexOf(m.watchRequest.encode({ create: { filters: ['noPut', 'noDelete'] } })), '0a042a020001');
 });
 

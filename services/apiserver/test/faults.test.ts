@@ -24,7 +24,7 @@ function inject(t: Test, fault: Omit<ApiFault, 'kind'>) {
   return handle;
 }
 
-const create = (name: string, instance = server) =>
+const createConfigMap = (name: string, instance = server) =>
   instance.call('POST', configMaps, { body: { metadata: { name } } });
 const exists = async (name: string) => (await server.call('GET', `${configMaps}/${name}`)).code === 200;
 /**
@@ -93,7 +93,7 @@ async function testRequests(t: Test): Promise<void> {
 
   await t.test('an injected 409 rejects writes before they are applied, but not reads', async (t) => {
     inject(t, { effect: 'fail', code: 409 });
-    t.match((await create('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
+    t.match((await createConfigMap('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
     t.equal((await server.call('GET', `${configMaps}/refused`)).code, 404);
   });
 
@@ -110,7 +110,7 @@ async function testRequests(t: Test): Promise<void> {
 
   await t.test('a delayed request is applied when the fault is healed, unless it timed out', async (t) => {
     const fault = inject(t, { effect: 'delay', delayMs, verbs: ['create'] });
-    const late = create('late');
+    const late = createConfigMap('late');
     const body = { metadata: { name: 'too-late' } };
     t.equal((await server.call('POST', configMaps, { body, query: { timeout: '10ms' } })).code, 504);
     t.notOk(await exists('late'));
@@ -166,7 +166,7 @@ async function testTransports(t: Test): Promise<void> {
     const query = { resourceVersion: await revision() };
     const codes: number[] = [];
     for (const instance of [server, secondServer, server, secondServer, server])
-      codes.push((await create(`nth-${codes.length}`, instance)).code);
+      codes.push((await createConfigMap(`nth-${codes.length}`, instance)).code);
     t.strictSame(codes, [201, 500, 500, 201, 201]);
     const held = await startWatch(server, query);
     await held.ended;
@@ -186,7 +186,7 @@ async function testWatches(t: Test): Promise<void> {
   await t.test('holdWatch pauses a watch at the named object; healing ends it with 410', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revision() });
     const fault = inject(t, { effect: 'holdWatch', name: 'h2' });
-    for (const name of ['h1', 'h2', 'h3']) await create(name);
+    for (const name of ['h1', 'h2', 'h3']) await createConfigMap(name);
     await revision();
     fault.heal();
     await watch.ended;
@@ -198,7 +198,7 @@ async function testWatches(t: Test): Promise<void> {
     const watch = await startWatch(server, { resourceVersion: await revision() });
     const firstFault = inject(t, { effect: 'holdWatch' });
     inject(t, { effect: 'holdWatch' }).heal();
-    await create('held-twice');
+    await createConfigMap('held-twice');
     await revision();
     t.strictSame(watch.summaries(), []);
     firstFault.heal();
@@ -208,7 +208,7 @@ async function testWatches(t: Test): Promise<void> {
 
   await t.test('no bookmark overtakes held or delayed events', async (t) => {
     const query = { resourceVersion: await revision(), allowWatchBookmarks: 'true', timeoutSeconds: '1' };
-    for (const name of ['l1', 'l2']) await create(name);
+    for (const name of ['l1', 'l2']) await createConfigMap(name);
     await revision();
     const lag = inject(t, { effect: 'lagWatch', delayMs, count: 1 });
     inject(t, { effect: 'holdWatch', skip: 1 });
@@ -229,7 +229,7 @@ async function testWatches(t: Test): Promise<void> {
       inject(t, { effect: 'lagWatch', resource: 'secrets', delayMs });
       inject(t, { effect: 'lagWatch', resource: 'configmaps', delayMs: 200 });
       const startedMs = performance.now();
-      await create('l3');
+      await createConfigMap('l3');
       await eventually('the event', () => watch.events.length === 1);
       t.ok(performance.now() - startedMs >= 199);
     },
@@ -237,7 +237,7 @@ async function testWatches(t: Test): Promise<void> {
 }
 
 async function testStaleLists(t: Test): Promise<void> {
-  await create('old');
+  await createConfigMap('old');
   const revisionBefore = await revision();
   const fault = inject(t, { effect: 'staleList', resource: 'configmaps' });
   await server.call('DELETE', `${configMaps}/old`);

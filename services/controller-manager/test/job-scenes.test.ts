@@ -160,13 +160,13 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
   const plan = (action: string, seconds: number) => {
     const testJob = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
     const times = { nowMs: sceneStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
-    const { create, againInMs } = planPods(
+    const { podsToCreate, againInMs } = planPods(
       testJob,
       { active: [], terminating: [] },
       countPods(testJob, pods),
       times,
     );
-    return againInMs ?? create?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
+    return againInMs ?? podsToCreate?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
   };
   // A number is the remaining backoff in milliseconds. A string describes a created pod: its index, counted
   // failures and ignored failures.
@@ -247,7 +247,7 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
   const testJob = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
   const [created] =
     planPods(testJob, { active: [], terminating: [] }, countPods(testJob, []), { nowMs: 0, backoffEndMs: 0 })
-      .create ?? [];
+      .podsToCreate ?? [];
   t.strictSame(
     [created?.metadata.finalizers, created?.spec?.containers],
     [[trackingFinalizer], spec.containers],

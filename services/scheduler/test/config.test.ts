@@ -145,10 +145,10 @@ t.test('each plugin checks the names and ranges of its arguments', async (t) => 
     ['NodeResourcesFit', 'scoringStrategy: { type: RequestedToCapacityRatio }', /at least one point/],
     ['NodeResourcesFit', 'scoringStrategy: { kind: MostAllocated }', /unknown field/],
   ] as const) {
-    const create = (text: string) => () =>
+    const parseWithArgs = (text: string) => () =>
       profileOf(`{ pluginConfig: [{ name: ${name}, args: { ${text} } }] }`);
-    t.throws(create(args), { message });
-    t.throws(create('other: 1'), { message: /unknown field "other"/ });
-    t.doesNotThrow(create(''));
+    t.throws(parseWithArgs(args), { message });
+    t.throws(parseWithArgs('other: 1'), { message: /unknown field "other"/ });
+    t.doesNotThrow(parseWithArgs(''));
   }
 });

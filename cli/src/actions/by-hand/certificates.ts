@@ -29,7 +29,7 @@ export async function certificates(host: CommandHost, directory: string, port?: 
       `this cluster already uses port ${existingCluster.port}, which determines its addresses; run 'kubelab down --wipe' to start over`,
     );
   const cluster =
-    existingCluster ?? (await create(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
+    existingCluster ?? (await createClusterDirectory(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
   const { pki } = clusterPaths(directory);
   const certificateRequests = certificatesOf(completeCluster(cluster));
   await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {
@@ -46,7 +46,7 @@ export async function certificates(host: CommandHost, directory: string, port?: 
   host.terminal.print(`They are signed by ca.crt, and are in ${shortPath(host.root, pki)} with their keys.`);
 }
 
-async function create(host: CommandHost, cluster: ClusterOptions): Promise<ClusterOptions> {
+async function createClusterDirectory(host: CommandHost, cluster: ClusterOptions): Promise<ClusterOptions> {
   const { world } = host;
   const { dataDirectory, port } = cluster;
   if (host.platform !== 'linux' || !(await hasNodeAddresses()))

@@ -60,14 +60,14 @@ export async function openFile(path: string): Promise<OpenFile> {
 
 /** Unpacks into an unlinked file, so that the OS frees it even if this process is killed. */
 async function gunzipToTempFile(path: string, packed: FileHandle): Promise<FileHandle> {
-  const create = async (folder: string) => {
+  const createUnlinkedFile = async (folder: string) => {
     const name = partialPathOf(join(folder, 'kubelab'));
     return open(name, 'wx+', 0o600).then((handle) => rm(name).then(() => handle));
   };
   const handleError = rethrowAsUsageError(`unpack ${path}`);
   // Prefers the backup's directory to the system's temporary directory, which is often a tmpfs.
-  const plain = await create(dirname(path))
-    .catch(() => create(tmpdir()))
+  const plain = await createUnlinkedFile(dirname(path))
+    .catch(() => createUnlinkedFile(tmpdir()))
     .catch(handleError);
   try {
     await pipeline(

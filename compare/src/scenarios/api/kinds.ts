@@ -22,8 +22,8 @@ export const everyKind: Scenario = {
       const { kind, object } = subjectOf(sample, session.namespace, index);
       const title = `${sample.kind} ${index}`;
       const path = objectPath(kind, session.namespace, object.metadata.name);
-      const create = { method: 'POST', path: objectPath(kind, session.namespace), body: object };
-      const dryRun = { ...create, path: `${create.path}?dryRun=All` };
+      const createRequest = { method: 'POST', path: objectPath(kind, session.namespace), body: object };
+      const dryRun = { ...createRequest, path: `${createRequest.path}?dryRun=All` };
       await session.request({ ...dryRun, label: `create ${title}`, select: selectManagedFields });
       await session.request({
         ...dryRun,
@@ -40,7 +40,7 @@ export const everyKind: Scenario = {
         select: selectManagedFields,
       });
       if (sample.createOnly === true || object.status === undefined) continue;
-      await session.request({ ...create, select: ({ code }) => code });
+      await session.request({ ...createRequest, select: ({ code }) => code });
       await session.request({
         label: `row with status ${title}`,
         method: 'PATCH',

@@ -77,7 +77,7 @@ async function trustBundles(session: Session): Promise<void> {
   const path = pathIn(code === 200 ? 'v1' : 'v1beta1');
   await session.until('the CA is published', () => session.get('configmaps/kube-root-ca.crt'));
   const pem = String(valueAt(await session.get('configmaps/kube-root-ca.crt'), 'data', 'ca.crt'));
-  const create = (label: string, name: string, spec: object) =>
+  const createBundle = (label: string, name: string, spec: object) =>
     session.request({
       label,
       method: 'POST',
@@ -92,10 +92,10 @@ async function trustBundles(session: Session): Promise<void> {
     damaged: pem.replace('\nM', '\nA'),
     commented: `# the root\n${pem}`,
   };
-  for (const [name, trustBundle] of Object.entries(contents)) await create(name, name, { trustBundle });
+  for (const [name, trustBundle] of Object.entries(contents)) await createBundle(name, name, { trustBundle });
   for (const name of ['a', 'example.com:a:b', 'example.com:a:'])
     for (const signerName of ['', 'example.com/a', 'a'])
-      await create(`${name} of '${signerName}'`, name, { signerName, trustBundle: pem });
+      await createBundle(`${name} of '${signerName}'`, name, { signerName, trustBundle: pem });
 }
 
 export const gatedApiScenarios: readonly Scenario[] = [

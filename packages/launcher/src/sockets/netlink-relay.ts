@@ -80,8 +80,8 @@ function openSocket(
   plan: Plan,
   { socket, path, ownNamespace }: { socket: Variable; path: number; ownNamespace: Variable },
 ): void {
-  const create = () => plan.set(socket, plan.attempt('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
-  plan.when({ address: path }, 'zero', create, () => {
+  const createSocket = () => plan.set(socket, plan.attempt('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
+  plan.when({ address: path }, 'zero', createSocket, () => {
     const namespace = plan.attempt('openat', AT.FDCWD, path, O.RDONLY);
     plan.set(socket, namespace);
     plan.when(namespace, 'succeeded', () => {
@@ -89,7 +89,7 @@ function openSocket(
       plan.attempt('close', namespace);
     });
     plan.when(socket, 'succeeded', () => {
-      create();
+      createSocket();
       // Leave the pod's network namespace. Otherwise the relay would keep it alive after the pod is deleted.
       plan.call('leave the network namespace', 'setns', ownNamespace, NEW.network);
     });

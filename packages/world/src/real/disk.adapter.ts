@@ -184,11 +184,11 @@ class RealFile implements DiskFile {
 export const realDisk: Disk = {
   open: (path, options) =>
     withDiskErrors(path, async () => {
-      const create = options?.create === true ? constants.O_CREAT : 0;
+      const createFlag = options?.create === true ? constants.O_CREAT : 0;
       const truncate = options?.truncate === true ? constants.O_TRUNC : 0;
       return new RealFile(
         path,
-        await open(path, constants.O_RDWR | create | truncate, options?.mode ?? 0o600),
+        await open(path, constants.O_RDWR | createFlag | truncate, options?.mode ?? 0o600),
       );
     }),
   readFile: (path, enoughBytes) =>

@@ -62,7 +62,7 @@ export class NodeAuthorizer {
       case '/serviceaccounts':
         return attributes.verb === 'get'
           ? this.#get(nodeName, 'serviceaccounts', attributes)
-          : this.#createToken(nodeName, attributes);
+          : this.#authorizeTokenRequest(nodeName, attributes);
       case 'coordination.k8s.io/leases':
         return authorizeLease(nodeName, attributes);
       case 'storage.k8s.io/csinodes':
@@ -98,7 +98,7 @@ export class NodeAuthorizer {
     return this.#authorizeRelated(nodeName, vertex, attributes);
   }
 
-  #createToken(nodeName: string, attributes: ResourceAttributes): Decision {
+  #authorizeTokenRequest(nodeName: string, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'create' || attributes.name === '')
       return abstain('can only create tokens for individual service accounts');
     if (attributes.subresource !== 'token')

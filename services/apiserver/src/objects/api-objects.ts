@@ -195,10 +195,10 @@ export class ApiObjects {
       sent: patch.sent && (aspect.applied?.(kind, patch.sent) ?? patch.sent),
     };
     const live = await this.storage.get(kind, ref.namespace, ref.name);
-    const creates = live === undefined && aspect.subresource === '';
-    if (!creates) intent.metadata.name ||= ref.name;
+    const isCreate = live === undefined && aspect.subresource === '';
+    if (!isCreate) intent.metadata.name ||= ref.name;
     checkNameMatchesUrl(ref, intent);
-    if (creates) {
+    if (isCreate) {
       checkNoUid(ref, intent);
       scope.authorizeCreate?.();
       // A new Node keeps its status, although the applier does not own it.

@@ -193,7 +193,7 @@ export class Bootstrap {
       await timers.sleep(200);
     if (!this.#initializedStore) await this.#waitForInitializer();
     if (this.#stopped) return;
-    while (!this.#stopped && !(await this.#runLoggingErrors('bootstrap', () => this.#create())))
+    while (!this.#stopped && !(await this.#runLoggingErrors('bootstrap', () => this.#createSystemObjects())))
       await timers.sleep(200);
     this.#done = true;
     this.#endPending();
@@ -231,7 +231,7 @@ export class Bootstrap {
       await timers.sleep(initializerPollMs);
   }
 
-  async #create(): Promise<void> {
+  async #createSystemObjects(): Promise<void> {
     const { extraObjects, world } = this.#dependencies;
     const isWanted = ({ metadata }: KubeObject) =>
       extraObjects !== 'none' || !metadata.name.startsWith('kubelab:');

@@ -25,10 +25,10 @@ t.test('a kubelet may write its own objects only', async (t) => {
 
   t.test('a kubelet may create its Node, without role labels and without changing taints', async (t) => {
     t.equal(registered.code, 201);
-    const create = (name: string, labels: object = {}) =>
+    const createNode = (name: string, labels: object = {}) =>
       message(call('POST', '/api/v1/nodes', { ...asNode1, body: { metadata: { name, labels } } }));
     t.equal(
-      await create('node-2'),
+      await createNode('node-2'),
       'nodes "node-2" is forbidden: node "node-1" is not allowed to modify node "node-2"',
     );
     const patch = (body: object, path = '/api/v1/nodes/node-1') =>
@@ -54,18 +54,18 @@ t.test('a kubelet may write its own objects only', async (t) => {
       'nodes "node-1" is forbidden: node "node-2" is not allowed to modify node "node-1"',
     );
     t.equal(
-      await create('node-1', { 'node-role.kubernetes.io/master': '' }),
+      await createNode('node-1', { 'node-role.kubernetes.io/master': '' }),
       'nodes "node-1" is forbidden: node "node-1" is not allowed to set the following labels: node-role.kubernetes.io/master',
     );
   });
 
   t.test('a kubelet may write only its own Lease', async (t) => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
-    const create = (name: string) =>
+    const createLease = (name: string) =>
       call('POST', leases, { ...asNode1, body: { metadata: { name }, spec: {} } });
-    t.equal((await create('node-1')).code, 201);
+    t.equal((await createLease('node-1')).code, 201);
     t.match(
-      await message(create('node-2')),
+      await message(createLease('node-2')),
       /: can only access node lease with the same name as the requesting node$/,
     );
   });
@@ -97,7 +97,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
 
   t.test('mirror pods must not refer to other objects', async (t) => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'node-1', uid: nodeUid, controller: true };
-    const create = (overrides: { owners?: object[]; mirror?: boolean; spec?: object }) =>
+    const createMirrorPod = (overrides: { owners?: object[]; mirror?: boolean; spec?: object }) =>
       call('POST', podsPath, {
         ...asNode1,
         body: {
@@ -112,7 +112,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     const errorPrefix = 'node "node-1" can only create pods with';
     const secret = { name: 'v', secret: { secretName: 's' } };
     const claim = { name: 'v', persistentVolumeClaim: { claimName: 'c' } };
-    const table: readonly (readonly [Parameters<typeof create>[0], string])[] = [
+    const table: readonly (readonly [Parameters<typeof createMirrorPod>[0], string])[] = [
       [
         { mirror: false },
         'pod does not have "kubernetes.io/config.mirror" annotation, node "node-1" can only create mirror pods',
@@ -140,7 +140,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       ],
     ];
     for (const [overrides, why] of table)
-      t.equal(await message(create(overrides)), `pods "static" is forbidden: ${why}`);
+      t.equal(await message(createMirrorPod(overrides)), `pods "static" is forbidden: ${why}`);
   });
 
   t.test('a kubelet may request tokens only for its own pods', async (t) => {

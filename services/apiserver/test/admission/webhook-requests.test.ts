@@ -71,9 +71,9 @@ t.test('a policy can forbid exec', async (t) => {
     matchConstraints: { resourceRules: rules(['pods/exec'], ['CONNECT']) },
     validations: [{ expression: '!("rm" in object.command)', message: 'no rm' }],
   };
-  await create(server, 'validatingadmissionpolicies', { metadata: { name: 'no-rm' }, spec });
+  await createAdmissionObject(server, 'validatingadmissionpolicies', { metadata: { name: 'no-rm' }, spec });
   const binding = { policyName: 'no-rm', validationActions: ['Deny'] };
-  await create(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
+  await createAdmissionObject(server, 'validatingadmissionpolicybindings', { metadata: { name: 'no-rm' }, spec: binding });
   const execInPod = (command: string) => call('GET', `${podsPath}/web/exec`, { query: { command, stdout: '1' } });
   await eventually('exec is forbidden', async () => /denied request: no rm$/.test(codeAndMessage(await execInPod('rm'))));
   t.equal((await execInPod('ls')).code, 404);
@@ -232,7 +232,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
   const target = { type: 'Utilization', averageUtilization: 50 };
   const metrics = [{ type: 'Resource', resource: { name: 'cpu', target } }];
   const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' };
-  const create = (): Promise<ApiResult> => {
+  const dryRunCreateHpa = (): Promise<ApiResult> => {
     hooks.calls.length = 0;
     return call('POST', '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
       body: { metadata: { name: 'web' }, spec: { scaleTargetRef, maxReplicas: 3, metrics } },
@@ -240,10 +240,10 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
     });
   };
   await eventually('both webhooks are called', async () => {
-    await create();
+    await dryRunCreateHpa();
     return hooks.calledPaths().join() === '/mutates,/equivalent';
   });
-  const created = await create();
+  const created = await dryRunCreateHpa();
   t.equal(created.at('apiVersion'), 'autoscaling/v2');
   t.equal(created.at('spec.metrics.0.resource.target.averageUtilization'), 70, codeAndMessage(created));
   t.match(hooks.calls[1]?.request, {
@@ -255,7 +255,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
   });
 });
 
-async function create({ call }: TestServer, resource: string, body: object): Promise<void> {
+async function createAdmissionObject({ call }: TestServer, resource: string, body: object): Promise<void> {
   const created = await call('POST', `${registration}/${resource}`, { body });
   if (created.code !== 201) throw new Error(codeAndMessage(created));
 }

@@ -72,13 +72,13 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
       'add operation does not apply: doc is missing path: "/a/b"',
     ],
   ] as const;
-  const create = () => server.call('POST', maps, { body: { metadata: { name: 'broken' } } });
+  const createConfigMap = () => server.call('POST', maps, { body: { metadata: { name: 'broken' } } });
   for (const [response, expectedError] of cases) {
     hooks.answers.set('/a', () => response);
-    t.match(codeAndMessage(await create()), expectedError);
+    t.match(codeAndMessage(await createConfigMap()), expectedError);
   }
   hooks.answers.set('/a', () => ({ allowed: false, status: { reason: 'Own' } }));
-  t.equal((await create()).at('reason'), 'Own');
+  t.equal((await createConfigMap()).at('reason'), 'Own');
 });
 
 t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are supported", async (t) => {

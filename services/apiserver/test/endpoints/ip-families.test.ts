@@ -127,7 +127,7 @@ t.test('in a dual-stack cluster', async (t) => {
   const { call } = server;
   const patch = (name: string, spec: object) =>
     call('PATCH', `${servicesPath}/${name}`, { body: { spec }, headers: merge });
-  const create = (name: string, spec: object) =>
+  const createService = (name: string, spec: object) =>
     call('POST', servicesPath, {
       body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
     });
@@ -135,14 +135,14 @@ t.test('in a dual-stack cluster', async (t) => {
   await t.test('Services get the IP families that they request', (t) => check(t, server, dualStack));
 
   await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
-    const created = await create('one', {});
+    const created = await createService('one', {});
     const primaryIp = created.at('spec.clusterIP');
     const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
     t.strictSame(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
     t.equal(dual.at('spec.clusterIP'), primaryIp);
     const secondaryIp = dual.at('spec.clusterIPs.1');
     t.match(secondaryIp, /^fd00:96::/);
-    const taken = await create('two', { clusterIP: secondaryIp });
+    const taken = await createService('two', { clusterIP: secondaryIp });
     t.match(messageOf(taken), /provided IP is already allocated$/);
 
     const shorter = await patch('one', { clusterIPs: [primaryIp] });
@@ -160,11 +160,11 @@ t.test('in a dual-stack cluster', async (t) => {
       [...familiesOf(single), single.at('spec.clusterIPs.0')],
       ['SingleStack', ['IPv4'], 1, primaryIp],
     );
-    t.equal((await create('two', { clusterIP: secondaryIp })).code, 201, 'the second address is free again');
+    t.equal((await createService('two', { clusterIP: secondaryIp })).code, 201, 'the second address is free again');
   });
 
   await t.test('ExternalName releases the cluster IPs, and ClusterIP allocates a new IP', async (t) => {
-    await create('named', { ipFamilyPolicy: 'RequireDualStack' });
+    await createService('named', { ipFamilyPolicy: 'RequireDualStack' });
     const asExternalName = await patch('named', external);
     t.strictSame(familiesOf(asExternalName), [undefined, undefined, 0], asExternalName.text);
     const back = await patch('named', { type: 'ClusterIP', externalName: null });
@@ -172,7 +172,7 @@ t.test('in a dual-stack cluster', async (t) => {
   });
 
   await t.test('a Service keeps both cluster IPs when the cluster becomes single-stack', async (t) => {
-    const prefers = await create('prefers', { ipFamilyPolicy: 'PreferDualStack' });
+    const prefers = await createService('prefers', { ipFamilyPolicy: 'PreferDualStack' });
     const later = await readyServer(server.store, 'apiserver-1', server.tokens);
     t.teardown(() => later.stop());
     const path = `${servicesPath}/prefers`;

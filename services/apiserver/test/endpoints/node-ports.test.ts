@@ -10,15 +10,15 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
   };
   const server = await readyServer(undefined, undefined, undefined, { nodePorts });
   t.teardown(() => server.stop());
-  const create = (spec: object) =>
+  const createService = (spec: object) =>
     server.call('POST', '/api/v1/namespaces/default/services', {
       body: {
         metadata: { generateName: 's-' },
         spec: { type: 'NodePort', ports: [{ port: 80 }], ...spec },
       },
     });
-  const nodePort = async (spec = {}) => Number((await create(spec)).at('spec.ports.0.nodePort'));
-  const local = await create({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
+  const nodePort = async (spec = {}) => Number((await createService(spec)).at('spec.ports.0.nodePort'));
+  const local = await createService({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' });
   t.equal(local.at('spec.ports.0.nodePort'), 30_081);
   const nonPreferredPorts = [
     Number(local.at('spec.healthCheckNodePort')),
@@ -26,7 +26,7 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
   ];
   t.strictSame([await nodePort(), await nodePort()], [30_082, 30_083]);
   t.strictSame([...nonPreferredPorts, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
-  t.match((await create({})).at('message'), /range is full/);
+  t.match((await createService({})).at('message'), /range is full/);
   t.equal(await nodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
 });
 

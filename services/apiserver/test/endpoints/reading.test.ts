@@ -276,14 +276,14 @@ t.test('reading', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const create = (name: string, labels: object) =>
+  const createConfigMap = (name: string, labels: object) =>
     call('POST', configMapsPath, { body: { metadata: { name, labels }, data: { a: 'b' } } });
   await call('POST', '/api/v1/namespaces', { body: { metadata: { name: 'reading' } } });
   await call('GET', configMapsPath); // The first request for a kind starts its cache, which then keeps events.
-  await create('c1', { odd: 'yes' });
-  await create('c2', {});
+  await createConfigMap('c1', { odd: 'yes' });
+  await createConfigMap('c2', {});
   const old = String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
-  await create('c3', { odd: 'yes' });
+  await createConfigMap('c3', { odd: 'yes' });
   const firstPage = await call('GET', configMapsPath, { query: { limit: '1' } });
   const now = String(firstPage.at('metadata.resourceVersion'));
   const revisions = {

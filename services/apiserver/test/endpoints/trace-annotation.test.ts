@@ -12,18 +12,18 @@ t.test('creating an object with a trace annotation adds a child span to the anno
   t.teardown(() => server.stop());
   const earlier = telemetry.tracer.sampledRoot();
   const [, traceId, earlierId] = earlier.split('-');
-  const create = () =>
+  const createConfigMap = () =>
     server.call('POST', configMaps, {
       body: { metadata: { name: 'copy', annotations: { [traceAnnotation]: earlier } } },
       headers: { traceparent: newTraceparent(world.random) },
     });
-  await create();
+  await createConfigMap();
   const spans = telemetry.tracer.spans(traceId);
   const namesBelow = (id?: string) =>
     spans.filter((span) => span.parentSpanId === id).map(({ name }) => name);
   t.strictSame(namesBelow(earlierId), ['create configmaps']);
   t.match(namesBelow(spans.find(({ name }) => name === 'create configmaps')?.spanId), ['admission mutate']);
-  await create();
+  await createConfigMap();
   t.match(
     telemetry.tracer.spans(traceId).findLast(({ name }) => name === 'create configmaps')?.error,
     /already exists/,

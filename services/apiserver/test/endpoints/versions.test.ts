@@ -28,7 +28,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     select: (response: ApiResult) => unknown,
     options?: CallOptions,
   ) => (await Promise.all(servers.map(({ call }) => call(method, path, options)))).map(select);
-  const create = (path: string, name: string, spec: unknown, select: (response: ApiResult) => unknown) =>
+  const createOnAll = (path: string, name: string, spec: unknown, select: (response: ApiResult) => unknown) =>
     requestAll('POST', path, select, { body: { metadata: { name }, spec } });
   const code = (response: ApiResult) => response.code;
   const warning = ({ headers }: ApiResult) => headers.warning ?? 'none';
@@ -54,7 +54,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
   t.test('depending on the version, a field is unknown, dropped, stored, or causes a warning', async (t) => {
     const createPod = (name: string, overrides: object, select: (response: ApiResult) => unknown) =>
-      create(`${core}/pods`, name, { containers, ...overrides }, select);
+      createOnAll(`${core}/pods`, name, { containers, ...overrides }, select);
     const volumes = [{ name: 'v', image: { reference: 'data:1' } }];
     t.strictSame(await createPod('image', { volumes }, has('data:1')), [false, true, true]);
     const alpha = { schedulingGroup: { podGroupName: 'gang' } };
@@ -62,7 +62,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     t.strictSame(await createPod('dropped', alpha, has('gang')), [false, false, false]);
     t.match(await createPod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
     const inert = { nodeAllocatableUpdatePeriodSeconds: 10 };
-    t.match(await create('/apis/storage.k8s.io/v1/csidrivers', 'a', inert, warning), [
+    t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', inert, warning), [
       'none',
       /no effect/,
       /no effect/,
@@ -71,10 +71,10 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
   t.test('validation rules depend on the version', async (t) => {
     const ports = [{ port: 80 }];
-    t.strictSame(await create(`${core}/services`, '1st', { ports }, code), [422, 201, 201]);
+    t.strictSame(await createOnAll(`${core}/services`, '1st', { ports }, code), [422, 201, 201]);
     const ambiguous = { ports, externalIPs: ['192.0.2.010'] };
     t.match(
-      await create(
+      await createOnAll(
         `${core}/services`,
         'zero',
         ambiguous,
@@ -83,7 +83,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
       [/^201 .*non-standard/, /^422/, /^201 .*non-standard.*deprecated/],
     );
     const jobs = '/apis/batch/v1/namespaces/default/jobs';
-    await create(
+    await createOnAll(
       jobs,
       'a',
       { suspend: true, template: { spec: { containers, restartPolicy: 'Never' } } },
@@ -113,7 +113,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const cells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
     t.strictSame(cells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
     const sized = (cpu: string) => ({ containers: [{ ...containers[0], resources: { requests: { cpu } } }] });
-    await create(`${core}/pods`, 'sized', { nodeName: 'n', ...sized('1') }, code);
+    await createOnAll(`${core}/pods`, 'sized', { nodeName: 'n', ...sized('1') }, code);
     const resize = (cpu: string, select: (response: ApiResult) => unknown) =>
       requestAll('PATCH', `${core}/pods/sized/resize`, select, {
         headers: { 'content-type': 'application/strategic-merge-patch+json' },
@@ -127,7 +127,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
   t.test('a CRD reports the generation that the server has seen', async (t) => {
     const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const { name = '', spec } = samples.CustomResourceDefinition ?? {};
-    await create(path, name, spec, code);
+    await createOnAll(path, name, spec, code);
     await eventually('established', async () =>
       (await requestAll('GET', path, has('Established'))).every(Boolean),
     );

@@ -8,17 +8,17 @@ t.test('lists and watches', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call, store } = server;
-  const create = (name: string, labels: object = {}) =>
+  const createConfigMap = (name: string, labels: object = {}) =>
     call('POST', configMaps, { body: { metadata: { name, labels } } });
   const label = (name: string, labels: object) =>
     call('PATCH', `${configMaps}/${name}`, { body: { metadata: { labels } }, headers: merge });
   const revisionOf = async () => String((await call('GET', configMaps)).at('metadata.resourceVersion'));
 
   t.test('all pages of a list have the same revision, despite concurrent writes', async (t) => {
-    for (const name of ['a', 'b', 'c']) await create(name);
+    for (const name of ['a', 'b', 'c']) await createConfigMap(name);
     const firstPage = await call('GET', configMaps, { query: { limit: '2' } });
     t.match(firstPage.json, { kind: 'ConfigMapList', metadata: { remainingItemCount: 1 } });
-    await create('d');
+    await createConfigMap('d');
     await call('DELETE', `${configMaps}/c`);
     const token = String(firstPage.at('metadata.continue'));
     const secondPage = await call('GET', configMaps, { query: { limit: '2', continue: token } });
@@ -41,7 +41,7 @@ t.test('lists and watches', async (t) => {
 
   t.test('a list honours exact and minimum resourceVersions, and rejects invalid values', async (t) => {
     const revision = await revisionOf();
-    await create('e');
+    await createConfigMap('e');
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
     const old = await call('GET', configMaps, { query: exact });
     t.equal(old.at('metadata.resourceVersion'), revision);
@@ -55,14 +55,14 @@ t.test('lists and watches', async (t) => {
   t.test('a list includes an object that was just created through another apiserver', async (t) => {
     const secondServer = await readyServer(store, 'apiserver-1');
     t.teardown(() => secondServer.stop());
-    await create('fresh');
+    await createConfigMap('fresh');
     const listed = await secondServer.call('GET', configMaps);
     t.match(listed.text, '"name":"fresh"');
   });
 
   t.test('a watch continues after a list without a gap, with the trace of each write', async (t) => {
     const resourceVersion = await revisionOf();
-    const made = await create('w1');
+    const made = await createConfigMap('w1');
     const watch = await startWatch(server, { resourceVersion });
     await label('w1', { x: 'y' });
     const labelled = await call('GET', `${configMaps}/w1`);
@@ -78,10 +78,10 @@ t.test('lists and watches', async (t) => {
   t.test(
     'objects that start or stop matching a selector are added to or deleted from its watch',
     async (t) => {
-      await create('s1', { tier: 'x' });
+      await createConfigMap('s1', { tier: 'x' });
       const resourceVersion = await revisionOf();
       const watch = await startWatch(server, { resourceVersion, labelSelector: 'tier=x' });
-      await create('unseen');
+      await createConfigMap('unseen');
       await label('s1', { tier: 'y' });
       await label('s1', { tier: 'x' });
       await call('DELETE', `${configMaps}/s1`);
@@ -94,8 +94,8 @@ t.test('lists and watches', async (t) => {
   t.test('a watch as a Table sends the column definitions once', async (t) => {
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
     const watch = await startWatch(server, { resourceVersion: await revisionOf() }, accept);
-    await create('t1');
-    await create('t2');
+    await createConfigMap('t1');
+    await createConfigMap('t2');
     await eventually('two events', () => watch.events.length >= 2);
     t.match(pick(watch.events[0]?.object, 'columnDefinitions.0.name'), 'Name');
     t.strictSame(pick(watch.events[1]?.object, 'columnDefinitions'), []);
@@ -125,7 +125,7 @@ t.test('lists and watches', async (t) => {
     store.breakWatches();
     await watch.ended;
     t.match(watch.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });
-    await create('after');
+    await createConfigMap('after');
     t.match((await call('GET', configMaps)).text, '"name":"after"');
     const old = await startWatch(server, { resourceVersion: '2' });
     await old.ended;

@@ -8,7 +8,7 @@ const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 /** Returns the resourceVersion of the new ConfigMap. */
-async function create(server: TestServer, name: string): Promise<string> {
+async function createConfigMap(server: TestServer, name: string): Promise<string> {
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: '1' } };
   return String((await server.call('POST', configMapsPath, { body })).at('metadata.resourceVersion'));
 }
@@ -16,7 +16,7 @@ async function create(server: TestServer, name: string): Promise<string> {
 t.test('an update of a cached object reads nothing from the store', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  await create(server, 'known');
+  await createConfigMap(server, 'known');
   await server.call('GET', configMapsPath); // The list waits until the cache contains the object.
   const { store } = server;
   const readKeys: string[] = [];
@@ -38,7 +38,7 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
   t.teardown(() => stale.stop());
   const otherServer = await readyServer(stale.store, 'apiserver-1');
   t.teardown(() => otherServer.stop());
-  const firstVersion = await create(stale, 'shared');
+  const firstVersion = await createConfigMap(stale, 'shared');
   await stale.call('GET', configMapsPath);
   stale.store.watchDelayMs = 4_000;
   const patchData = (server: TestServer, data: object) =>

@@ -142,8 +142,8 @@ t.test('custom resources are reported', async (t) => {
   const body = { metadata: { name: 'ships.example.com' }, spec };
   await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
   const ship = { apiVersion: 'example.com/v1', kind: 'Ship', metadata: { name: 'argo' }, masts: 1 };
-  const create = () => call('POST', '/apis/example.com/v1/ships', { body: ship });
-  await eventually('the kind is served', async () => (await create()).code === 201);
+  const createShip = () => call('POST', '/apis/example.com/v1/ships', { body: ship });
+  await eventually('the kind is served', async () => (await createShip()).code === 201);
   t.has(recordsOf('argo'), [{ group: 'example.com', resource: 'ships', namespace: '', object: ship }]);
 });
 

@@ -247,19 +247,19 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     await post(`${v1}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
     await patch(`${v1}/resourcequotas/q/status`, { status: { hard, used: { 'requests.cpu': '0' } } });
     await server.call('GET', `${v1}/resourcequotas`); // A list waits for the cache that admission reads.
-    const create = (resources: object, containerResources = {}) =>
+    const createPod = (resources: object, containerResources = {}) =>
       post(`${v1}/pods`, {
         metadata: { generateName: 'p-' },
         spec: { resources, containers: [{ ...container, resources: containerResources }] },
       });
     const limits = { cpu: '600m', memory: '1Gi' };
-    t.match((await create({ limits })).json, {
+    t.match((await createPod({ limits })).json, {
       spec: { resources: { requests: limits } },
       status: { qosClass: 'Guaranteed' },
     });
-    t.match((await create({ requests: limits })).at('message'), 'used: requests.cpu=600m');
+    t.match((await createPod({ requests: limits })).at('message'), 'used: requests.cpu=600m');
     t.match(
-      (await create({ requests: { cpu: '1m' } }, { limits })).at('message'),
+      (await createPod({ requests: { cpu: '1m' } }, { limits })).at('message'),
       'container requests of 600m',
     );
   });

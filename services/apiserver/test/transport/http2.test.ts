@@ -58,7 +58,7 @@ t.test('HTTP/2', async (t) => {
   const client = connect(url, { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem });
   t.teardown(() => client.destroy());
   const configMaps = '/api/v1/namespaces/default/configmaps';
-  const create = (name: string, data: object = {}) =>
+  const createConfigMap = (name: string, data: object = {}) =>
     sendRequest(
       client,
       { ':method': 'POST', ':path': configMaps, 'content-type': 'application/json' },
@@ -66,7 +66,7 @@ t.test('HTTP/2', async (t) => {
     );
 
   t.test('100 concurrent requests succeed', async (t) => {
-    const responses = await Promise.all(Array.from({ length: 100 }, (_, index) => create(`many-${index}`)));
+    const responses = await Promise.all(Array.from({ length: 100 }, (_, index) => createConfigMap(`many-${index}`)));
     t.strictSame(new Set(responses.map(({ head }) => head[':status'])), new Set([201]));
     const { head, bytes } = await sendRequest(client, { ':path': configMaps });
     t.match(head, { ':status': 200, 'content-type': 'application/json', 'content-length': bytes.length });
@@ -77,7 +77,7 @@ t.test('HTTP/2', async (t) => {
   t.test('a watch shares its connection with other requests', async (t) => {
     const watch = client.request({ ':path': `${configMaps}?watch=1&fieldSelector=metadata.name%3Dseen` });
     await once(watch, 'response');
-    t.equal((await create('seen')).head[':status'], 201);
+    t.equal((await createConfigMap('seen')).head[':status'], 201);
     const [event] = await once(watch, 'data');
     t.match(JSON.parse(event), { type: 'ADDED', object: { metadata: { name: 'seen' } } });
     watch.close();
@@ -97,7 +97,7 @@ t.test('HTTP/2', async (t) => {
     t.strictSame(await frameTypes(socket, '/openapi/v2', String(etag)), [1]);
     const missing = { ':method': 'POST', ':path': '/nothing' };
     t.equal((await sendRequest(client, missing, 'x'.repeat(500_000))).head[':status'], 404);
-    await create('large', { text: 'x'.repeat(500_000) });
+    await createConfigMap('large', { text: 'x'.repeat(500_000) });
     const zipped = await sendRequest(client, { ':path': `${configMaps}/large`, 'accept-encoding': 'gzip' });
     t.equal(zipped.head['content-encoding'], 'gzip');
     t.match(JSON.parse(gunzipSync(zipped.bytes).toString()), { metadata: { name: 'large' } });
@@ -169,7 +169,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   const configMaps = '/api/v1/namespaces/default/configmaps';
   const json = { 'content-type': 'application/json' };
   const watch = client.request({ ':path': `${configMaps}?watch=1` });
-  const create = client.request({ ':method': 'POST', ':path': configMaps, ...json, expect: '100-continue' });
+  const http2Create = client.request({ ':method': 'POST', ':path': configMaps, ...json, expect: '100-continue' });
   const agent = new Agent({ keepAlive: true });
   const http1Request = (path: string, options: RequestOptions) =>
     request(`${url}${path}`, { ...tls, agent, ...options });
@@ -183,7 +183,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   const [[events]] = await Promise.all([
     once(http1Watch, 'response'),
     once(watch, 'response'),
-    once(create, 'continue'),
+    once(http2Create, 'continue'),
     once(http1Create, 'continue'),
   ]);
 
@@ -200,12 +200,12 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
     }),
   );
   t.equal(watch.rstCode, 0);
-  const responses = Promise.all([once(create, 'response'), once(http1Create, 'response')]);
-  create.end(JSON.stringify({ metadata: { name: 'a' } }));
+  const responses = Promise.all([once(http2Create, 'response'), once(http1Create, 'response')]);
+  http2Create.end(JSON.stringify({ metadata: { name: 'a' } }));
   http1Create.end(JSON.stringify({ metadata: { name: 'b' } }));
   const [[head], [response]] = await responses;
   t.strictSame([head[':status'], response.statusCode], [201, 201]);
-  create.resume();
+  http2Create.resume();
   response.resume();
   await stopped;
 });

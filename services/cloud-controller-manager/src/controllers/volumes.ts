@@ -61,7 +61,7 @@ async function ensureStorageClass(
   { driver, storageClassName }: Disks,
   callContext: CallContext,
 ): Promise<undefined> {
-  const create = async <T extends KubeObject>(kind: KindInfo, object: T) => {
+  const createIfMissing = async <T extends KubeObject>(kind: KindInfo, object: T) => {
     try {
       await client.for<T>(kind).create(object, callContext);
     } catch (error) {
@@ -69,7 +69,7 @@ async function ensureStorageClass(
     }
   };
   const apiVersion = 'storage.k8s.io/v1';
-  await create<CSIDriver>(csiDriverKind, {
+  await createIfMissing<CSIDriver>(csiDriverKind, {
     apiVersion,
     kind: 'CSIDriver',
     metadata: { name: driver },
@@ -77,7 +77,7 @@ async function ensureStorageClass(
     // is running. The guard kills the pod when its disk is detached by force.
     spec: { attachRequired: true, requiresRepublish: true, fsGroupPolicy: 'File' },
   });
-  await create<StorageClass>(storageClassKind, {
+  await createIfMissing<StorageClass>(storageClassKind, {
     apiVersion,
     kind: 'StorageClass',
     metadata: { name: storageClassName },

@@ -69,7 +69,7 @@ export class WatchSession {
   }
 
   handle(request: WatchRequest): void {
-    if (request.create !== undefined) this.#create(request.create);
+    if (request.create !== undefined) this.#createWatch(request.create);
     else if (request.cancel !== undefined) this.#cancel(request.cancel.watchId);
     else if (request.progress !== undefined) this.#requestProgress();
   }
@@ -80,7 +80,7 @@ export class WatchSession {
     this.#progress = undefined;
   }
 
-  #create(request: CreateRequest): void {
+  #createWatch(request: CreateRequest): void {
     const id = request.watchId === 0 ? this.#allocateId() : request.watchId;
     if (this.#watches.has(id)) {
       this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');

@@ -144,7 +144,7 @@ export class HollowNodes {
   async #register(spec: HollowNodeSpec): Promise<void> {
     const { wheel, world } = this.#options;
     const succeeded = await this.#try(spec.name, async () => {
-      await this.#create(spec);
+      await this.#createNode(spec);
       await this.#renewLease(await this.#writeStatus(spec.name));
     });
     if (!succeeded) {
@@ -185,7 +185,7 @@ export class HollowNodes {
     if (!succeeded) wheel.schedule(retryMs, () => this.#enqueue(() => this.#reportStatus(name)));
   }
 
-  async #create({ name, podCidr }: HollowNodeSpec): Promise<void> {
+  async #createNode({ name, podCidr }: HollowNodeSpec): Promise<void> {
     const { client, tainted, onlyNode } = this.#options;
     const type: Record<string, string> = onlyNode === undefined ? { type: 'hollow' } : {};
     const labels = { ...type, ...nodeLabels(name, { os: 'linux', architecture: 'amd64' }) };

@@ -172,7 +172,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   /* ------------------------------------------------------------ containers */
 
   /** Returns the container's id. */
-  async create(podSandboxId: string, config: ContainerConfig): Promise<string> {
+  async createContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const { world } = this.#options;
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     await world.disk.makeDirectory(this.directory(id));

@@ -30,7 +30,7 @@ import { writeOciLayout } from './oci-layout.js';
 import { skipCgroupTests } from './without-cgroups.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createPod = TestPod.create;
 
 /** Lists the processes, network interfaces, mounts and cgroups that a node has created on the host. */
 function hostResourcesOf(directory: string) {
@@ -104,14 +104,14 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         { files: { 'app/file': 'new\n', 'app/.wh.removed': '', '.wh.gone': '', 'tmp/run/.keep': '' } },
       ],
     });
-    const pod = create(node, 'oci', {
+    const pod = createPod(node, 'oci', {
       ...neverRestart,
       containers: [{ name: 'main', image: 'docker.io/lab/tool:1.2' }],
     });
     const text = await pod.output();
     t.equal(text, 'new\nkept\n/app:\nfile\nkept\nimage /app\n0\nx\n');
     t.ok(pod.events().some((event) => event.endsWith('already present on machine')));
-    const unknownTagPod = create(node, 'oci-tag', {
+    const unknownTagPod = createPod(node, 'oci-tag', {
       ...neverRestart,
       containers: [{ name: 'main', image: 'lab/tool:9' }],
     });
@@ -196,7 +196,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         runtime.StartContainer = realStartContainer;
       });
       const volumeMounts = [{ name: 'data', mountPath: '/in', subPath: 'part' }];
-      const pod = create(node, 'race', {
+      const pod = createPod(node, 'race', {
         restartPolicy: 'OnFailure',
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [script('ls /in; echo end', { volumeMounts })],
@@ -212,7 +212,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test('a mountPath is resolved inside the container, also with links and ..', async (t) => {
     const up = '/..'.repeat(20);
     const createPodWithMounts = (name: string, ...volumeMounts: { mountPath: string; subPath?: string }[]) =>
-      create(node, name, {
+      createPod(node, name, {
         ...neverRestart,
         volumes: [
           {
@@ -252,7 +252,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     ];
     const data = { name: 'data', mountPath: '/data' };
     const links = targets.map((target, index) => `ln -s /proc/self/${target}${outside} /data/${index}`);
-    const pod = create(node, 'magic-links', {
+    const pod = createPod(node, 'magic-links', {
       ...neverRestart,
       hostPID: true,
       volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
@@ -275,7 +275,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       const inspection =
         'ls -A /proc/1/root /proc/1/root/.. /proc/1/fd | grep -c "^[^/]"; readlink /proc/1/exe; grep CapPrm /proc/1/status';
       const securityContext = { capabilities: { add: ['SYS_PTRACE'] } };
-      const pod = create(node, 'process-one', {
+      const pod = createPod(node, 'process-one', {
         ...neverRestart,
         shareProcessNamespace: true,
         containers: [script(inspection, { securityContext })],
@@ -288,8 +288,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a restarted kubelet finds running containers, and reports exits that it missed',
     async (t) => {
-      const runningPod = create(node, 'lives', { containers: [script('echo up; exec sleep 300')] });
-      const exitingPod = create(node, 'ends', {
+      const runningPod = createPod(node, 'lives', { containers: [script('echo up; exec sleep 300')] });
+      const exitingPod = createPod(node, 'ends', {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
@@ -320,7 +320,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   );
 
   await t.test('a container that an earlier kubelet did not record is killed, not duplicated', async (t) => {
-    const pod = create(node, 'begun', { containers: [script('exec sleep 300')] });
+    const pod = createPod(node, 'begun', { containers: [script('exec sleep 300')] });
     await pod.ready();
     const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
     const init = await recordedProcess(world, `${folder}/init`);
@@ -352,7 +352,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a pod whose pause process was killed gets new namespaces, and keeps its address',
     async (t) => {
-      const pod = create(node, 'paused', { containers: [script('echo up; exec sleep 300')] });
+      const pod = createPod(node, 'paused', { containers: [script('echo up; exec sleep 300')] });
       await pod.ready();
       const ip = pod.pod?.status?.podIP;
       const pause = await recordedProcess(world, `${node.directory}/node/pods/uid-paused/pause`);
@@ -385,7 +385,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a container’s first process can be killed, although it is not a process group leader',
     async (t) => {
-      await create(node, 'first', { ...neverRestart, containers: [script('exec sleep 300')] }).ready();
+      await createPod(node, 'first', { ...neverRestart, containers: [script('exec sleep 300')] }).ready();
       const init = await recordedProcess(
         world,
         `${node.directory}/node/pods/uid-first/containers/main_0/init`,
@@ -396,7 +396,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   );
 
   await t.test('a container keeps running when the kubelet restarts with another OCI runtime', async (t) => {
-    const pod = create(node, 'stays', { containers: [script('exec sleep 300')] });
+    const pod = createPod(node, 'stays', { containers: [script('exec sleep 300')] });
     await pod.ready();
     await node.restart((await findOciRuntimes(world))[0]?.name);
     t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
@@ -404,7 +404,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   });
 
   await t.test('a pod from an older kubelab without OCI bundles is restarted immediately', async (t) => {
-    const pod = create(node, 'earlier', { containers: [script('exec sleep 300')] });
+    const pod = createPod(node, 'earlier', { containers: [script('exec sleep 300')] });
     await pod.ready();
     const folder = `${node.directory}/node/pods/uid-earlier`;
     const oldProcesses = await Promise.all(

@@ -4,7 +4,7 @@ import type { Behaviour } from './behaviour.js';
 import { script, TestPod, uniqueName, world } from './harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createTestPod = TestPod.create;
 
 /**
  * Tests of what the node provides to a pod: memory-backed volumes, hostnames, pod logs under /var/log, and a
@@ -17,7 +17,7 @@ export const nodeFacilities: readonly Behaviour[] = [
     run: async (node) => {
       const prefix = uniqueName('sized');
       const createPod = (name: string, emptyDir: object, limits: Record<string, string>) =>
-        create(node, `${prefix}-${name}`, {
+        createTestPod(node, `${prefix}-${name}`, {
           ...neverRestart,
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
           volumes: [{ name: 'data', emptyDir: { medium: 'Memory', ...emptyDir } }],
@@ -44,7 +44,7 @@ export const nodeFacilities: readonly Behaviour[] = [
     not: { process: 'only the HOSTNAME variable is set' },
     run: async (node) => {
       const createPod = (name: string, spec: object) =>
-        create(node, name, {
+        createTestPod(node, name, {
           ...neverRestart,
           subdomain: 'db',
           containers: [script('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
@@ -63,7 +63,7 @@ export const nodeFacilities: readonly Behaviour[] = [
     name: 'hostPath /var/log, /var/log/pods and /var/log/containers show the logs of the node’s pods',
     not: { process: 'only in arguments that begin with the mount path' },
     run: async (node) => {
-      const talker = create(node, 'talker', { containers: [script('echo collect me; exec sleep 300')] });
+      const talker = createTestPod(node, 'talker', { containers: [script('echo collect me; exec sleep 300')] });
       const logFiles = [
         '/host/pods/default_talker_uid-talker/main/0.log',
         '/var/log/pods/default_talker_*/main/0.log',
@@ -79,7 +79,7 @@ export const nodeFacilities: readonly Behaviour[] = [
         mountPath,
         path,
       }));
-      const collector = create(node, 'collector', {
+      const collector = createTestPod(node, 'collector', {
         volumes: mounts.map(({ name, path }) => ({ name, hostPath: { path, type: 'Directory' } })),
         containers: [
           script('exec sleep 300', {
@@ -102,7 +102,7 @@ export const nodeFacilities: readonly Behaviour[] = [
   {
     name: 'an ephemeral container sees the processes of its targetContainerName',
     run: async (node) => {
-      const pod = create(node, 'debugged', { containers: [script('echo up; exec sleep 7654')] });
+      const pod = createTestPod(node, 'debugged', { containers: [script('echo up; exec sleep 7654')] });
       await pod.untilLogged('up');
       // A minimal Debian has no ps.
       const listProcessesScript = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;

@@ -190,7 +190,7 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
     await rm(socketDirectory, { recursive: true });
   });
   await runtime.RunPodSandbox(pod);
-  const create = (image: string, securityContext: object) => {
+  const createContainer = (image: string, securityContext: object) => {
     const containerSpec = { name: 'c', image, securityContext };
     const spec = { containers: [containerSpec] };
     const linux = linuxContainer(
@@ -199,9 +199,9 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
     );
     return runtime.CreateContainer('u', { ...container, image, linux });
   };
-  for (const image of Object.keys(images)) await create(image, { runAsGroup: 5 });
-  await create('named', { runAsUser: 9, runAsGroup: 5 });
-  await create('named', {});
+  for (const image of Object.keys(images)) await createContainer(image, { runAsGroup: 5 });
+  await createContainer('named', { runAsUser: 9, runAsGroup: 5 });
+  await createContainer('named', {});
   t.strictSame(users, [
     [7, 5],
     ['web', 5],

@@ -17,7 +17,7 @@ import { indexOf, isIndexed, replacesOnlyFailed } from './job-policy.js';
 const prefixLengthMax = 58;
 
 export interface PodPlan {
-  readonly create?: readonly Pod[];
+  readonly podsToCreate?: readonly Pod[];
   readonly remove?: readonly Pod[];
   /** Time until further pods are to be created. */
   readonly againInMs?: number;
@@ -46,12 +46,12 @@ export function planPods(
   const missing = Math.min(desiredCount - busy.length, burstMax);
   if (missing <= 0 || remove.length > 0) return { remove };
   if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { againInMs: backoffEndMs - nowMs };
-  if (!isIndexed(job.spec)) return { create: Array.from({ length: missing }, () => newPod(job)) };
+  if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missing }, () => newPod(job)) };
   const indexes = pendingIndexes(job, counted, busy, missing);
   const waitMs = (index: number) => indexBackoffEndMs(counted.retried.get(index)) - nowMs;
   const due = indexes.filter((index) => waitMs(index) <= 0);
   if (due.length === 0 && indexes.length > 0) return { againInMs: Math.min(...indexes.map(waitMs)) };
-  return { create: due.map((index) => newPod(job, index, counted.retried.get(index))) };
+  return { podsToCreate: due.map((index) => newPod(job, index, counted.retried.get(index))) };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */

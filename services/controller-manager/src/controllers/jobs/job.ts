@@ -222,12 +222,12 @@ class JobManager {
 
   async #applyPlan(
     job: Job,
-    { create = [], remove = [] }: PodPlan,
+    { podsToCreate = [], remove = [] }: PodPlan,
     callContext: CallContext,
   ): Promise<{ created: number; failure?: ApiError | undefined }> {
     const context = this.#context;
     const key = keyOf(job);
-    let created = create.length;
+    let created = podsToCreate.length;
     if (created + remove.length === 0) return { created };
     // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
     const toDelete = remove
@@ -239,7 +239,7 @@ class JobManager {
       this.#expectations.deleted(key, uid),
     );
     const notCreated = await slowStart(
-      create,
+      podsToCreate,
       callContext,
       (pod, podCall) => createPod(context, job, pod, podCall),
       () => {

@@ -17,9 +17,9 @@ const rootCaDescription =
   'the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of ' +
   'Kubernetes clusters.';
 
-async function ignoreExpectedErrors(create: Promise<unknown>): Promise<undefined> {
+async function ignoreExpectedErrors(createRequest: Promise<unknown>): Promise<undefined> {
   try {
-    await create;
+    await createRequest;
   } catch (error) {
     const expected =
       error instanceof ApiError &&

@@ -82,7 +82,7 @@ interface DaemonNode {
 
 export interface DaemonPlan {
   /** The names of the nodes on which to create a pod. */
-  readonly create: readonly string[];
+  readonly nodesNeedingPod: readonly string[];
   readonly remove: readonly Pod[];
 }
 
@@ -139,7 +139,7 @@ function surgeMaxOf(set: DaemonSet, desired: number): number {
 /** Plans one pod per eligible node. `ended` are pods that must be deleted before they can be replaced. */
 export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly ended: readonly Pod[] } {
   const surges = surgeMaxOf(daemons.set, 1) > 0;
-  const create: string[] = [];
+  const nodesNeedingPod: string[] = [];
   const remove = [...daemons.stranded];
   const ended: Pod[] = [];
   for (const { name, shouldRun, mayStay, pods } of daemons.nodes) {
@@ -151,10 +151,10 @@ export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly en
     ended.push(...staying.filter(isFinished));
     const activePods = staying.filter(isActive);
     // Without a surge, a terminating pod still occupies its node.
-    if (shouldRun && (surges ? staying : pods).length === 0) create.push(name);
+    if (shouldRun && (surges ? staying : pods).length === 0) nodesNeedingPod.push(name);
     remove.push(...(surges ? surplusOfSurge(daemons, activePods) : activePods.slice(1)));
   }
-  return { create, remove, ended };
+  return { nodesNeedingPod, remove, ended };
 }
 
 /**
@@ -171,7 +171,7 @@ function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, activePods: 
 /** Plans the next steps of a rolling update. Call it if `planDaemons` leaves nothing to do. */
 export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonSetState): DaemonPlan {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
-  if (type === 'OnDelete') return { create: [], remove: [] };
+  if (type === 'OnDelete') return { nodesNeedingPod: [], remove: [] };
   const desired = nodes.filter(({ shouldRun }) => shouldRun).length;
   const states = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
   const hasAvailablePod = ({ pods }: DaemonNode) => pods.some(isAvailable);
@@ -186,13 +186,13 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   if (surgeMax === 0) {
     const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desired, Math.ceil);
     const room = Math.max(limit, Math.min(1, desired)) - (states.length - availableCount);
-    return { create: [], remove: choose(outdated, room).flatMap(({ pods }) => pods) };
+    return { nodesNeedingPod: [], remove: choose(outdated, room).flatMap(({ pods }) => pods) };
   }
   const surging = states.filter(({ pods }) => pods.length > 1).length;
   const eligible = outdated.filter(({ shouldRun }) => shouldRun);
   const misplaced = outdated.filter(({ shouldRun }) => !shouldRun);
   return {
-    create: choose(eligible, surgeMax - surging).map(({ name }) => name),
+    nodesNeedingPod: choose(eligible, surgeMax - surging).map(({ name }) => name),
     remove: choose(misplaced, availableCount - desired).flatMap(({ pods }) => pods),
   };
 }

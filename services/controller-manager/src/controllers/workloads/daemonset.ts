@@ -127,14 +127,14 @@ class DaemonManager {
   }
 
   #plan(key: string, daemons: DaemonSetState, callContext: CallContext): DaemonPlan {
-    const { create, remove, ended } = planDaemons(daemons);
+    const { nodesNeedingPod, remove, ended } = planDaemons(daemons);
     const due = ended.filter(
       (pod) => pod.status?.phase !== 'Failed' || !this.#isBackingOff(key, daemons.set, pod),
     );
     for (const pod of due)
       this.#context.events.record(daemons.set, { trace: callContext.trace, ...finishedEvent(pod) });
-    if (create.length + remove.length + due.length === 0) return planDaemonUpdate(daemons);
-    return { create, remove: [...remove, ...due] };
+    if (nodesNeedingPod.length + remove.length + due.length === 0) return planDaemonUpdate(daemons);
+    return { nodesNeedingPod, remove: [...remove, ...due] };
   }
 
   async #manage(
@@ -147,7 +147,7 @@ class DaemonManager {
     const { set } = daemons;
     const plan = this.#plan(key, daemons, callContext);
     const toDelete = plan.remove.slice(0, burstMax);
-    const create = plan.create.slice(0, burstMax);
+    const create = plan.nodesNeedingPod.slice(0, burstMax);
     if (toDelete.length + create.length === 0) return undefined;
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
     this.#expectations.expect(key, create.length, uids, context.world.clock.monotonicMs());

@@ -263,7 +263,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
     const refusal = refusalOfContainer(config);
     if (refusal !== undefined) throw new RuntimeError(refusal, { reason: 'CreateContainerError' });
-    return this.#inventory.create(podSandboxId, config);
+    return this.#inventory.createContainer(podSandboxId, config);
   }
 
   StartContainer(containerId: string): Promise<void> {

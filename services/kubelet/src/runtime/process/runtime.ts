@@ -171,7 +171,7 @@ export class ProcessRuntime implements ContainerRuntime {
     if (refusal !== undefined) throw new RuntimeError(refusal, { reason: 'CreateContainerError' });
     const directory = this.#inventory.directory(`${podSandboxId}_${config.name}_${config.attempt}`);
     const mounts = await copyImageVolumes(config.mounts, this.#images, directory);
-    return this.#inventory.create(podSandboxId, { ...config, mounts });
+    return this.#inventory.createContainer(podSandboxId, { ...config, mounts });
   }
 
   StartContainer(containerId: string): Promise<void> {

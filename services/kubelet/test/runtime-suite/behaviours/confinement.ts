@@ -4,7 +4,7 @@ import type { Behaviour } from '../behaviour.js';
 import { script, TestPod, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createPod = TestPod.create;
 const strictProfile = {
   securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
 };
@@ -17,7 +17,7 @@ export const confinement: readonly Behaviour[] = [
       process: /hostUsers: false requires a user namespace/,
       cri: /hostUsers: false is not supported/,
     },
-    createRejectedPod: (node, name) => create(node, name, { hostUsers: false, containers: [script('true')] }),
+    createRejectedPod: (node, name) => createPod(node, name, { hostUsers: false, containers: [script('true')] }),
     run: async (node) => {
       const inspection = [
         'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
@@ -25,7 +25,7 @@ export const confinement: readonly Behaviour[] = [
         'echo complete; exec sleep 300',
       ];
       const withUserNamespace = (name: string) =>
-        create(node, name, {
+        createPod(node, name, {
           hostUsers: false,
           volumes: [{ name: 'data', emptyDir: {} }],
           containers: [
@@ -59,7 +59,7 @@ export const confinement: readonly Behaviour[] = [
         securityContext: { seccompProfile: { type }, capabilities: { add: [...addedCapabilities] } },
       });
       const runCheckScript = (name: string, type: string, addedCapabilities: readonly string[]) =>
-        create(node, name, {
+        createPod(node, name, {
           ...neverRestart,
           containers: [script(inspection, withSeccomp(type, addedCapabilities))],
         }).output();
@@ -71,7 +71,7 @@ export const confinement: readonly Behaviour[] = [
       assert.match(filtered, /Seccomp:\s+2/);
       assert.doesNotMatch(filtered, /unshared/);
       assert.match(admin, /Seccomp:\s+2[\s\S]*unshared/);
-      const execPod = create(node, 'served', {
+      const execPod = createPod(node, 'served', {
         containers: [script('exec sleep 300', withSeccomp('RuntimeDefault', []))],
       });
       await execPod.ready();
@@ -85,7 +85,7 @@ export const confinement: readonly Behaviour[] = [
     run: async (node) => {
       const securityContext = { seccompProfile: { type: 'RuntimeDefault' } };
       const command = ['perl', '-e', 'syscall(999); print $! + 0'];
-      const pod = create(node, 'unknown-call', {
+      const pod = createPod(node, 'unknown-call', {
         ...neverRestart,
         containers: [{ name: 'main', command, securityContext }],
       });
@@ -96,7 +96,7 @@ export const confinement: readonly Behaviour[] = [
   {
     name: 'a Localhost seccomp profile is loaded from the node’s file',
     rejectedBy: { process: /seccomp profile "strict.json" is not supported/ },
-    createRejectedPod: (node, name) => create(node, name, { containers: [script('true', strictProfile)] }),
+    createRejectedPod: (node, name) => createPod(node, name, { containers: [script('true', strictProfile)] }),
     run: async (node) => {
       // Makes mkdir fail with errno 30 (EROFS).
       const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
@@ -104,7 +104,7 @@ export const confinement: readonly Behaviour[] = [
       await world.disk.makeDirectory(`${node.directory}/node/seccomp`);
       await world.disk.writeFileAtomic(`${node.directory}/node/seccomp/strict.json`, JSON.stringify(profile));
       const mkdirContainer = script('mkdir /tmp/new 2>&1; echo "code $?"', strictProfile);
-      const pod = create(node, 'strict', { ...neverRestart, containers: [mkdirContainer] });
+      const pod = createPod(node, 'strict', { ...neverRestart, containers: [mkdirContainer] });
       assert.match(await pod.output(), /Read-only file system[\s\S]*code 1/);
     },
   },

@@ -4,7 +4,7 @@ import type { Behaviour } from '../behaviour.js';
 import { type TestNode, script, TestPod, textOf, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createPod = TestPod.create;
 
 function put(node: TestNode, kind: 'configmaps' | 'secrets', name: string, values: Record<string, string>): void {
   const object: KubeObject & { data: Record<string, string> } = {
@@ -27,7 +27,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     name: 'command and args replace those of the image, whose environment stays',
     run: async (node) => {
       const createGreetingPod = (name: string, overrides: object) =>
-        create(node, name, { ...neverRestart, containers: [{ name: 'main', image: 'greeting', ...overrides }] });
+        createPod(node, name, { ...neverRestart, containers: [{ name: 'main', image: 'greeting', ...overrides }] });
       const args = createGreetingPod('args', {
         args: ['a b', '$(X)', '$$(X)'],
         env: [{ name: 'X', value: 'one' }],
@@ -45,7 +45,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       put(node, 'configmaps', 'colours', { sky: 'blue' });
       put(node, 'secrets', 'keys', { key: 's3cret' });
-      const pod = create(node, 'env', {
+      const pod = createPod(node, 'env', {
         ...neverRestart,
         hostname: 'box',
         serviceAccountName: 'default',
@@ -88,7 +88,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     name: 'emptyDir: shared by the pod’s containers, kept when they restart, deleted with the pod',
     run: async (node) => {
       const mounted = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
-      const pod = create(node, 'empty-dir', {
+      const pod = createPod(node, 'empty-dir', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           { ...script('echo written >file; exec sleep 60', mounted), name: 'writer' },
@@ -110,7 +110,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'emptyDir of medium Memory: a tmpfs, deleted when the pod has ended',
     run: async (node) => {
-      const pod = create(node, uniqueName('in-memory'), {
+      const pod = createPod(node, uniqueName('in-memory'), {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: { medium: 'Memory' } }],
         containers: [
@@ -133,7 +133,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       put(node, 'configmaps', 'files', { 'a.conf': 'alpha' });
       put(node, 'secrets', 'hidden', { word: 'hush' });
       const fieldRef = { fieldPath: 'metadata.labels' };
-      const pod = create(
+      const pod = createPod(
         node,
         'volumes',
         {
@@ -174,7 +174,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       const host = `${node.directory}/host`;
       await world.disk.makeDirectory(`${host}/below/deep`);
       await world.disk.writeFileAtomic(`${host}/below/deep/file`, 'from the host');
-      const pod = create(node, 'host-path', {
+      const pod = createPod(node, 'host-path', {
         ...neverRestart,
         volumes: [{ name: 'host', hostPath: { path: host, type: 'Directory' } }],
         containers: [
@@ -198,7 +198,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       const secret = `${node.directory}/not-the-pods`;
       await world.disk.makeDirectory(secret);
       const mount = { name: 'data', mountPath: '/data' };
-      const pod = create(node, 'sub-path-link', {
+      const pod = createPod(node, 'sub-path-link', {
         volumes: [{ name: 'data', emptyDir: {} }],
         initContainers: [
           { name: 'leaves', command: ['ln', '-s', secret, '/data/out'], volumeMounts: [mount] },
@@ -228,7 +228,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     name: 'mounted paths work everywhere, also within scripts and programs',
     not: { process: 'only in arguments that begin with a mount path; KUBELAB_MOUNTS lists all mounts' },
     run: async (node) => {
-      const pod = create(node, 'mounted', {
+      const pod = createPod(node, 'mounted', {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
@@ -244,7 +244,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     name: 'readOnly mounts cannot be written to',
     not: { process: 'a mount is only another path to the same directory' },
     run: async (node) => {
-      const pod = create(node, 'read-only', {
+      const pod = createPod(node, 'read-only', {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
@@ -259,7 +259,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'the log contains all of stdout and stderr, also after the container has ended',
     run: async (node) => {
-      const pod = create(node, 'logs', {
+      const pod = createPod(node, 'logs', {
         ...neverRestart,
         containers: [script('for n in 1 2 3; do echo out $n; echo err $n >&2; done; printf last')],
       });
@@ -270,7 +270,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.equal(await linesOfStream('out'), 'out 1,out 2,out 3');
       assert.equal(await linesOfStream('err'), 'err 1,err 2,err 3');
       assert.match(await pod.output(), /last/);
-      const again = create(node, 'logs-again', {
+      const again = createPod(node, 'logs-again', {
         ...neverRestart,
         containers: [script('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four')],
       });
@@ -280,7 +280,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'exec: input, both outputs, exit code, environment, working directory',
     run: async (node) => {
-      const pod = create(node, 'exec', {
+      const pod = createPod(node, 'exec', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           script('exec sleep 60', {
@@ -312,7 +312,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'exec at a terminal',
     run: async (node) => {
-      const pod = create(node, 'exec-tty', { containers: [script('exec sleep 60')] });
+      const pod = createPod(node, 'exec-tty', { containers: [script('exec sleep 60')] });
       await pod.ready();
       const session = await pod.talk(
         [
@@ -339,7 +339,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'attach: the container’s input and output; stdinOnce closes the input after the first client',
     run: async (node) => {
-      const pod = create(node, 'attach', {
+      const pod = createPod(node, 'attach', {
         ...neverRestart,
         containers: [
           script('while read line; do echo "<$line>"; done; echo end', { stdin: true, stdinOnce: true }),
@@ -357,7 +357,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'a container at a terminal (tty)',
     run: async (node) => {
-      const pod = create(node, 'tty', {
+      const pod = createPod(node, 'tty', {
         ...neverRestart,
         containers: [script('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true })],
       });

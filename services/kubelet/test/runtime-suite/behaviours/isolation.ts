@@ -5,7 +5,7 @@ import type { Behaviour } from '../behaviour.js';
 import { type TestNode, script, TestPod, textOf, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createPod = TestPod.create;
 const sharedNamespacesReason = 'pods share the host’s namespaces';
 const kubeletUserReason = 'everything runs as the kubelet’s user';
 const serverScript = (response: string, listenArgs = '') =>
@@ -45,7 +45,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'two pods listen on the same port, each at its own address',
     run: async (node) => {
       const pods = ['first', 'second'].map((name) =>
-        create(node, `port-${name}`, {
+        createPod(node, `port-${name}`, {
           containers: [{ name: 'main', image: 'node', args: ['-e', serverScript(name)] }],
         }),
       );
@@ -58,12 +58,12 @@ export const isolation: readonly Behaviour[] = [
   {
     name: 'pods reach each other at their addresses',
     run: async (node) => {
-      const server = create(node, 'server', {
+      const server = createPod(node, 'server', {
         containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('hello')] }],
       });
       await server.ready();
       const clientScript = `const go = () => require('node:http').get('http://${server.pod?.status?.podIP}:8080', (r) => r.pipe(process.stdout)).on('error', () => setTimeout(go, 50)); go()`;
-      const client = create(node, 'client', {
+      const client = createPod(node, 'client', {
         ...neverRestart,
         containers: [{ name: 'main', image: 'node', args: ['-e', clientScript] }],
       });
@@ -76,7 +76,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const clientScript =
         "const go = () => require('node:http').get('http://127.0.0.1:8080', (r) => r.on('data', (d) => console.log(String(d)))).on('error', () => setTimeout(go, 50)); go()";
-      const pod = create(node, 'localhost', {
+      const pod = createPod(node, 'localhost', {
         containers: [
           { name: 'server', image: 'node', args: ['-e', serverScript('inside', ", '127.0.0.1'")] },
           { name: 'main', image: 'node', args: ['-e', `${clientScript}; setInterval(() => {}, 1000)`] },
@@ -89,7 +89,7 @@ export const isolation: readonly Behaviour[] = [
   {
     name: 'port-forward to a server that listens on all addresses',
     run: async (node) => {
-      const pod = create(node, 'forward', {
+      const pod = createPod(node, 'forward', {
         containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('forwarded')] }],
       });
       await pod.ready();
@@ -101,7 +101,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'port-forward to a server that only listens on localhost',
     not: { process: 'pods have no loopback interface of their own' },
     run: async (node) => {
-      const pod = create(node, 'forward-inside', {
+      const pod = createPod(node, 'forward-inside', {
         containers: [
           {
             name: 'main',
@@ -121,7 +121,7 @@ export const isolation: readonly Behaviour[] = [
   {
     name: 'hostNetwork: the node’s address and interfaces',
     run: async (node) => {
-      const pod = create(node, 'host-network', {
+      const pod = createPod(node, 'host-network', {
         hostNetwork: true,
         containers: [script('ls /sys/class/net; echo .; exec sleep 60')],
       });
@@ -134,7 +134,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'a pod has its own interface with its address, and sees no other',
     not: { process: sharedNamespacesReason },
     run: async (node) => {
-      const pod = create(node, 'interfaces', {
+      const pod = createPod(node, 'interfaces', {
         ...neverRestart,
         containers: [script('ls /sys/class/net; ip -4 -o addr show eth0')],
       });
@@ -149,7 +149,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'hostname, /etc/hosts with hostAliases, /etc/resolv.conf with dnsConfig',
     not: { process: 'only the HOSTNAME variable is set; the files are the host’s' },
     run: async (node) => {
-      const pod = create(node, 'named', {
+      const pod = createPod(node, 'named', {
         ...neverRestart,
         hostname: 'box',
         subdomain: 'lab',
@@ -173,7 +173,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'a pid namespace for each container',
     not: { process: sharedNamespacesReason },
     run: async (node) => {
-      const pod = create(node, 'pids', {
+      const pod = createPod(node, 'pids', {
         ...neverRestart,
         containers: [script('echo $$$$; ls /proc | grep -c "^[0-9]"')],
       });
@@ -186,9 +186,9 @@ export const isolation: readonly Behaviour[] = [
     name: 'shareProcessNamespace: containers see each other, orphans are reaped',
     rejectedBy: { process: /shareProcessNamespace requires a PID namespace/ },
     createRejectedPod: (node, name) =>
-      create(node, name, { shareProcessNamespace: true, containers: [script('true')] }),
+      createPod(node, name, { shareProcessNamespace: true, containers: [script('true')] }),
     run: async (node) => {
-      const pod = create(node, 'shared-pids', {
+      const pod = createPod(node, 'shared-pids', {
         shareProcessNamespace: true,
         containers: [
           { ...script('exec sleep 4242'), name: 'other' },
@@ -204,7 +204,7 @@ export const isolation: readonly Behaviour[] = [
   {
     name: 'hostPID shows the machine’s processes',
     run: async (node) => {
-      const pod = create(node, 'host-pid', {
+      const pod = createPod(node, 'host-pid', {
         ...neverRestart,
         hostPID: true,
         containers: [script('readlink /proc/self/ns/pid')],
@@ -216,7 +216,7 @@ export const isolation: readonly Behaviour[] = [
     name: '/dev/shm belongs to the pod and is shared by its containers',
     not: { process: sharedNamespacesReason },
     run: async (node) => {
-      const pod = create(node, 'shm', {
+      const pod = createPod(node, 'shm', {
         containers: [
           { ...script('echo shared >/dev/shm/isolation; exec sleep 60'), name: 'writer' },
           script(
@@ -234,7 +234,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const text =
         'echo mine >/etc/isolation-kubelab; echo mine >/usr/bin/isolation-kubelab; cat /etc/isolation-kubelab; ls /tmp | grep -vc kubelab; cat /etc/shadow /etc/shadow- /etc/ssl/private/* 2>/dev/null | wc -c';
-      const pod = create(node, 'rootfs', { ...neverRestart, containers: [script(text)] });
+      const pod = createPod(node, 'rootfs', { ...neverRestart, containers: [script(text)] });
       assert.equal(await pod.output(), 'mine\n0\n0\n');
       assert.ok(!(await world.disk.exists('/etc/isolation-kubelab')));
     },
@@ -246,7 +246,7 @@ export const isolation: readonly Behaviour[] = [
       // Character device 1:11 is /dev/kmsg, which any user may open for writing.
       const text = `for at in /node /dev/node /data/node; do
         mknod $at c 1 11 && echo made; (: >$at) 2>/dev/null || echo closed; done; echo >/dev/null`;
-      const pod = create(node, 'devices', {
+      const pod = createPod(node, 'devices', {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
@@ -263,7 +263,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'readOnlyRootFilesystem, with writable volumes',
     not: { process: 'containers use the host’s file system' },
     run: async (node) => {
-      const pod = create(node, uniqueName('read-only-root'), {
+      const pod = createPod(node, uniqueName('read-only-root'), {
         ...neverRestart,
         volumes: [
           { name: 'tmp', emptyDir: {} },
@@ -289,7 +289,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'runAsUser, runAsGroup, supplementalGroups, fsGroup',
     not: { process: kubeletUserReason },
     run: async (node) => {
-      const pod = create(node, 'users', {
+      const pod = createPod(node, 'users', {
         ...neverRestart,
         securityContext: { runAsUser: 1234, runAsGroup: 2345, supplementalGroups: [3456], fsGroup: 4567 },
         volumes: [{ name: 'data', emptyDir: {} }],
@@ -310,7 +310,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'runAsNonRoot refuses an image that runs as root',
     not: { process: kubeletUserReason },
     run: async (node) => {
-      const pod = create(node, 'non-root', {
+      const pod = createPod(node, 'non-root', {
         securityContext: { runAsNonRoot: true },
         containers: [script('true')],
       });
@@ -331,12 +331,12 @@ export const isolation: readonly Behaviour[] = [
       const capabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
-      const defaults = create(node, 'caps-usual', { ...neverRestart, containers: [script(text)] });
-      const none = create(node, 'caps-none', {
+      const defaults = createPod(node, 'caps-usual', { ...neverRestart, containers: [script(text)] });
+      const none = createPod(node, 'caps-none', {
         ...neverRestart,
         containers: [script(text, capabilities([], ['ALL']))],
       });
-      const withOneCapability = create(node, 'caps-one', {
+      const withOneCapability = createPod(node, 'caps-one', {
         ...neverRestart,
         containers: [script(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
       });
@@ -351,9 +351,9 @@ export const isolation: readonly Behaviour[] = [
     name: 'sysctls of the pod’s own namespaces',
     rejectedBy: { process: /sysctl "net.ipv4.ip_unprivileged_port_start" requires a network namespace/ },
     createRejectedPod: (node, name) =>
-      create(node, name, { securityContext: { sysctls }, containers: [script('true')] }),
+      createPod(node, name, { securityContext: { sysctls }, containers: [script('true')] }),
     run: async (node) => {
-      const pod = create(node, 'sysctls', {
+      const pod = createPod(node, 'sysctls', {
         ...neverRestart,
         securityContext: { sysctls },
         containers: [
@@ -368,7 +368,7 @@ export const isolation: readonly Behaviour[] = [
   {
     name: 'usage of CPU and memory is measured',
     run: async (node) => {
-      const pod = create(node, 'usage', {
+      const pod = createPod(node, 'usage', {
         containers: [script('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60')],
       });
       await pod.untilLogged('done');
@@ -390,7 +390,7 @@ export const isolation: readonly Behaviour[] = [
     not: { cri: 'the runtime supports it' },
     rejectedBy: { process: /Bidirectional is not supported/, namespace: /Bidirectional is not supported/ },
     createRejectedPod: (node, name) =>
-      create(node, name, {
+      createPod(node, name, {
         volumes: [{ name: 'host', hostPath: { path: node.directory } }],
         containers: [
           script('true', {
@@ -404,7 +404,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'a pod with SELinux options runs, with a warning',
     run: async (node) => {
       const securityContext = { seLinuxOptions: { level: 's0' } };
-      const pod = create(node, 'selinux', {
+      const pod = createPod(node, 'selinux', {
         restartPolicy: 'Never',
         containers: [script('true', { securityContext })],
       });

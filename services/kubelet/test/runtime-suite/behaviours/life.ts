@@ -3,7 +3,7 @@ import type { Behaviour } from '../behaviour.js';
 import { script, TestPod, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createTestPod = TestPod.create;
 const withDataVolume = { volumes: [{ name: 'data', emptyDir: {} }] };
 /**
  * Mounts the data volume as the working directory, so that scripts can use relative paths. The process
@@ -19,7 +19,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a pod runs, is ready, and has an address of its node’s range',
     run: async (node) => {
-      const pod = create(node, 'runs', { containers: [script('exec sleep 60')] });
+      const pod = createTestPod(node, 'runs', { containers: [script('exec sleep 60')] });
       await pod.ready();
       assert.equal(pod.pod?.status?.phase, 'Running');
       assert.match(
@@ -43,7 +43,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       // containerd records the start time late, so without the sleep a container could finish before its
       // start.
       const pods = codes.map((code) =>
-        create(node, `exits-${code}`, { ...neverRestart, containers: [script(`sleep 0.5; exit ${code}`)] }),
+        createTestPod(node, `exits-${code}`, { ...neverRestart, containers: [script(`sleep 0.5; exit ${code}`)] }),
       );
       for (const [index, pod] of pods.entries()) {
         const { exitCode, reason, startedAt, finishedAt } = await pod.terminated();
@@ -57,7 +57,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'the exit code after a signal is 128 plus the signal’s number',
     run: async (node) => {
-      const pod = create(node, 'signalled', {
+      const pod = createTestPod(node, 'signalled', {
         ...neverRestart,
         containers: [
           script(
@@ -71,7 +71,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'restartPolicy OnFailure: until it succeeds',
     run: async (node) => {
-      const pod = create(node, 'on-failure', {
+      const pod = createTestPod(node, 'on-failure', {
         ...withDataVolume,
         restartPolicy: 'OnFailure',
         containers: [script('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inDataVolume)],
@@ -83,7 +83,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'restartPolicy Always: CrashLoopBackOff; lastState and the previous log show the run before',
     run: async (node) => {
-      const pod = create(node, 'always', { containers: [script('echo run; exit 4')] });
+      const pod = createTestPod(node, 'always', { containers: [script('echo run; exit 4')] });
       await pod.until('waits', () => pod.status()?.state?.waiting?.reason === 'CrashLoopBackOff');
       await pod.until('told', () => pod.events().some((event) => event.startsWith('BackOff')));
       await pod.until('again', () => (pod.status()?.restartCount ?? 0) >= 1);
@@ -96,7 +96,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'init containers run one after the other before all others',
     run: async (node) => {
       const init = (name: string, text: string) => ({ ...script(text, inDataVolume), name });
-      const pod = create(node, 'init', {
+      const pod = createTestPod(node, 'init', {
         ...withDataVolume,
         ...neverRestart,
         initContainers: [
@@ -111,7 +111,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a failed init container delays the pod; with restartPolicy Never the pod fails',
     run: async (node) => {
-      const pod = create(node, 'init-fails', {
+      const pod = createTestPod(node, 'init-fails', {
         ...neverRestart,
         initContainers: [{ ...script('exit 9'), name: 'bad' }],
         containers: [script('echo never')],
@@ -138,7 +138,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
           failureThreshold: 60,
         },
       };
-      const pod = create(node, 'sidecar', {
+      const pod = createTestPod(node, 'sidecar', {
         ...withDataVolume,
         ...neverRestart,
         initContainers: [sidecar],
@@ -153,7 +153,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'exec probes: startup runs first, readiness sets the condition, liveness restarts',
     run: async (node) => {
       const probeTiming = { periodSeconds: 1, failureThreshold: 60 };
-      const pod = create(node, 'probed', {
+      const pod = createTestPod(node, 'probed', {
         ...withDataVolume,
         containers: [
           script('sleep 0.3; touch started; exec sleep 60', {
@@ -182,7 +182,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'HTTP and TCP probes go to the pod’s address',
     run: async (node) => {
-      const pod = create(node, 'probed-http', {
+      const pod = createTestPod(node, 'probed-http', {
         containers: [
           {
             name: 'main',
@@ -204,7 +204,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'postStart runs beside the container, preStop before SIGTERM',
     run: async (node) => {
-      const pod = create(node, 'hooked', {
+      const pod = createTestPod(node, 'hooked', {
         ...withDataVolume,
         containers: [
           script('trap "cat hooks; exit 5" TERM; while :; do sleep 0.05; done', {
@@ -222,7 +222,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'SIGTERM goes to the container’s first process, whose exit code is reported',
     run: async (node) => {
-      const pod = create(node, 'told', {
+      const pod = createTestPod(node, 'told', {
         containers: [script('trap "exit 42" TERM; echo up; while :; do sleep 0.05; done')],
       });
       await pod.untilLogged('up');
@@ -234,7 +234,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a container that ignores SIGTERM is killed after the grace period, with all its processes',
     run: async (node) => {
-      const pod = create(node, 'deaf', {
+      const pod = createTestPod(node, 'deaf', {
         containers: [script('trap "" TERM; sleep 300 & echo up; while :; do sleep 0.05; done')],
       });
       await pod.untilLogged('up');
@@ -249,7 +249,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'PID 1 receives only the signals that it handles',
     not: { process: 'a container is an ordinary host process' },
     run: async (node) => {
-      const pod = create(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
+      const pod = createTestPod(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
       await pod.ready();
       const [finalStatus] = await pod.delete(1);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 137, 'sleep(1) ignores the signal');
@@ -258,7 +258,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'activeDeadlineSeconds ends the pod',
     run: async (node) => {
-      const pod = create(node, 'late', {
+      const pod = createTestPod(node, 'late', {
         activeDeadlineSeconds: 1,
         containers: [script('trap "exit 0" TERM; while :; do sleep 0.05; done')],
       });
@@ -270,7 +270,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'termination messages: from the file, or with FallbackToLogsOnError from the end of the log',
     run: async (node) => {
       const createPod = (name: string, text: string, overrides = {}) =>
-        create(node, name, { ...neverRestart, containers: [script(text, overrides)] });
+        createTestPod(node, name, { ...neverRestart, containers: [script(text, overrides)] });
       const defaultPathPod = createPod('message', 'echo why >/dev/termination-log; exit 1');
       const customPathPod = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',
@@ -286,7 +286,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a missing program: RunContainerError with runc’s text',
     run: async (node) => {
-      const pod = create(node, 'absent', { containers: [{ name: 'main', command: ['no-such-program'] }] });
+      const pod = createTestPod(node, 'absent', { containers: [{ name: 'main', command: ['no-such-program'] }] });
       // Search all reported statuses, because CrashLoopBackOff soon replaces RunContainerError.
       const waitingState = await pod.until('waits', () =>
         pod
@@ -301,7 +301,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a missing program with restartPolicy Never: StartError, and the pod fails',
     run: async (node) => {
-      const pod = create(node, 'absent-once', {
+      const pod = createTestPod(node, 'absent-once', {
         ...neverRestart,
         containers: [{ name: 'main', command: ['no-such'] }],
       });
@@ -315,7 +315,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a missing image: ErrImagePull, then ImagePullBackOff',
     run: async (node) => {
-      const pod = create(node, 'no-image', { containers: [{ name: 'main', image: 'no-such-image' }] });
+      const pod = createTestPod(node, 'no-image', { containers: [{ name: 'main', image: 'no-such-image' }] });
       await pod.until('waits', () =>
         /ErrImagePull|ImagePullBackOff/.test(pod.status()?.state?.waiting?.reason ?? ''),
       );

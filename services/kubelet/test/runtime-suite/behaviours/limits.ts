@@ -5,7 +5,7 @@ import { readPodPidsMax } from './pids.js';
 import { scrapeCadvisor } from './usage.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createPod = TestPod.create;
 const noCgroups = 'the process runtime has no cgroups';
 
 /** Tests of limits that cgroups enforce. They run only where cgroups can be written. */
@@ -15,7 +15,7 @@ export const limits: readonly Behaviour[] = [
     not: { process: 'only checked every second, without cgroups' },
     run: async (node) => {
       const allocateForever = 'const all = []; setInterval(() => all.push(Buffer.alloc(8 << 20, 1)), 1)';
-      const pod = create(node, 'oom', {
+      const pod = createPod(node, 'oom', {
         ...neverRestart,
         containers: [
           {
@@ -39,7 +39,7 @@ export const limits: readonly Behaviour[] = [
     run: async (node) => {
       const args = ['-e', 'const held = Buffer.alloc(100 << 20, 1); setInterval(() => held.length, 1000)'];
       const containers = ['a', 'b'].map((name) => ({ name, image: 'node', args }));
-      const pod = create(node, 'shared', {
+      const pod = createPod(node, 'shared', {
         ...neverRestart,
         resources: { limits: { memory: '180Mi' } },
         containers,
@@ -56,11 +56,11 @@ export const limits: readonly Behaviour[] = [
       const inspection = `cd /sys/fs/cgroup; file=$(ls memory.max memory/memory.limit_in_bytes 2>/dev/null)
         cat $file; (echo 200000000 >$file) 2>/dev/null || echo protected`;
       const resources = { limits: { memory: '96Mi' } };
-      const pod = create(node, 'own-limit', {
+      const pod = createPod(node, 'own-limit', {
         ...neverRestart,
         containers: [script(inspection, { resources })],
       });
-      const program = create(node, 'node-limit', {
+      const program = createPod(node, 'node-limit', {
         ...neverRestart,
         containers: [{ name: 'main', image: 'node', args: ['-p', 'process.constrainedMemory()'], resources }],
       });
@@ -72,7 +72,7 @@ export const limits: readonly Behaviour[] = [
     name: 'CPU limits: a container gets no more than its share of CPU time',
     not: { process: noCgroups },
     run: async (node) => {
-      const pod = create(node, 'cpu', {
+      const pod = createPod(node, 'cpu', {
         containers: [script('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
         terminationGracePeriodSeconds: 0,
       });
@@ -103,7 +103,7 @@ export const limits: readonly Behaviour[] = [
     name: 'process limits: a pod cannot use up the host’s PIDs',
     not: { process: noCgroups, cri: 'the runtime’s own configuration applies' },
     run: async (node) => {
-      const pod = create(node, 'pid-limit', { containers: [script('exec sleep 60')] });
+      const pod = createPod(node, 'pid-limit', { containers: [script('exec sleep 60')] });
       await pod.ready();
       assert.equal(await readPodPidsMax(`${node.directory}/node`, 'uid-pid-limit'), '4096');
     },

@@ -4,7 +4,7 @@ import type { Behaviour } from '../behaviour.js';
 import { script, TestPod } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createPod = TestPod.create;
 const hostProcessReason = 'a container is an ordinary host process';
 
 /** Tests of the state in which a container's processes start, and of how they exit. */
@@ -14,11 +14,11 @@ export const processes: readonly Behaviour[] = [
     not: { process: 'it must exist on the host' },
     run: async (node) => {
       const unusualPath = "/a\"b 'c' `id` $(id -u)";
-      const created = create(node, 'odd-folder', {
+      const created = createPod(node, 'odd-folder', {
         ...neverRestart,
         containers: [script('pwd', { workingDir: unusualPath })],
       });
-      const invalidPathPod = create(node, 'no-folder', {
+      const invalidPathPod = createPod(node, 'no-folder', {
         ...neverRestart,
         containers: [script('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
       });
@@ -33,7 +33,7 @@ export const processes: readonly Behaviour[] = [
     not: { process: hostProcessReason },
     run: async (node) => {
       const env = [{ name: 'LD_PRELOAD', value: '/no/library.so' }];
-      const pod = create(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
+      const pod = createPod(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
       await pod.ready();
       const lines = (await pod.exec('echo', 'hi')).trim().split('\n');
       // Only `echo` itself may warn about the missing library, which it does if it is dynamically linked.
@@ -51,7 +51,7 @@ export const processes: readonly Behaviour[] = [
       const inspection = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
       // The fourth descriptor is the folder that `ls` reads.
       const expected = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
-      const pod = create(node, 'start-state', { containers: [script(`${inspection}; exec sleep 60`)] });
+      const pod = createPod(node, 'start-state', { containers: [script(`${inspection}; exec sleep 60`)] });
       assert.match(await pod.untilLogged('SigIgn'), expected);
       await pod.ready();
       assert.match(await pod.exec('sh', '-c', inspection), expected);
@@ -61,7 +61,7 @@ export const processes: readonly Behaviour[] = [
     name: 'a process that a command leaves in the background keeps running; a command that times out is killed',
     not: { process: 'all processes of a command are killed when it exits' },
     run: async (node) => {
-      const pod = create(node, 'background', { containers: [script('exec sleep 60')] });
+      const pod = createPod(node, 'background', { containers: [script('exec sleep 60')] });
       await pod.ready();
       const session = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
       assert.equal(await session.exited, 0);
@@ -82,7 +82,7 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
       const scriptText = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
-      await create(node, 'hook-child', {
+      await createPod(node, 'hook-child', {
         containers: [script(scriptText, { lifecycle: { postStart } })],
       }).untilLogged('written');
     },
@@ -92,14 +92,14 @@ export const processes: readonly Behaviour[] = [
     not: { process: hostProcessReason },
     run: async (node) => {
       const scriptText = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
-      const pod = create(node, 'reopened', { ...neverRestart, containers: [script(scriptText, { tty: true })] });
+      const pod = createPod(node, 'reopened', { ...neverRestart, containers: [script(scriptText, { tty: true })] });
       assert.match(await pod.output(), /^again/);
     },
   },
   {
     name: 'the log of a killed container has only its own output',
     run: async (node) => {
-      const pod = create(node, 'killed', {
+      const pod = createPod(node, 'killed', {
         ...neverRestart,
         containers: [script('echo own; exec sleep 60')],
       });
@@ -116,7 +116,7 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const devices = (await hostDevices()).filter((path) => /tun|fuse|kmsg/.test(path));
       const inspection = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
-      const pod = create(node, 'own-dev', {
+      const pod = createPod(node, 'own-dev', {
         ...neverRestart,
         initContainers: [{ ...script('echo x >/dev/left'), name: 'first' }],
         containers: [
@@ -137,7 +137,7 @@ export const processes: readonly Behaviour[] = [
         process.exit();
       })`;
       const containers = [{ name: 'main', image: 'node', args: ['-e', program] }];
-      const pod = create(node, 'low-port', {
+      const pod = createPod(node, 'low-port', {
         ...neverRestart,
         securityContext: { runAsUser: 1000 },
         containers,
@@ -150,7 +150,7 @@ export const processes: readonly Behaviour[] = [
     not: { process: 'sysctls are refused' },
     run: async (node) => {
       const withSysctl = (name: string, sysctl: { name: string; value: string }) =>
-        create(node, name, {
+        createPod(node, name, {
           ...neverRestart,
           securityContext: { sysctls: [sysctl] },
           containers: [
@@ -169,7 +169,7 @@ export const processes: readonly Behaviour[] = [
     name: 'an unknown capability is ignored',
     run: async (node) => {
       const securityContext = { capabilities: { add: ['NET_BIND'], drop: ['NO_SUCH'] } };
-      const pod = create(node, 'unknown-capability', {
+      const pod = createPod(node, 'unknown-capability', {
         ...neverRestart,
         containers: [script('echo ran', { securityContext })],
       });

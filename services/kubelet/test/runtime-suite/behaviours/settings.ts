@@ -5,10 +5,10 @@ import { type TestNode, script, TestPod } from '../harness.js';
 import { createBoundPvc } from './owners.js';
 
 const neverRestart = { restartPolicy: 'Never' };
-const create = TestPod.create;
+const createPod = TestPod.create;
 
 const recursivelyReadOnly = (node: TestNode, name: string, recursiveReadOnly: string) =>
-  create(node, name, {
+  createPod(node, name, {
     ...neverRestart,
     volumes: [{ name: 'dev', hostPath: { path: '/dev' } }],
     containers: [
@@ -19,7 +19,7 @@ const recursivelyReadOnly = (node: TestNode, name: string, recursiveReadOnly: st
   });
 
 const withAppArmor = (node: TestNode, name: string) =>
-  create(node, name, {
+  createPod(node, name, {
     securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'kubelab-test-absent' } },
     containers: [script('true')],
   });
@@ -30,7 +30,7 @@ export const settings: readonly Behaviour[] = [
     name: 'a container’s own restartPolicy and restartPolicyRules override the pod’s policy',
     run: async (node) => {
       const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }];
-      const pod = create(node, 'restart-rules', {
+      const pod = createPod(node, 'restart-rules', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
           script('[ -e ran ] && exit 1; touch ran; exit 42', {
@@ -57,7 +57,7 @@ export const settings: readonly Behaviour[] = [
         { name: 'MEMORY', valueFrom: { resourceFieldRef: { resource: 'limits.memory', divisor: '1Mi' } } },
         { name: 'TEXT', value: '$(constructor)' },
       ];
-      const pod = create(node, 'more-env', {
+      const pod = createPod(node, 'more-env', {
         ...neverRestart,
         resources: { limits: { memory: '200Mi' } },
         initContainers: [
@@ -75,7 +75,7 @@ export const settings: readonly Behaviour[] = [
   {
     name: 'a pod runs with empty seLinuxOptions, and with a missing Secret that it does not mount',
     run: async (node) => {
-      const pod = create(node, 'harmless', {
+      const pod = createPod(node, 'harmless', {
         ...neverRestart,
         volumes: [{ name: 'unused', secret: { secretName: 'absent' } }],
         containers: [script('echo runs', { securityContext: { seLinuxOptions: {} } })],
@@ -90,7 +90,7 @@ export const settings: readonly Behaviour[] = [
       const path = `${node.directory}/read-only-claim`;
       await mkdir(path);
       const { persistentVolumeClaim } = createBoundPvc(node, 'read-only', { local: { path } });
-      const pod = create(node, 'read-only-claim', {
+      const pod = createPod(node, 'read-only-claim', {
         ...neverRestart,
         volumes: [{ name: 'data', persistentVolumeClaim: { ...persistentVolumeClaim, readOnly: true } }],
         containers: [script('touch /data/x', { volumeMounts: [{ name: 'data', mountPath: 'data' }] })],

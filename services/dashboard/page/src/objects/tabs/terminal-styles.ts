@@ -7,7 +7,7 @@
 export function withConstructedStyles(openTerminal: () => void): { dispose(): void } {
   const sheets: { readonly sheet: CSSStyleSheet; readonly observer: MutationObserver }[] = [];
   const styleElement = (): HTMLElement => {
-    const element = create('kubelab-style');
+    const element = originalCreateElement('kubelab-style');
     element.hidden = true;
     const sheet = new CSSStyleSheet();
     document.adoptedStyleSheets.push(sheet);
@@ -16,8 +16,8 @@ export function withConstructedStyles(openTerminal: () => void): { dispose(): vo
     sheets.push({ sheet, observer });
     return element;
   };
-  const create = document.createElement.bind(document);
-  const replaced = (name: string) => (name === 'style' ? styleElement() : create(name));
+  const originalCreateElement = document.createElement.bind(document);
+  const replaced = (name: string) => (name === 'style' ? styleElement() : originalCreateElement(name));
   Object.defineProperty(document, 'createElement', { value: replaced, configurable: true });
   try {
     openTerminal();

@@ -116,11 +116,11 @@ export class UnpackedImages {
     const cache = options.layout === undefined ? await this.#store.cache() : undefined;
     if (lower !== undefined) await cache?.touch(treeKey(lower));
     if (cache !== undefined && (await cache.touch(treeKey(layers)))) {
-      await this.#create(folder, (partial) => restoreTree(world, { cache, layers, folder: partial }));
+      await this.#createTree(folder, (partial) => restoreTree(world, { cache, layers, folder: partial }));
       if (await world.disk.exists(folder)) return folder;
     }
     const below = lower && (await this.#ensureTree(trees, depth + 1, options));
-    await this.#create(folder, async (partial) => {
+    await this.#createTree(folder, async (partial) => {
       const record = await this.#unpack(partial, { below, layers: layers.slice(lower?.length), ...options });
       if (cache !== undefined && depth < cachedTreesPerImage)
         await saveTree(world, { cache, layers, folder: partial }, record);
@@ -130,7 +130,7 @@ export class UnpackedImages {
   }
 
   /** Creates the folder of a tree, unless another node has already created it or `fill` returns undefined. */
-  #create(folder: string, fill: (partial: string) => Promise<UnpackedFile | undefined>): Promise<void> {
+  #createTree(folder: string, fill: (partial: string) => Promise<UnpackedFile | undefined>): Promise<void> {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
     return this.#store.exclusively(lockNameOf(folder), async () => {

@@ -136,10 +136,10 @@ t.test('for an Ingress, connections from the ingress controller to the backends 
 t.test('the class of an Ingress may be an annotation', async (t) => {
   const annotations = { 'kubernetes.io/ingress.class': 'kubelab' };
   const { ingressClassName: _, ...spec } = shop.spec ?? {};
-  const old = { ...shop, metadata: { ...shop.metadata, annotations }, spec };
+  const annotatedIngress = { ...shop, metadata: { ...shop.metadata, annotations }, spec };
   const without = { policies: [] };
   t.strictSame(
-    explain(undefined, { ...without, ingresses: [old] }, 'ingress/shop'),
+    explain(undefined, { ...without, ingresses: [annotatedIngress] }, 'ingress/shop'),
     explain(undefined, without, 'ingress/shop'),
   );
 });

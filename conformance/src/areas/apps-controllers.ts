@@ -154,13 +154,13 @@ export const deployments: readonly Behaviour[] = [
       await setTemplate(lab, 'deployments', stepEnvPatch('two'));
       await lab.until('deployments', 'web', rolloutComplete(2, { observedGeneration: 2 }));
       await lab.untilList('pods', 'app=web', hasLength(2));
-      const old = new Set<string>();
+      const oldPodNames = new Set<string>();
       for (const { type, object } of watch.events) {
         const isNew = fieldAt(object, 'spec.containers.0.env.0.value') === 'two';
-        if (isNew && old.size > 0) throw new Error('a new pod is there before the old ones are gone');
+        if (isNew && oldPodNames.size > 0) throw new Error('a new pod is there before the old ones are gone');
         if (isNew) break;
-        if (type === 'DELETED') old.delete(object.metadata.name);
-        else old.add(object.metadata.name);
+        if (type === 'DELETED') oldPodNames.delete(object.metadata.name);
+        else oldPodNames.add(object.metadata.name);
       }
     },
     withNodes,

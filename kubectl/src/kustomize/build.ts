@@ -58,10 +58,10 @@ async function loadResources(session: BuildSession, path: string, visited: strin
     parseFile(file, (text) => parseYaml(text)),
     supportedFields,
   );
-  for (const [old, successor] of Object.entries(deprecatedFields))
-    if (old in settings)
+  for (const [deprecatedField, successor] of Object.entries(deprecatedFields))
+    if (deprecatedField in settings)
       session.warn(
-        `# Warning: '${old}' is deprecated. Please use '${successor}' instead. Run 'kustomize edit fix' to update your Kustomization automatically.`,
+        `# Warning: '${deprecatedField}' is deprecated. Please use '${successor}' instead. Run 'kustomize edit fix' to update your Kustomization automatically.`,
       );
   const pathOf = (name: unknown) => {
     if (/^\/|(^|[\\/])\.\.[\\/]/.test(String(name)))

@@ -31,16 +31,16 @@ export const label: Verb = {
         throw new KubectlError(`invalid label value: "${key}=${value}": ${details.join(';')}`);
     }
     await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
-      const old = new Map(Object.entries(target.object.metadata.labels ?? {}));
-      const conflicting = conflicts(session, old, changes).map(
+      const currentValues = new Map(Object.entries(target.object.metadata.labels ?? {}));
+      const conflicting = conflicts(session, currentValues, changes).map(
         (text) => new KubectlError(`${text}, and --overwrite is false`),
       );
       for (const [key, value] of changes)
-        if (value === null && !old.has(key) && session.dryRun !== 'client')
+        if (value === null && !currentValues.has(key) && session.dryRun !== 'client')
           session.print(`label "${key}" not found.`);
       if (conflicting.length > 0) return session.errors.push(...conflicting);
       await patchMetadata(session, target, 'labels', changes);
-      const pairs = [...new Map<string, string | null>([...old, ...changes])];
+      const pairs = [...new Map<string, string | null>([...currentValues, ...changes])];
       const labels = Object.fromEntries(
         pairs.flatMap(([key, value]) => (value === null ? [] : [[key, value]])),
       );
@@ -63,11 +63,11 @@ export const annotate: Verb = {
   async run(session) {
     const { words: objectArgs, changes } = parseChanges(session, 'annotation');
     await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
-      const old = new Map(Object.entries(target.object.metadata.annotations ?? {}));
+      const currentValues = new Map(Object.entries(target.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it again.
       const conflicting = conflicts(
         session,
-        old,
+        currentValues,
         changes.filter(([key]) => key !== 'kubernetes.io/change-cause'),
       );
       if (conflicting.length > 0)
@@ -107,12 +107,12 @@ function parseChanges(session: Session, metadataKind: string): { words: string[]
 /** Names the keys that already have another value, unless `--overwrite` allows replacing it. */
 function conflicts(
   { args }: Session,
-  old: ReadonlyMap<string, string>,
+  currentValues: ReadonlyMap<string, string>,
   changes: readonly Change[],
 ): string[] {
   return changes
-    .filter(([key, value]) => !args.has('overwrite') && value !== null && (old.get(key) ?? value) !== value)
-    .map(([key]) => `'${key}' already has a value (${old.get(key)})`);
+    .filter(([key, value]) => !args.has('overwrite') && value !== null && (currentValues.get(key) ?? value) !== value)
+    .map(([key]) => `'${key}' already has a value (${currentValues.get(key)})`);
 }
 
 function patchMetadata(

@@ -39,9 +39,9 @@ export const setEnv: Verb = {
       ...variable,
       name: (args.text('prefix') ?? '') + variable.name,
     }));
-    const updatedEnv = (old: readonly EnvVar[] = []) => {
+    const updatedEnv = (currentEnv: readonly EnvVar[] = []) => {
       // If a name has several values, the first is used.
-      const mergedVariables = [...old, ...prefixed].map(
+      const mergedVariables = [...currentEnv, ...prefixed].map(
         (variable) => prefixed.find(({ name }) => name === variable.name) ?? variable,
       );
       return [...new Set(mergedVariables)].filter(({ name }) => !changes.includes(`${name}-`));

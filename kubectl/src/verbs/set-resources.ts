@@ -23,10 +23,10 @@ export const setResources: Verb = {
       throw new KubectlError(
         'you must specify an update to requests or limits (in the form of --requests/--limits)',
       );
-    const changed = (old: ResourceRequirements = {}) => ({
-      ...old,
-      ...(requests && { requests: { ...old.requests, ...requests } }),
-      ...(limits && { limits: { ...old.limits, ...limits } }),
+    const changed = (currentResources: ResourceRequirements = {}) => ({
+      ...currentResources,
+      ...(requests && { requests: { ...currentResources.requests, ...requests } }),
+      ...(limits && { limits: { ...currentResources.limits, ...limits } }),
     });
     const change = (containers: Container[]) => {
       if (containers.length === 0)

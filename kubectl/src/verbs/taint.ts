@@ -30,8 +30,8 @@ export const taint: Verb = {
     if (nodeNames.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
     await session.each(await readSelectedObjects(session, { objectArgs }), async (node) => {
       const { name } = node.object.metadata;
-      const old = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
-      const exists = (change: Taint) => old.some((present) => matchesTaint(change, present));
+      const currentTaints = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
+      const exists = (change: Taint) => currentTaints.some((present) => matchesTaint(change, present));
       const conflicts = added.filter(exists).map(({ key }) => key);
       if (conflicts.length > 0 && !args.has('overwrite'))
         throw new KubectlError(
@@ -40,7 +40,7 @@ export const taint: Verb = {
       const missing = removed.find((change) => !exists(change));
       if (missing !== undefined)
         throw new KubectlError(`taint "${missing.key}${missing.effect && `:${missing.effect}`}" not found`);
-      const remaining = old.filter(
+      const remaining = currentTaints.filter(
         (present) => ![...added, ...removed].some((change) => matchesTaint(change, present)),
       );
       const taints = [...added, ...remaining];

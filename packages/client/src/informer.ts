@@ -20,10 +20,10 @@ const warnAfterMs = 30_000;
 
 export interface InformerHandlers<T> {
   /**
-   * `old` is undefined for a new object; otherwise it has the same uid. The trace belongs to the write that
+   * `oldObject` is undefined for a new object; otherwise it has the same uid. The trace belongs to the write that
    * caused the change, if it is known.
    */
-  changed?(object: T, old: T | undefined, trace: Traceparent | undefined): void;
+  changed?(object: T, oldObject: T | undefined, trace: Traceparent | undefined): void;
   deleted?(object: T, trace: Traceparent | undefined): void;
 }
 
@@ -68,9 +68,9 @@ class ObjectIndex<T extends KubeObject> implements Index<T> {
     return [...(this.#byKey.get(key)?.values() ?? [])];
   }
 
-  replace(objectKey: string, old: T | undefined, object: T | undefined): void {
+  replace(objectKey: string, oldObject: T | undefined, object: T | undefined): void {
     const keep = new Set(object === undefined ? [] : this.#keysOf(object));
-    for (const key of old === undefined ? [] : this.#keysOf(old)) {
+    for (const key of oldObject === undefined ? [] : this.#keysOf(oldObject)) {
       if (keep.has(key)) continue;
       const group = this.#byKey.get(key);
       group?.delete(objectKey);
@@ -253,13 +253,13 @@ export class Informer<T extends KubeObject> {
     // The object was deleted and created again while the watch was interrupted. The UIDs differ, so report
     // the old object as deleted first.
     if (cachedObject !== undefined && cachedObject.metadata.uid !== object.metadata.uid) this.#remove(cachedObject, undefined);
-    const old = this.#objects.get(key);
-    if (old !== undefined && old.metadata.resourceVersion === object.metadata.resourceVersion) return;
-    shareParts(object, old ?? this.#lastAdded);
-    if (old === undefined) this.#lastAdded = object;
+    const oldObject = this.#objects.get(key);
+    if (oldObject !== undefined && oldObject.metadata.resourceVersion === object.metadata.resourceVersion) return;
+    shareParts(object, oldObject ?? this.#lastAdded);
+    if (oldObject === undefined) this.#lastAdded = object;
     this.#objects.set(key, object);
-    for (const index of this.#indexes) index.replace(key, old, object);
-    for (const handler of this.#handlers) handler.changed?.(object, old, trace);
+    for (const index of this.#indexes) index.replace(key, oldObject, object);
+    for (const handler of this.#handlers) handler.changed?.(object, oldObject, trace);
   }
 
   #remove(object: T, trace: Traceparent | undefined): void {

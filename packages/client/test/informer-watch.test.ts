@@ -45,7 +45,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
   const changes: string[] = [];
   informer.handle({
     changed: (now) => changes.push(`+${keyOf(now)}`),
-    deleted: (old) => changes.push(`-${keyOf(old)}`),
+    deleted: (deletedPod) => changes.push(`-${keyOf(deletedPod)}`),
   });
   informer.start();
   await advanceTime(5_000);

@@ -4,9 +4,9 @@ import { collectGarbage, shrinkHeap } from '@kubelab/world/garbage-collector';
 import t from 'tap';
 
 function gapBytes(): number {
-  const old = getHeapSpaceStatistics().find((space) => space.space_name === 'old_space');
-  if (old === undefined) throw new Error('V8 has no old space');
-  return old.space_size - old.space_used_size;
+  const oldSpace = getHeapSpaceStatistics().find((space) => space.space_name === 'old_space');
+  if (oldSpace === undefined) throw new Error('V8 has no old space');
+  return oldSpace.space_size - oldSpace.space_used_size;
 }
 
 t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cache", async (t) => {

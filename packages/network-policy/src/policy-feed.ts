@@ -23,7 +23,7 @@ export interface ObjectCache<T> {
   readonly size: number;
   list(): T[];
   /** Calls back for all existing objects, then for changes. */
-  handle(handlers: { changed?(object: T, old: T | undefined): void; deleted?(): void }): void;
+  handle(handlers: { changed?(object: T, oldObject: T | undefined): void; deleted?(): void }): void;
   whenSynced(): Promise<void>;
   start(): void;
   stop(): void;
@@ -65,8 +65,8 @@ export class PolicyFeed {
     for (const informer of [this.#policies, this.#pods, this.#namespaces, slices])
       informer.handle({ changed, deleted: changed });
     this.#nodes?.handle({
-      changed: (node, old) => {
-        if (JSON.stringify(node.status?.addresses) !== JSON.stringify(old?.status?.addresses)) changed();
+      changed: (node, oldObject) => {
+        if (JSON.stringify(node.status?.addresses) !== JSON.stringify(oldObject?.status?.addresses)) changed();
       },
       deleted: changed,
     });

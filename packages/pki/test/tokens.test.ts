@@ -49,8 +49,8 @@ t.test('service account token claims survive signing and parsing, and invalid cl
   t.equal(readTokenClaims({ ...verified, exp: 'never' }), undefined);
   t.equal(readTokenClaims({ ...verified, 'kubernetes.io': {} }), undefined);
   const legacy = { namespace: 'team', secretName: 's', serviceAccount: claims.serviceAccount };
-  const old = verifyJwt([key], signLegacyToken(key, legacy));
-  t.strictSame(readLegacyClaims(old ?? {}), legacy);
+  const verifiedLegacyClaims = verifyJwt([key], signLegacyToken(key, legacy));
+  t.strictSame(readLegacyClaims(verifiedLegacyClaims ?? {}), legacy);
   t.equal(readLegacyClaims(verified ?? {}), undefined);
   t.equal(verifyJwt([readSigningKey(generateSigningKeyPem())], signLegacyToken(key, legacy)), undefined);
   t.end();

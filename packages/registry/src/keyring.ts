@@ -34,8 +34,8 @@ export function credentialsFor(reference: ImageReference, secrets: readonly Pull
 const keyOf = ({ host, port, path }: Entry): string => `${host}${port === '' ? '' : `:${port}`}${path}`;
 
 function entriesOf(data: PullSecretData): Entry[] {
-  const { '.dockerconfigjson': json, '.dockercfg': old = '{}' } = data;
-  const entries = json === undefined ? JSON.parse(old) : propertiesOf(JSON.parse(json)).auths;
+  const { '.dockerconfigjson': json, '.dockercfg': legacyJson = '{}' } = data;
+  const entries = json === undefined ? JSON.parse(legacyJson) : propertiesOf(JSON.parse(json)).auths;
   return Object.entries(propertiesOf(entries)).flatMap(([key, value]) => {
     const credentials = credentialsOf(propertiesOf(value));
     const [, address = '', rawPath = ''] = /^(?:https?:\/\/)?([^/]*)(\/.*)?$/.exec(key) ?? [];

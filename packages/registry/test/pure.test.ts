@@ -31,8 +31,8 @@ t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
   ]);
   const fields = secret({ 'r.io': { username: 'u', password: 'p' } });
   t.strictSame(credentialsFor(parseReference('r.io/x'), [fields]), [{ username: 'u', password: 'p' }]);
-  const old = { '.dockercfg': JSON.stringify({ 'r.io': auth('cfg') }) };
-  t.strictSame(usersFor('r.io/x', old), ['cfg']);
+  const legacySecret = { '.dockercfg': JSON.stringify({ 'r.io': auth('cfg') }) };
+  t.strictSame(usersFor('r.io/x', legacySecret), ['cfg']);
   t.throws(() => usersFor('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);
 });
 

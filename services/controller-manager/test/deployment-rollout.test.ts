@@ -141,8 +141,8 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   await cluster.patch(deploymentKind, 'web', withImage('node:1'));
   await cluster.waitUntil('restored', () => isDone(cluster));
   t.equal((await sets(cluster)).length, 2, 'the old set is reused');
-  const old = (await sets(cluster)).find((set) => set.spec?.replicas === 4);
-  t.match(old?.metadata.annotations, {
+  const oldSet = (await sets(cluster)).find((set) => set.spec?.replicas === 4);
+  t.match(oldSet?.metadata.annotations, {
     'deployment.kubernetes.io/revision': '3',
     'deployment.kubernetes.io/revision-history': '1',
   });
@@ -159,11 +159,11 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     const cluster = await startCluster(t);
     await cluster.create(deploymentKind, deployment(1));
     await cluster.waitUntil('available', () => isDone(cluster));
-    const [old] = await sets(cluster);
+    const [oldSet] = await sets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
     await cluster.patch(deploymentKind, 'web', withImage('node:2'));
     const annotations = { 'deployment.kubernetes.io/revision': oldRevision };
-    await cluster.patch(replicaSetKind, old?.metadata.name ?? '', { metadata: { annotations } });
+    await cluster.patch(replicaSetKind, oldSet?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
     await cluster.waitUntil('rolled', () => isDone(cluster));
     t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], expectedRevision, oldRevision);

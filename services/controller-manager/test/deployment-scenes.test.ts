@@ -107,7 +107,7 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
 });
 
 t.test('Progressing is renewed by any progress, and fails only after the deadline', async (t) => {
-  const sets = { currentSet: setOf('new', 2, 1), old: [setOf('old', 1, 2)] };
+  const sets = { currentSet: setOf('new', 2, 1), oldSets: [setOf('old', 1, 2)] };
   const updated = {
     type: 'Progressing',
     status: 'True',
@@ -157,7 +157,7 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
       status: { replicas: 3, availableReplicas, conditions: [failure] },
     };
     t.hasStrict(
-      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { currentSet, old: [] }, sceneStartMs),
+      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { currentSet, oldSets: [] }, sceneStartMs),
       {
         unavailableReplicas: 4 - availableReplicas,
         conditions: [complete, { type: 'Available', status }, failure],

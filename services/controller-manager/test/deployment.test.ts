@@ -77,7 +77,7 @@ t.test('replicas that change during a rollout are distributed over the sets', as
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
   const nowMs = Date.UTC(2026, 0, 1);
-  const complete = rolloutStatus(deployment(2), { currentSet: set('new', 2), old: [] }, nowMs);
+  const complete = rolloutStatus(deployment(2), { currentSet: set('new', 2), oldSets: [] }, nowMs);
   t.match(complete, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
   t.match(complete.conditions, [
     { type: 'Available', status: 'True' },
@@ -98,7 +98,7 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
       ],
     },
   };
-  const late = rolloutStatus(stuck, { currentSet: set('new', 2, 0), old: [] }, nowMs);
+  const late = rolloutStatus(stuck, { currentSet: set('new', 2, 0), oldSets: [] }, nowMs);
   t.match(late.conditions, [
     { type: 'Available', status: 'False' },
     { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' },

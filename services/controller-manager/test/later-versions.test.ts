@@ -125,7 +125,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   const getCrd = () => lab.get<CustomResourceDefinition>(crdKind, name);
   const toys = customKind(await getCrd());
   if (toys === undefined) throw new Error('the definition is not established');
-  const old = await create(toys, 'old', {});
+  const oldObject = await create(toys, 'old', {});
   await lab.patch(crdKind, name, { spec: { versions: versions('v2') } });
   const fresh = await create(toys, 'fresh', {});
   const migrate = async (migration: string, resource = 'toys') => {
@@ -141,7 +141,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   t.equal(await migrate('refused'), 'Failed v1,v2');
   refusal = undefined;
   t.equal(await migrate('again'), 'Succeeded v2');
-  t.not((await lab.get(toys, 'old')).metadata.resourceVersion, old.metadata.resourceVersion);
+  t.not((await lab.get(toys, 'old')).metadata.resourceVersion, oldObject.metadata.resourceVersion);
   t.equal((await lab.get(toys, 'fresh')).metadata.resourceVersion, fresh.metadata.resourceVersion);
 });
 

@@ -43,8 +43,8 @@ export class ClusterNodes {
         node?.metadata.labels,
       ]);
     this.#nodes.handle({
-      changed: (node, old) => {
-        if (relevantFields(node) !== relevantFields(old)) this.#changed();
+      changed: (node, oldNode) => {
+        if (relevantFields(node) !== relevantFields(oldNode)) this.#changed();
       },
       deleted: this.#changed,
     });

@@ -31,8 +31,8 @@ export class NodePods {
     const state = (pod: Pod | undefined) =>
       JSON.stringify([pod?.status?.podIP, pod?.status?.podIPs, pod?.status?.phase]);
     this.#pods.handle({
-      changed: (pod, old) => {
-        if (state(pod) !== state(old) && hostPortsOf(pod).length > 0) changed();
+      changed: (pod, oldPod) => {
+        if (state(pod) !== state(oldPod) && hostPortsOf(pod).length > 0) changed();
       },
       deleted: (pod) => {
         if (hostPortsOf(pod).length > 0) changed();

@@ -60,7 +60,7 @@ export class ServiceFeed {
       deleted,
     });
     this.slices.handle({
-      changed: (slice, old, trace) => this.#changed(() => this.#recordSlice(slice, old, trace)),
+      changed: (slice, oldSlice, trace) => this.#changed(() => this.#recordSlice(slice, oldSlice, trace)),
       deleted,
     });
     for (const informer of [this.services, this.slices]) {
@@ -95,14 +95,14 @@ export class ServiceFeed {
     this.#pacer.changed();
   }
 
-  #recordSlice(slice: EndpointSlice, old: EndpointSlice | undefined, trace: Traceparent | undefined): void {
+  #recordSlice(slice: EndpointSlice, oldSlice: EndpointSlice | undefined, trace: Traceparent | undefined): void {
     const { spans } = this.#options;
     const { namespace, labels } = slice.metadata;
     const service = labels?.[serviceNameLabel] ?? '';
     spans.note(`${namespace}/${service}`, trace);
     // The initial list does not count as a change.
     if (!this.slices.synced) return;
-    for (const change of endpointChanges({ namespace, service }, old?.endpoints ?? [], slice.endpoints ?? []))
+    for (const change of endpointChanges({ namespace, service }, oldSlice?.endpoints ?? [], slice.endpoints ?? []))
       spans.noteEndpoint(change, trace);
   }
 }

@@ -202,7 +202,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
 function onTopologyChange(nodes: Informer<Node>, changed: () => void): void {
   const topologyKey = (of: Node | undefined) =>
     JSON.stringify(of === undefined ? [] : [topologyOf(of).zone, of.spec?.podCIDR, of.spec?.podCIDRs]);
-  nodes.handle({ changed: (node, old) => void (topologyKey(node) !== topologyKey(old) && changed()) });
+  nodes.handle({ changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && changed()) });
 }
 
 /** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */

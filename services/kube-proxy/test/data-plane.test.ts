@@ -158,13 +158,13 @@ t.test('changed endpoints apply to new connections; existing ones continue', asy
   const port = await freePort();
   proxy.apply([listener(port, [a])]);
   await proxy.settled();
-  const old = dial(port);
-  t.equal(await old.readLine(), 'a');
+  const existingClient = dial(port);
+  t.equal(await existingClient.readLine(), 'a');
   proxy.apply([listener(port, [b])]);
   t.strictSame([await backendNameAt(port), await backendNameAt(port)], ['b', 'b']);
-  old.socket.write('still here\n');
-  t.equal(await old.readLine(), 'still here');
-  old.socket.destroy();
+  existingClient.socket.write('still here\n');
+  t.equal(await existingClient.readLine(), 'still here');
+  existingClient.socket.destroy();
 });
 
 t.test(
@@ -175,14 +175,14 @@ t.test(
     const port = await freePort();
     proxy.apply([listener(port, [a])]);
     await proxy.settled();
-    const old = dial(port);
-    t.equal(await old.readLine(), 'a');
+    const existingClient = dial(port);
+    t.equal(await existingClient.readLine(), 'a');
     proxy.apply([]);
     t.strictSame(proxy.bound(), []);
     t.equal(await backendNameAt(port), 'ECONNREFUSED');
-    old.socket.write('to the end\n');
-    t.equal(await old.readLine(), 'to the end');
-    t.match(await old.readLine(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
+    existingClient.socket.write('to the end\n');
+    t.equal(await existingClient.readLine(), 'to the end');
+    t.match(await existingClient.readLine(), /^(end|ECONNRESET)$/, 'the connection is closed after the drain time');
   },
 );
 
@@ -191,17 +191,17 @@ t.test('a connection outlives its Service, and keeps its address in use', async 
   const port = await freePort();
   proxy.apply([listener(port, [await startBackend(t, 'a')])]);
   await proxy.settled();
-  const old = dial(port);
-  t.equal(await old.readLine(), 'a');
+  const existingClient = dial(port);
+  t.equal(await existingClient.readLine(), 'a');
   const timeouts = t.capture(world.timers, 'setTimeout');
   proxy.apply([]);
   t.strictSame(timeouts(), [], 'there is no deadline');
   timeouts.restore();
-  old.socket.write('still open\n');
-  t.equal(await old.readLine(), 'still open');
+  existingClient.socket.write('still open\n');
+  t.equal(await existingClient.readLine(), 'still open');
   t.strictSame(proxy.hostsInUse(), [host]);
   proxy.stop();
-  t.equal(await old.readLine(), 'end');
+  t.equal(await existingClient.readLine(), 'end');
   t.strictSame(proxy.hostsInUse(), []);
 });
 

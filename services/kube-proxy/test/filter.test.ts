@@ -45,12 +45,12 @@ function rules(
 
 t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const initialPods = [createPod('db-0', 2), createPod('web-0', 3), createPod('web-1', 104)];
-  const old = rules([allowWebToDb], initialPods);
+  const oldTable = rules([allowWebToDb], initialPods);
   const newTable = rules([allowWebToDb], [...initialPods, createPod('db-1', 4), createPod('web-2', 105)]);
-  const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
-  const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
-  t.strictSame(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
-  t.strictSame(diffTables(table, old, newTable), {
+  const [chain = ''] = [...oldTable.chains.keys()].filter((name) => name !== 'forward');
+  const [set = ''] = [...oldTable.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
+  t.strictSame(oldTable.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
+  t.strictSame(diffTables(table, oldTable, newTable), {
     apply: [
       `add element ${table} ${set} { 10.244.1.105 }`,
       `add element ${table} pods { 10.244.1.4 }`,
@@ -64,9 +64,9 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
   const pods = [createPod('db-0', 2), createPod('web-0', 3)];
-  const old = rules([allowWebToDb], pods);
+  const oldTable = rules([allowWebToDb], pods);
   const newTable = rules([policy('db', { podSelector: {}, ingress: [] })], pods);
-  const { apply, cleanUp } = diffTables(table, old, newTable);
+  const { apply, cleanUp } = diffTables(table, oldTable, newTable);
   t.match(apply, /^add chain ip kubelab_test (c\w+)\nadd rule ip kubelab_test \1 drop\n/);
   t.match(
     apply,

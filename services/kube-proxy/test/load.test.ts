@@ -99,12 +99,12 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
     }
   });
   for (let round = 0; round < 10; round += 1) {
-    const [old, ...otherBackends] = backends;
+    const [oldBackend, ...otherBackends] = backends;
     backends = [...otherBackends, await startBackend(t, echo)];
     await serve(backends);
     // Close the removed backend a little later, once it has accepted the connections in flight.
     await world.timers.sleep(50);
-    old?.close();
+    oldBackend?.close();
   }
   const [refusing] = backends;
   refusing?.close();

@@ -257,11 +257,11 @@ t.test('a new endpoint changes one element, and adds chains', async (t) => {
   );
   const tableWithPods = (pods: Readonly<Record<string, string>>) =>
     tableOf([createService({}), otherService], [slice(pods)]);
-  const [old, newTable] = [
+  const [oldTable, newTable] = [
     tableWithPods({ '10.244.1.2': 'node-1' }),
     tableWithPods({ '10.244.1.2': 'node-1', '10.244.1.3': 'node-1' }),
   ];
-  const { apply, cleanUp } = diffTables('ip kube-proxy', old, newTable);
+  const { apply, cleanUp } = diffTables('ip kube-proxy', oldTable, newTable);
   const commands = apply.split('\n').map((line) => line.replace(/ ip kube-proxy|-[0-9a-f]{16}/g, ''));
   t.strictSame(
     commands.map((line) =>

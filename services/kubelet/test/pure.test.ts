@@ -47,11 +47,11 @@ t.test('isOwnWrite recognizes watch events that only echo a status write by the 
     status: { phase },
     metadata: { name: 'web', resourceVersion: '7', generation: 1, labels: { a: '1' }, ...metadata },
   });
-  const old = makePod({ resourceVersion: '6' }, 'Pending');
-  t.equal(isOwnWrite(makePod({}), old, '7'), true);
-  t.equal(isOwnWrite(makePod({}), old, '6'), false, 'another client wrote later');
+  const oldPod = makePod({ resourceVersion: '6' }, 'Pending');
+  t.equal(isOwnWrite(makePod({}), oldPod, '7'), true);
+  t.equal(isOwnWrite(makePod({}), oldPod, '6'), false, 'another client wrote later');
   t.equal(isOwnWrite(makePod({}), undefined, '7'), false, 'the pod is new to this kubelet');
-  t.equal(isOwnWrite(makePod({}, 'Succeeded'), old, '7'), false, 'a finished pod needs clean-up');
+  t.equal(isOwnWrite(makePod({}, 'Succeeded'), oldPod, '7'), false, 'a finished pod needs clean-up');
   // After an interrupted watch, an event may combine missed changes with the kubelet's own write.
   const missedChanges = [
     { generation: 2 },
@@ -59,7 +59,7 @@ t.test('isOwnWrite recognizes watch events that only echo a status write by the 
     { annotations: { b: '1' } },
     { deletionTimestamp: 'now' },
   ];
-  for (const change of missedChanges) t.equal(isOwnWrite(makePod(change), old, '7'), false, JSON.stringify(change));
+  for (const change of missedChanges) t.equal(isOwnWrite(makePod(change), oldPod, '7'), false, JSON.stringify(change));
 });
 
 t.test('a node reports the fields that Helm charts read', async (t) => {

@@ -317,8 +317,8 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     node: 'a',
     refused: [],
   });
-  const old = makePod('p', { on: 'a' });
-  put({ ...old, metadata: { ...old.metadata, annotations: { [decisionAnnotation]: retained } } });
+  const legacyPod = makePod('p', { on: 'a' });
+  put({ ...legacyPod, metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: retained } } });
   await advance(500);
   t.match(scheduler.decisions('default/p'), [
     { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },

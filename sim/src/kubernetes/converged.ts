@@ -77,8 +77,8 @@ function checkStatefulSets(history: History): string[] {
     const podNames = active.map((pod) => pod.metadata.name).sort();
     if (podNames.join() !== expectedNames.join()) return `StatefulSet ${metadata.name} has [${podNames}], not [${expectedNames}]`;
     const roll = spec?.template?.metadata?.annotations?.roll;
-    const old = active.filter((pod) => pod.metadata.annotations?.roll !== roll);
-    if (old.length > 0) return `StatefulSet ${metadata.name} has ${old.length} pods of an older template`;
+    const outdatedPods = active.filter((pod) => pod.metadata.annotations?.roll !== roll);
+    if (outdatedPods.length > 0) return `StatefulSet ${metadata.name} has ${outdatedPods.length} pods of an older template`;
     const { readyReplicas = 0, observedGeneration } = status ?? {};
     const isUpToDate = readyReplicas === expectedNames.length && observedGeneration === metadata.generation;
     return isUpToDate ? [] : `the status of StatefulSet ${metadata.name} is not up to date`;

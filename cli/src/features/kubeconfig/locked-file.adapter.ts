@@ -28,15 +28,15 @@ export async function changeKubeconfig(
     try {
       const oldText = await readText(disk, target);
       const newText = applyChange(path, oldText ?? '', change);
-      const old = oldText === undefined ? undefined : await stat(target);
-      const mode = old === undefined ? privateMode : old.mode & 0o777;
+      const oldStats = oldText === undefined ? undefined : await stat(target);
+      const mode = oldStats === undefined ? privateMode : oldStats.mode & 0o777;
       const isPublic = (mode & readableByOthers) !== 0;
       if (newText === undefined || newText === oldText) return { isPublic };
       if (backup && oldText !== undefined)
         await disk.writeFileAtomic(`${target}.before-kubelab`, oldText, { mode: privateMode });
       await disk.writeFileAtomic(target, newText, { mode });
       // Keeps the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
-      if (old !== undefined && process.getuid?.() === 0) await chown(target, old.uid, old.gid);
+      if (oldStats !== undefined && process.getuid?.() === 0) await chown(target, oldStats.uid, oldStats.gid);
       return { isPublic };
     } finally {
       // The user may have removed the lock already, as the error message below advises.

@@ -45,14 +45,14 @@ function withInstances<T extends TopologyOptions>(
   let updatedCluster = withNumbers(cluster, kind, [...numbers, ...leaving]);
   for (const number of leaving) updatedCluster = withPhase(updatedCluster, instanceName(number), 'leaving');
   for (const [index, number] of numbers.entries()) {
-    const [old = {}, settings = {}] = [cluster.own?.[instanceName(number)], desiredInstances[index]];
+    const [oldSettings = {}, settings = {}] = [cluster.own?.[instanceName(number)], desiredInstances[index]];
     const joins =
       kind === 'kubelet'
-        ? [old, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
+        ? [oldSettings, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
         : kind === 'etcd-raft' && hasRun && !existingNumbers.includes(number);
-    const phase = old.phase ?? (joins ? 'joining' : undefined);
+    const phase = oldSettings.phase ?? (joins ? 'joining' : undefined);
     updatedCluster = withPhase(
-      withSettings(updatedCluster, instanceName(number), old.joins ? { ...settings, joins: true } : settings),
+      withSettings(updatedCluster, instanceName(number), oldSettings.joins ? { ...settings, joins: true } : settings),
       instanceName(number),
       phase,
     );

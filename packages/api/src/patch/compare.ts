@@ -97,13 +97,13 @@ class Comparison implements Changes {
     const whole = (items: readonly unknown[]) =>
       (items.length > 1 ? undefined : fieldSetOf(type, undefined, items[0], 'all')) ?? emptySet;
     for (const [element, items] of is) {
-      const old = was.get(element) ?? [];
-      if (items.length === 1 && old.length <= 1)
-        this.compareValue(element, type, undefined, { was: old[0], is: items[0] });
+      const oldItems = was.get(element) ?? [];
+      if (items.length === 1 && oldItems.length <= 1)
+        this.compareValue(element, type, undefined, { was: oldItems[0], is: items[0] });
       // Items with the same key are owned together, and replaced together.
-      else if (!deepEqual(old, items)) {
+      else if (!deepEqual(oldItems, items)) {
         this.changed[element] = whole(items);
-        if (old.length === 1) this.removed[element] = whole(old);
+        if (oldItems.length === 1) this.removed[element] = whole(oldItems);
       }
     }
     for (const [element, items] of was) if (!is.has(element)) this.removed[element] = whole(items);

@@ -36,8 +36,8 @@ function crdWith(overrides: Partial<Spec> = {}, version: Partial<Version> = {}, 
   };
 }
 
-function validationErrors(crd: CustomResourceDefinition, old?: CustomResourceDefinition): string[] {
-  return validate(crdKind, { ...crd }, old === undefined ? undefined : { ...old }).map(
+function validationErrors(crd: CustomResourceDefinition, oldCrd?: CustomResourceDefinition): string[] {
+  return validate(crdKind, { ...crd }, oldCrd === undefined ? undefined : { ...oldCrd }).map(
     ({ field, message }) => `${field}: ${message}`,
   );
 }
@@ -172,17 +172,17 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
 });
 
 t.test('an established CRD cannot change its scope or kind, or drop a stored version', async (t) => {
-  const old = {
+  const oldCrd = {
     ...crdWith(),
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },
   };
-  const changed = { ...crdWith({ scope: 'Cluster', names: { ...validNames, kind: 'Y' } }), status: old.status };
-  t.strictSame(validationErrors(changed, old), [
+  const changed = { ...crdWith({ scope: 'Cluster', names: { ...validNames, kind: 'Y' } }), status: oldCrd.status };
+  t.strictSame(validationErrors(changed, oldCrd), [
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);
-  const moved = { ...crdWith({ versions: [version('v2', { storage: true })] }), status: old.status };
-  t.match(validationErrors(moved, old), [
+  const moved = { ...crdWith({ versions: [version('v2', { storage: true })] }), status: oldCrd.status };
+  t.match(validationErrors(moved, oldCrd), [
     'must have the storage version v2',
     'status.storedVersions[0]: Invalid value: "v1": missing from spec.versions; v1 was previously',
   ]);

@@ -3,12 +3,12 @@ import { goDifference } from '../../src/go/difference.js';
 
 t.test('a diff has three lines of context, for short and for very long values', async (t) => {
   for (const length of [20, 5_000]) {
-    const old = Array.from({ length }, (_, at) => at);
-    t.equal(goDifference(old, old), '');
+    const oldList = Array.from({ length }, (_, at) => at);
+    t.equal(goDifference(oldList, oldList), '');
     t.equal(
       goDifference(
-        old,
-        old.map((item) => (item === 5 ? 'x' : item)),
+        oldList,
+        oldList.map((item) => (item === 5 ? 'x' : item)),
       ),
       '@@ -4,7 +4,7 @@\n  2,\n  3,\n  4,\n- 5,\n+ "x",\n  6,\n  7,\n  8,\n',
     );

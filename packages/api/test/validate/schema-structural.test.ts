@@ -178,7 +178,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
       }),
     }),
   });
-  const old = {
+  const oldObject = {
     spec: {
       a: 'x',
       b: 1,
@@ -198,10 +198,10 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
       ],
     },
   };
-  t.strictSame(schemaValueErrors(schema, updated, old), []);
+  t.strictSame(schemaValueErrors(schema, updated, oldObject), []);
   const worse = { spec: { a: 'y', b: 2, items: [{ name: 'q', v: 2 }] } };
   t.strictSame(
-    schemaValueErrors(schema, worse, old).map(({ field }) => field),
+    schemaValueErrors(schema, worse, oldObject).map(({ field }) => field),
     ['spec.a', 'spec.items[0].v'],
   );
 });

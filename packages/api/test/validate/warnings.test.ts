@@ -2,13 +2,13 @@ import t from 'tap';
 import { findResourceByName, warningsFor } from '../../src/index.js';
 import { decodeWithDefaults, podWith } from '../support.js';
 
-const warningsOf = (kind: string, body: object, old?: object) => {
+const warningsOf = (kind: string, body: object, oldObject?: object) => {
   const kindInfo = findResourceByName(kind);
   if (kindInfo === undefined) throw new Error(`no kind ${kind}`);
   return warningsFor(
     kindInfo,
     decodeWithDefaults(kindInfo, body),
-    old === undefined ? undefined : decodeWithDefaults(kindInfo, old),
+    oldObject === undefined ? undefined : decodeWithDefaults(kindInfo, oldObject),
   );
 };
 
@@ -103,6 +103,6 @@ t.test('deprecated and questionable values produce warnings', async (t) => {
 });
 
 t.test('an update of a pod does not repeat its warnings', async (t) => {
-  const old = podWith({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } });
-  t.strictSame(warningsOf('pods', old, old), []);
+  const oldObject = podWith({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } });
+  t.strictSame(warningsOf('pods', oldObject, oldObject), []);
 });

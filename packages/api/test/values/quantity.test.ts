@@ -89,8 +89,8 @@ t.test('resources are rounded up to thousandths, unless that would change a stor
       metadata,
       spec: { template: podWith({}, { resources: { limits: { cpu } } }) },
     });
-  const rounded = (kind: KindInfo, object: KubeObject, old?: KubeObject) => {
-    roundResources(kind, object, old);
+  const rounded = (kind: KindInfo, object: KubeObject, oldObject?: KubeObject) => {
+    roundResources(kind, object, oldObject);
     return /"cpu":"(.*?)"/.exec(JSON.stringify(object))?.[1];
   };
   const stored = workload(deploymentKind, '100u');

@@ -116,7 +116,7 @@ async function acquire({ directory, folder, own, deadlineAtMs }: AcquireOptions)
       await rm(`${directory}/${name}`, { force: true });
       continue;
     }
-    for (const old of present) if (old <= latest) await rm(`${directory}/lock.${old}`, { force: true });
+    for (const oldNumber of present) if (oldNumber <= latest) await rm(`${directory}/lock.${oldNumber}`, { force: true });
     return name;
   }
 }

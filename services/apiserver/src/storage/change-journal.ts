@@ -147,12 +147,12 @@ function isHeartbeat({ kind, before, object, value }: Write): boolean {
   if (kind !== leaseKind && kind !== nodeKind) return false;
   if (!isEqualExcept(before.metadata, object.metadata, ['managedFields', 'resourceVersion'])) return false;
   if (kind === leaseKind) return isEqualExcept(before.spec, object.spec, ['renewTime']);
-  const [old, now] = [conditionsOf(before), conditionsOf(object)];
+  const [oldConditions, now] = [conditionsOf(before), conditionsOf(object)];
   return (
     deepEqual(before.spec, object.spec) &&
     isEqualExcept(before.status, object.status, ['conditions']) &&
-    old.length === now.length &&
-    old.every((condition, at) => isEqualExcept(condition, now[at], ['lastHeartbeatTime']))
+    oldConditions.length === now.length &&
+    oldConditions.every((condition, at) => isEqualExcept(condition, now[at], ['lastHeartbeatTime']))
   );
 }
 

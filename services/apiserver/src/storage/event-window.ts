@@ -8,7 +8,7 @@ const windowBytesMax = 16 * 2 ** 20;
  * A compaction shrinks the window only to this size. So watches of kinds that seldom change can still begin
  * at a compacted revision, as in Kubernetes.
  */
-const oldWindowBytesMax = 2 ** 20;
+const compactedWindowBytesMax = 2 ** 20;
 /** Maximum for the windows of all kinds together, because users can define any number of kinds. */
 const allWindowsBytesMax = 32 * 2 ** 20;
 
@@ -65,12 +65,12 @@ export class EventWindow {
     if (this.#events.length > windowEventsMax || this.#bytes > windowBytesMax) this.#dropQuarter();
   }
 
-  /** Drops events up to `revision` until the rest fits into `oldWindowBytesMax`. */
+  /** Drops events up to `revision` until the rest fits into `compactedWindowBytesMax`. */
   forgetHistory(revision: number): void {
     let left = this.#bytes;
     let count = 0;
     for (const event of this.#events) {
-      if (event.revision > revision || left <= oldWindowBytesMax) break;
+      if (event.revision > revision || left <= compactedWindowBytesMax) break;
       left -= bytesHeldBy(event);
       count += 1;
     }

@@ -51,11 +51,11 @@ function rulesFor(rule: string, overrides: Partial<Rule> = {}) {
 /**
  * Compiles the rule and validates `spec` with it. Returns the errors, or an empty string if the rule passes.
  */
-function errorText(rule: string, spec: unknown, old?: unknown, overrides?: Partial<Rule>): string {
+function errorText(rule: string, spec: unknown, oldSpec?: unknown, overrides?: Partial<Rule>): string {
   const compiled = rulesFor(rule, overrides);
   if (compiled.errors.length > 0)
     return compiled.errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
-  const oldObject = old === undefined ? undefined : { spec: old };
+  const oldObject = oldSpec === undefined ? undefined : { spec: oldSpec };
   const errors = compiled.validate({ spec }, oldObject);
   return errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
 }
@@ -342,7 +342,7 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
   });
   const compiled = compileRules(listSchema(byName), 'schema');
   t.strictSame(compiled.errors, []);
-  const old = {
+  const oldObject = {
     l: [
       { name: 'a', v: 1 },
       { name: 'b', v: 2 },
@@ -356,11 +356,11 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
           { name: 'c', v: 9 },
         ],
       },
-      old,
+      oldObject,
     ),
     [],
   );
-  t.match(compiled.validate({ l: [{ name: 'b', v: 3 }] }, old), [
+  t.match(compiled.validate({ l: [{ name: 'b', v: 3 }] }, oldObject), [
     { field: 'l[0]', message: 'Invalid value: "object": v stays' },
   ]);
   t.match(compileRules(listSchema({}), 'schema').errors, [

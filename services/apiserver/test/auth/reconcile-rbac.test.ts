@@ -73,11 +73,11 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
 });
 
 t.test('permissions that an earlier release granted are revoked, and no others', async (t) => {
-  const old = role(['create get update | a | b', 'get | - | secrets']);
+  const oldRole = role(['create get update | a | b', 'get | - | secrets']);
   const defaultRole = role(['create | a | b']);
   const withdrawn = ['create get update | a | b'].map(parseRule);
   t.strictSame(
-    reconciledRole(old, defaultRole, withdrawn).rules,
+    reconciledRole(oldRole, defaultRole, withdrawn).rules,
     ['get | - | secrets', 'create | a | b'].map(parseRule),
   );
   const guarded = role(['create get update | a | b'], { [autoupdate]: 'false' });

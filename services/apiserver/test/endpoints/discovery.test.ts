@@ -89,8 +89,8 @@ t.test('discovery and schema', async (t) => {
     const document = await call('GET', path, { query: { hash } });
     t.equal(document.headers['cache-control'], 'public, immutable');
     t.match(document.headers.expires, / GMT$/);
-    const old = await call('GET', path, { query: { hash: 'OLD' } });
-    t.strictSame([old.code, old.headers.location], [301, url]);
+    const staleHashResponse = await call('GET', path, { query: { hash: 'OLD' } });
+    t.strictSame([staleHashResponse.code, staleHashResponse.headers.location], [301, url]);
     t.equal((await call('GET', '/openapi/v3/apis/none/v1')).code, 404);
   });
 

@@ -69,8 +69,8 @@ t.test('objects', async (t) => {
 
   t.test('a write with an old resourceVersion is a conflict; without one it always succeeds', async (t) => {
     const body = { metadata: { name: 'a', resourceVersion: '1' }, data: { x: '2' } };
-    const old = await call('PUT', `${configMaps}/a`, { body });
-    t.match(statusOf(old), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
+    const staleUpdate = await call('PUT', `${configMaps}/a`, { body });
+    t.match(statusOf(staleUpdate), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
     const unconditional = await call('PUT', `${configMaps}/a`, {
       body: { metadata: { name: 'a' }, data: { x: '2' } },
     });

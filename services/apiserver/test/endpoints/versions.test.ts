@@ -140,13 +140,13 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 });
 
 t.test('a store can be upgraded to a newer Kubernetes version, but not downgraded', async (t) => {
-  const old = await readyServerWithVersion(parseVersion('1.34'));
-  const made = await old.call('POST', `${core}/pods`, {
+  const oldServer = await readyServerWithVersion(parseVersion('1.34'));
+  const made = await oldServer.call('POST', `${core}/pods`, {
     body: { metadata: { name: 'a' }, spec: { containers } },
   });
-  const upgraded = await readyServerWithVersion(parseVersion('1.37'), old.store);
-  const lower = await startServer(old.store);
-  t.teardown(() => Promise.all([old, upgraded, lower].map((server) => server.stop())));
+  const upgraded = await readyServerWithVersion(parseVersion('1.37'), oldServer.store);
+  const lower = await startServer(oldServer.store);
+  t.teardown(() => Promise.all([oldServer, upgraded, lower].map((server) => server.stop())));
   t.strictSame((await upgraded.call('PUT', `${core}/pods/a`, { body: made.json })).json, made.json);
   t.match((await lower.apiserver.failed)?.message, 'has Kubernetes 1.37 and cannot go back to 1.34');
 });

@@ -43,9 +43,9 @@ t.test('lists and watches', async (t) => {
     const revision = await revisionOf();
     await createConfigMap('e');
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-    const old = await call('GET', configMaps, { query: exact });
-    t.equal(old.at('metadata.resourceVersion'), revision);
-    t.notMatch(old.text, '"name":"e"');
+    const exactList = await call('GET', configMaps, { query: exact });
+    t.equal(exactList.at('metadata.resourceVersion'), revision);
+    t.notMatch(exactList.text, '"name":"e"');
     t.match((await call('GET', configMaps, { query: { resourceVersion: revision } })).text, '"name":"e"');
     const wrong = await call('GET', configMaps, { query: { resourceVersionMatch: 'Exact' } });
     t.equal(wrong.code, 422);
@@ -127,9 +127,9 @@ t.test('lists and watches', async (t) => {
     t.match(watch.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });
     await createConfigMap('after');
     t.match((await call('GET', configMaps)).text, '"name":"after"');
-    const old = await startWatch(server, { resourceVersion: '2' });
-    await old.ended;
-    t.match(old.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
+    const expiredWatch = await startWatch(server, { resourceVersion: '2' });
+    await expiredWatch.ended;
+    t.match(expiredWatch.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
   });
 
   t.test('an apiserver returns 503 and is not ready while etcd is down, then recovers', async (t) => {

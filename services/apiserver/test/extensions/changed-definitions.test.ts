@@ -62,8 +62,8 @@ t.test('changing a CRD that has stored objects', async (t) => {
     });
     const body = crdOf(names, [version('v1', { a: stringSchema }), version('v2', { a: stringSchema, b: stringSchema })], 'a.io');
     await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
-    const olds = '/apis/a.io/v2/namespaces/default/olds';
-    await eventually('served', async () => (await call('GET', olds)).code === 200);
+    const legacyObjectsPath = '/apis/a.io/v2/namespaces/default/olds';
+    await eventually('served', async () => (await call('GET', legacyObjectsPath)).code === 200);
     for (const name of ['v1', 'v1alpha1']) {
       const object = {
         apiVersion: `a.io/${name}`,
@@ -77,8 +77,8 @@ t.test('changing a CRD that has stored objects', async (t) => {
         Buffer.from(`${JSON.stringify(object)}\n`),
       ];
       await server.store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
-      await call('PATCH', `${olds}/${name}`, { headers: merge, body: { a: 'new' } });
-      t.match((await call('GET', `${olds}/${name}`)).json, { a: 'new', b: 'kept' });
+      await call('PATCH', `${legacyObjectsPath}/${name}`, { headers: merge, body: { a: 'new' } });
+      t.match((await call('GET', `${legacyObjectsPath}/${name}`)).json, { a: 'new', b: 'kept' });
     }
   });
 

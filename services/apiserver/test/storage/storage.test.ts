@@ -216,16 +216,16 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   const made = await storage.create(configMapKind, configMap('a'), write);
   t.equal(made.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
 
-  const old = await storage.get(configMapKind, 'default', 'a');
-  if (old === undefined) throw new Error('the object is missing');
+  const originalObject = await storage.get(configMapKind, 'default', 'a');
+  if (originalObject === undefined) throw new Error('the object is missing');
   store.loses = { executed: true, meanwhile: () => writeTwice('a') };
-  const replacedObject = await storage.replace(configMapKind, old, { ...old, data: { key: 'value' } }, write);
+  const replacedObject = await storage.replace(configMapKind, originalObject, { ...originalObject, data: { key: 'value' } }, write);
   t.equal(replacedObject.metadata.resourceVersion, String(startRevision + 4));
 
   const latestObject = await storage.get(configMapKind, 'default', 'a');
   store.loses = { executed: true, meanwhile: () => store.put('ConfigMap', 'a') };
   t.ok(
-    (await storage.remove(configMapKind, latestObject ?? old, write)) > 0,
+    (await storage.remove(configMapKind, latestObject ?? originalObject, write)) > 0,
     'removed, then recreated by another writer',
   );
 

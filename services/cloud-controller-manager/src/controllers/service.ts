@@ -33,12 +33,12 @@ export const serviceController: CloudController = {
     const edited = new Set<string>();
     const failures = new Map<string, number>();
     services.handle({
-      changed: (service, old, trace) => {
+      changed: (service, oldObject, trace) => {
         const isManaged = wantsBalancer(service) || hasFinalizer(service);
         // Called for its side effect: the provider reserves the addresses that the Service already has.
-        if (isManaged && old === undefined) balancers?.recognizes(service);
+        if (isManaged && oldObject === undefined) balancers?.recognizes(service);
         if (!isManaged) return;
-        if (old !== undefined && !deepEqual(old.spec, service.spec)) edited.add(keyOf(service));
+        if (oldObject !== undefined && !deepEqual(oldObject.spec, service.spec)) edited.add(keyOf(service));
         queue.add(keyOf(service), trace);
       },
       deleted: (service) => {
@@ -53,8 +53,8 @@ export const serviceController: CloudController = {
       for (const service of services.list()) if (wantsBalancer(service)) queue.add(keyOf(service));
     };
     nodes.handle({
-      changed: (node, old) => {
-        if (isUsable(node) !== (old !== undefined && isUsable(old))) enqueueAll();
+      changed: (node, oldObject) => {
+        if (isUsable(node) !== (oldObject !== undefined && isUsable(oldObject))) enqueueAll();
       },
       deleted: enqueueAll,
     });

@@ -41,9 +41,9 @@ export function followOwned<T extends KubeObject>(
     for (const key of ownerKeys(informer, ownerType, object)) queue.add(key, trace);
   };
   context.informer(kind).handle({
-    changed: (object, old, trace) => {
+    changed: (object, oldObject, trace) => {
       enqueue(object, trace);
-      if (old !== undefined && controllerOf(old)?.uid !== controllerOf(object)?.uid) enqueue(old, trace);
+      if (oldObject !== undefined && controllerOf(oldObject)?.uid !== controllerOf(object)?.uid) enqueue(oldObject, trace);
     },
     deleted: enqueue,
   });

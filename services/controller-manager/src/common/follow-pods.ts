@@ -45,9 +45,9 @@ export function followPods<T extends KubeObject>(
     }
   };
   pods.handle({
-    changed: (pod, old, trace) => {
-      onPodEvent(pod, old === undefined ? 'created' : 'changed', trace);
-      const previousOwner = old === undefined ? undefined : controllerOf(old);
+    changed: (pod, oldPod, trace) => {
+      onPodEvent(pod, oldPod === undefined ? 'created' : 'changed', trace);
+      const previousOwner = oldPod === undefined ? undefined : controllerOf(oldPod);
       // The previous owner has lost this pod, and may need a replacement.
       if (previousOwner?.kind === kind.kind && previousOwner.uid !== controllerOf(pod)?.uid)
         queue.add(`${pod.metadata.namespace}/${previousOwner.name}`, trace);

@@ -25,7 +25,7 @@ interface Loss {
   readonly owner: string | undefined;
   readonly atMs: number;
   /** The pod was lost before this controller-manager became active, so it may have been replaced already. */
-  readonly isOld: boolean;
+  readonly predatesLeadership: boolean;
 }
 
 const byInformer = new WeakMap<Informer<Pod>, LostPods>();
@@ -52,12 +52,12 @@ export class LostPods {
   constructor(context: ControllerContext, pods: Informer<Pod>) {
     this.#context = context;
     pods.handle({
-      changed: (pod, old) => {
-        if (!isActive(pod) && (old === undefined || isActive(old))) this.#recordLoss(pod, old === undefined);
+      changed: (pod, oldPod) => {
+        if (!isActive(pod) && (oldPod === undefined || isActive(oldPod))) this.#recordLoss(pod, oldPod === undefined);
         if (
-          old !== undefined &&
+          oldPod !== undefined &&
           isTerminal(pod) &&
-          !isTerminal(old) &&
+          !isTerminal(oldPod) &&
           pod.metadata.deletionTimestamp === undefined
         )
           this.#recordRemoval(pod, `has ${pod.status?.phase === 'Failed' ? 'failed' : 'finished'}`);
@@ -84,7 +84,7 @@ export class LostPods {
     { timeMs, trace }: { timeMs?: number | undefined; trace?: string | undefined },
   ): void {
     const loss = this.#takeLoss(owner, pod);
-    const inferred = loss?.isOld === true ? true : undefined;
+    const inferred = loss?.predatesLeadership === true ? true : undefined;
     const kinds = ['pod.evicted', 'pod.deleted', 'container.crashed'] as const;
     const subject = podSubject(loss?.pod ?? pod);
     const causes = kinds.map((kind): StepCause => ({ kind, subject, inferred, otherwise: true }));
@@ -115,15 +115,15 @@ export class LostPods {
     return undefined;
   }
 
-  #recordLoss(pod: Pod, isOld: boolean): void {
+  #recordLoss(pod: Pod, predatesLeadership: boolean): void {
     const { uid = '', namespace = '', name, deletionTimestamp } = pod.metadata;
     const owner = controllerOf(pod)?.uid;
     // A pod that succeeded needs no replacement. A pod that failed before this instance became the leader has
     // already been replaced.
-    const isDone = (pod.status?.phase === 'Succeeded' || isOld) && deletionTimestamp === undefined;
+    const isDone = (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
     if (owner === undefined || isDone || this.#deletedByOwner.has(uid)) return;
     const atMs = this.#context.world.clock.monotonicMs();
-    this.#losses.set(uid, { pod: { metadata: { namespace, name } }, owner, atMs, isOld });
+    this.#losses.set(uid, { pod: { metadata: { namespace, name } }, owner, atMs, predatesLeadership });
     const [oldest = ''] = this.#losses.keys();
     if (this.#losses.size > lostMax) this.#losses.delete(oldest);
   }

@@ -111,16 +111,16 @@ class Graph {
   follow(kind: KindInfo): void {
     const queue = this.#queue;
     this.#context.informer<KubeObject>(kind).handle({
-      changed: (object, old, trace) => {
+      changed: (object, oldObject, trace) => {
         const uid = object.metadata.uid ?? '';
         this.#nodesByUid.set(uid, { kind, object });
-        const hasSameOwners = old !== undefined && deepEqual(ownersOf(old), ownersOf(object));
-        if (old !== undefined && !hasSameOwners) this.#unlink(old, trace);
+        const hasSameOwners = oldObject !== undefined && deepEqual(ownersOf(oldObject), ownersOf(object));
+        if (oldObject !== undefined && !hasSameOwners) this.#unlink(oldObject, trace);
         for (const owner of ownersOf(object))
           this.#dependents.set(owner.uid, (this.#dependents.get(owner.uid) ?? new Set()).add(uid));
         if ((ownersOf(object).length > 0 && !hasSameOwners) || isBeingDeleted(object)) queue.add(uid, trace);
         // From now on the object waits for its dependents, so they must be deleted.
-        if (waitsForDependents(object) && (old === undefined || !waitsForDependents(old)))
+        if (waitsForDependents(object) && (oldObject === undefined || !waitsForDependents(oldObject)))
           for (const dependent of this.#dependents.get(uid) ?? []) queue.add(dependent, trace);
       },
       deleted: (object, trace) => {

@@ -61,9 +61,9 @@ async function revisionsOf(
 function differences(before: ObjectRevisions, after: ObjectRevisions): Difference[] {
   const out: Difference[] = [];
   for (const [key, { place, modRevision }] of after) {
-    const old = before.get(key);
-    if (old === undefined) out.push({ ...place, type: 'created' });
-    else if (old.modRevision !== modRevision) out.push({ ...place, type: 'updated' });
+    const previousEntry = before.get(key);
+    if (previousEntry === undefined) out.push({ ...place, type: 'created' });
+    else if (previousEntry.modRevision !== modRevision) out.push({ ...place, type: 'updated' });
   }
   for (const [key, { place }] of before) if (!after.has(key)) out.push({ ...place, type: 'deleted' });
   return out;

@@ -356,8 +356,8 @@ export class LmdbBackend implements Backend {
   }
 
   async #replaceWithCompactCopy(path: string): Promise<void> {
-    const old = this.#database;
-    await old.backup(path, true);
+    const oldDatabase = this.#database;
+    await oldDatabase.backup(path, true);
     await sync(path);
     const database = openPrivateDatabase(path);
     // Open files can be renamed. After a crash there is either the old file or the new one.
@@ -365,7 +365,7 @@ export class LmdbBackend implements Backend {
     await sync(dirname(this.#path));
     this.#database = database;
     this.#fileBytes = measureFile(database);
-    await old.close();
+    await oldDatabase.close();
     rmSync(`${path}-lock`, { force: true });
   }
 }

@@ -17,11 +17,11 @@ export interface TableChange {
   readonly cleanUp: string;
 }
 
-/** Returns the commands that change a table. If `old` is undefined, the whole table is replaced. Pure. */
-export function diffTables(table: string, old: NftTable | undefined, newTable: NftTable): TableChange {
-  const baseTable = old ?? emptyTable;
+/** Returns the commands that change a table. If `oldTable` is undefined, the whole table is replaced. Pure. */
+export function diffTables(table: string, oldTable: NftTable | undefined, newTable: NftTable): TableChange {
+  const baseTable = oldTable ?? emptyTable;
   const commands: string[] =
-    old === undefined ? [`add table ${table}`, `delete table ${table}`, `add table ${table}`] : [];
+    oldTable === undefined ? [`add table ${table}`, `delete table ${table}`, `add table ${table}`] : [];
   for (const [name, { type, isTypeof, more = '' }] of newTable.sets) {
     if (baseTable.sets.has(name)) continue;
     const kind = type.includes(':') ? 'map' : 'set';

@@ -100,11 +100,11 @@ export class VolumeManager implements CsiVolumes {
     const { log, wake } = this.#options;
     await this.#records.load();
     this.#nodeInformer.handle({
-      changed: (node, old) => {
+      changed: (node, oldNode) => {
         // A recreated Node has no drivers and volumes, so report them again.
-        if (old === undefined) this.rescan();
+        if (oldNode === undefined) this.rescan();
         if (!deepEqual(node.status?.volumesInUse ?? [], this.#inUse())) this.#queue.add('use');
-        if (deepEqual(node.status?.volumesAttached, old?.status?.volumesAttached)) return;
+        if (deepEqual(node.status?.volumesAttached, oldNode?.status?.volumesAttached)) return;
         for (const key of this.#waitingPods) wake(key);
         this.#waitingPods.clear();
       },

@@ -120,7 +120,7 @@ export class NodeFaults implements FaultableNode {
     if (previousFile === undefined && faults.length === 0) return;
     const healed = (previousFile?.faults ?? [])
       .map(({ id }) => id)
-      .filter((old) => !faults.some(({ id }) => id === old));
+      .filter((previousId) => !faults.some(({ id }) => id === previousId));
     if (healed.length > 0) await this.freezer.thaw((holder) => healed.includes(holder));
     for (const id of healed) this.#frozen.delete(id);
     const hasCuts = previousFile?.hasCuts === true || faults.some(({ fault }) => fault.action !== 'freeze');

@@ -70,9 +70,9 @@ export class HollowPods {
       for (const key of this.#nodesByPod.keys()) this.#queue.add(key);
     });
     this.#podInformer.handle({
-      changed: (pod, old, trace) => {
+      changed: (pod, oldPod, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
-        if (node?.manager.concerns(pod, old) === true) this.#enqueue(pod, trace);
+        if (node?.manager.concerns(pod, oldPod) === true) this.#enqueue(pod, trace);
       },
       deleted: (pod, trace) => this.#enqueue(pod, trace),
     });

@@ -33,9 +33,9 @@ export class RuleSource {
     this.#options = options;
     this.informer = new Informer<ConfigMap>(client, configMapKind, { world, log, namespace, fieldSelector });
     this.informer.handle({
-      changed: (configMap, old) => {
+      changed: (configMap, oldConfigMap) => {
         const keys = Object.keys(configMap.data ?? {}).sort();
-        this.#rules = keys.flatMap((key) => this.#parse(configMap, key, old));
+        this.#rules = keys.flatMap((key) => this.#parse(configMap, key, oldConfigMap));
         this.#revision = Number(configMap.metadata.resourceVersion);
         onChange();
       },
@@ -55,7 +55,7 @@ export class RuleSource {
     return this.#revision;
   }
 
-  #parse(configMap: ConfigMap, key: string, old: ConfigMap | undefined): ParsedRule[] {
+  #parse(configMap: ConfigMap, key: string, oldConfigMap: ConfigMap | undefined): ParsedRule[] {
     const text = configMap.data?.[key] ?? '';
     try {
       return parsePodRules(text);
@@ -63,7 +63,7 @@ export class RuleSource {
       if (!(error instanceof UserFileError)) throw error;
       const { namespace, name } = podRulesConfigMap;
       const message = `the key '${key}' of the ConfigMap ${namespace}/${name} is ignored: ${error.message}`;
-      if (old?.data?.[key] !== text) this.#options.onInvalidRules(configMap, message);
+      if (oldConfigMap?.data?.[key] !== text) this.#options.onInvalidRules(configMap, message);
       return [];
     }
   }

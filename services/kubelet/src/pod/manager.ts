@@ -158,8 +158,8 @@ export class PodManager {
   }
 
   /** Whether a change of the pod needs a reconciliation. */
-  concerns(pod: Pod, old: Pod | undefined): boolean {
-    return !isOwnWrite(pod, old, this.#memory.get(pod.metadata.uid ?? '')?.writtenVersion);
+  concerns(pod: Pod, oldPod: Pod | undefined): boolean {
+    return !isOwnWrite(pod, oldPod, this.#memory.get(pod.metadata.uid ?? '')?.writtenVersion);
   }
 
   /** Returns why a container is not running, for clients that request its log. */

@@ -100,9 +100,9 @@ export class PodSyncLoop {
     this.manager = new PodManager({ ...options, pods: this.#staticPods, services, queue });
     // The status writes and events of the kubelet continue the trace of the write that caused them.
     this.#podInformer.handle({
-      changed: (pod, old, trace) => {
-        this.#measureStart(pod, old);
-        if (this.manager.concerns(pod, old)) queue.add(keyOf(pod), trace);
+      changed: (pod, oldPod, trace) => {
+        this.#measureStart(pod, oldPod);
+        if (this.manager.concerns(pod, oldPod)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {
         this.#firstSeenMs.delete(pod.metadata.uid ?? '');
@@ -214,11 +214,11 @@ export class PodSyncLoop {
   }
 
   /** Measures the time from when a pending pod is first seen until its phase is Running. */
-  #measureStart(pod: Pod, old: Pod | undefined): void {
+  #measureStart(pod: Pod, oldPod: Pod | undefined): void {
     const { uid = '' } = pod.metadata;
     const phase = pod.status?.phase ?? 'Pending';
     const nowMs = this.#options.world.clock.monotonicMs();
-    if (old === undefined && phase === 'Pending') this.#firstSeenMs.set(uid, nowMs);
+    if (oldPod === undefined && phase === 'Pending') this.#firstSeenMs.set(uid, nowMs);
     const seenMs = this.#firstSeenMs.get(uid);
     if (phase === 'Pending' || seenMs === undefined) return;
     this.#firstSeenMs.delete(uid);

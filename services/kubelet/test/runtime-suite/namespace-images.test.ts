@@ -127,15 +127,15 @@ t.test('all nodes of a machine share images', async (t) => {
     const store = new ImageStore(world, imageStore);
     const [image] = await store.list();
     t.match(image, { name: `${otherImage}:latest` });
-    const old = { createdAtMs: 0 };
+    const oldTimestamp = { createdAtMs: 0 };
     if (image !== undefined) {
-      await store.put({ ...image, ...old });
-      await store.put({ ...image, ...old, name: 'docker.io/library/mine:1', source: 'file' });
+      await store.put({ ...image, ...oldTimestamp });
+      await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/mine:1', source: 'file' });
     }
     // An image with missing files must not block the clean-up of the others.
     const gone = { digest: `sha256:${'0'.repeat(64)}`, size: 1 };
     if (image !== undefined)
-      await store.put({ ...image, ...old, name: 'docker.io/library/gone:1', manifest: gone });
+      await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/gone:1', manifest: gone });
     t.equal(await nodeA.present('gone:1'), undefined);
     await nodeA.collect(diskNeverFull);
     t.equal((await store.list()).length, 3);

@@ -108,9 +108,9 @@ export const nodeFacilities: readonly Behaviour[] = [
       const listProcessesScript = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;
       const debug = script(`${listProcessesScript}; echo; echo end`, { name: 'debug', image: 'busybox' });
       const ephemeralContainers = [{ ...debug, targetContainerName: 'main' }];
-      node.api.changePod(pod.name, (old) => ({
-        ...old,
-        spec: { containers: [], ...old.spec, ephemeralContainers },
+      node.api.changePod(pod.name, (currentPod) => ({
+        ...currentPod,
+        spec: { containers: [], ...currentPod.spec, ephemeralContainers },
       }));
       assert.match(await pod.untilLogged(/^end$/m, 'debug'), /^sleep\s7654$/m);
     },

@@ -127,13 +127,13 @@ export const configVerbs: readonly TabVerb[] = [
     },
   ),
   writeVerb('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
-    const [old = '', name] = kubectl.args.positionals;
+    const [oldName = '', name] = kubectl.args.positionals;
     if (name === undefined || config.entries('context').has(name))
       throw kubectl.usageError('NEW_NAME is required, and must not be an existing context');
-    config.set('context', name, requireEntry(config, 'context', old));
-    config.set('context', old, undefined);
-    if (config.currentContext === old) config.fields['current-context'] = name;
-    return `Context "${old}" renamed to "${name}".`;
+    config.set('context', name, requireEntry(config, 'context', oldName));
+    config.set('context', oldName, undefined);
+    if (config.currentContext === oldName) config.fields['current-context'] = name;
+    return `Context "${oldName}" renamed to "${name}".`;
   }),
   writeVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
     const [topLevelKey = '', name, field] = kubectl.newName().split('.');

@@ -26,8 +26,8 @@ export function containerChange(workload: ObjectId, { name }: Container, fields:
 }
 
 /** A probe or a hook has exactly one handler, so a patch has to delete the old handler. */
-export function replaceHandler(old: object | undefined, fields: object): object {
-  const handlers = ['exec', 'httpGet', 'tcpSocket', 'grpc'].filter((name) => name in (old ?? {}));
+export function replaceHandler(oldHandler: object | undefined, fields: object): object {
+  const handlers = ['exec', 'httpGet', 'tcpSocket', 'grpc'].filter((name) => name in (oldHandler ?? {}));
   return { ...Object.fromEntries(handlers.map((name) => [name, null])), ...fields };
 }
 

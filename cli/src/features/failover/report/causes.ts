@@ -104,8 +104,8 @@ export function comparisonTable({ cases, fixes }: TestReport): string[][] {
     const rerunRow = fixes?.reruns.find(({ id }) => id === originalRow.id);
     if (rerunRow === undefined) return [];
     const rerunCells = shown(cellsOf(rerunRow));
-    const cells = shown(cellsOf(originalRow)).map((old, index) =>
-      old === '-' && rerunCells[index] === '-' ? old : `${old} -> ${rerunCells[index]}`,
+    const cells = shown(cellsOf(originalRow)).map((originalCell, index) =>
+      originalCell === '-' && rerunCells[index] === '-' ? originalCell : `${originalCell} -> ${rerunCells[index]}`,
     );
     return [[originalRow.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
   });

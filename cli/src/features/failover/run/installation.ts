@@ -183,11 +183,11 @@ export class Installation {
     }
     // Objects of an earlier installation may still be terminating. Wait until they are gone, because an
     // update would not stop their deletion.
-    for (const old of [
+    for (const reference of [
       target,
       ...statefulSetPvcs({ ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } }),
     ]) {
-      if ((await this.#read(old))?.metadata.deletionTimestamp !== undefined) await this.#awaitDeletion(old);
+      if ((await this.#read(reference))?.metadata.deletionTimestamp !== undefined) await this.#awaitDeletion(reference);
     }
     const placed = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
     const object = jobs?.track(placed) ?? placed;

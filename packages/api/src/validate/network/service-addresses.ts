@@ -71,19 +71,19 @@ export function hasSameFamilies(spec: ServiceSpec, otherSpec: ServiceSpec): bool
  */
 export function checkFamilyChanges(spec: Cursor<ServiceSpec>, oldSpec: ServiceSpec): void {
   if (spec.fields.type === 'ExternalName' || oldSpec.type === 'ExternalName') return;
-  const checkList = (name: string, list: Cursor<string[]>, old: readonly string[] = []) => {
-    if (old.length === 0) return;
-    const compared = list.length === old.length ? old : old.slice(0, 1);
+  const checkList = (name: string, list: Cursor<string[]>, oldValues: readonly string[] = []) => {
+    if (oldValues.length === 0) return;
+    const compared = list.length === oldValues.length ? oldValues : oldValues.slice(0, 1);
     const text = list.length === 0 ? `primary ${name} can not be unset` : 'may not change once set';
     for (const [at, value] of compared.entries())
       if (value !== list.value?.[at]) list.reportedAt(list, `[${at}]`).invalid(text);
-    if (list.length > 0 && list.length < old.length)
+    if (list.length > 0 && list.length < oldValues.length)
       spec
         .at('ipFamilyPolicy')
         .mustEqual('SingleStack', `must be set to 'SingleStack' when releasing the secondary ${name}`);
   };
-  const [addresses, old] = [clusterAddresses(spec.fields), clusterAddresses(oldSpec)];
-  checkList('clusterIP', spec.at('clusterIPs').holding(addresses), old);
-  if (addresses[0] !== 'None' && old[0] !== 'None')
+  const [addresses, oldAddresses] = [clusterAddresses(spec.fields), clusterAddresses(oldSpec)];
+  checkList('clusterIP', spec.at('clusterIPs').holding(addresses), oldAddresses);
+  if (addresses[0] !== 'None' && oldAddresses[0] !== 'None')
     checkList('ipFamily', spec.at('ipFamilies'), oldSpec.ipFamilies);
 }

@@ -63,7 +63,7 @@ export function checkReplicaCounts<T extends Counts>(
     .atMost(status.at('readyReplicas').number, `cannot be greater than ${readyName}`);
 }
 
-export function checkCollisionCount(count: Cursor<number>, old: number | undefined): void {
-  if (old !== undefined && (count.value === undefined || count.value < old))
+export function checkCollisionCount(count: Cursor<number>, oldCount: number | undefined): void {
+  if (oldCount !== undefined && (count.value === undefined || count.value < oldCount))
     count.invalid('cannot be decremented', count.number);
 }

@@ -96,7 +96,7 @@ export function described(verb: string, { level, version }: Policy, violations: 
 const order = ['privileged', 'baseline', 'restricted'];
 
 /** Whether the new policy may reject pods that the old one allowed. */
-export function mayRefuseMore(newPolicy: Policy, old: Policy): boolean {
-  const [a, b] = [order.indexOf(newPolicy.level), order.indexOf(old.level)];
-  return a > b || (a > 0 && newPolicy.version !== old.version);
+export function mayRefuseMore(newPolicy: Policy, oldPolicy: Policy): boolean {
+  const [a, b] = [order.indexOf(newPolicy.level), order.indexOf(oldPolicy.level)];
+  return a > b || (a > 0 && newPolicy.version !== oldPolicy.version);
 }

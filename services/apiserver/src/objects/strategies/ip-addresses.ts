@@ -35,10 +35,10 @@ export function addressCompanions(
   oldService: Service | undefined,
   newService: Service | undefined,
 ): Companions {
-  const [old, now] = [clusterAddresses(oldService), clusterAddresses(newService)];
-  const added = now.filter((address) => !old.includes(address));
+  const [oldAddresses, now] = [clusterAddresses(oldService), clusterAddresses(newService)];
+  const added = now.filter((address) => !oldAddresses.includes(address));
   const puts = newService === undefined ? [] : added.map((address) => putIpAddress(world, newService, address));
-  const deletes = old
+  const deletes = oldAddresses
     .filter((address) => !now.includes(address))
     .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));
   return { compare: added.map(isAbsent), operations: [...puts, ...deletes] };

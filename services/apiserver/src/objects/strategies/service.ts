@@ -102,17 +102,17 @@ export class ServiceAllocator {
     newService: KubeObject | undefined,
     scope?: { readonly dryRun: boolean },
   ): Promise<Companions> {
-    const old = allocationKeys(oldService as Service | undefined);
+    const oldKeys = allocationKeys(oldService as Service | undefined);
     // As in Kubernetes, a dry run accepts a taken address, and a NodePort outside of the range.
     const unchecked = scope?.dryRun
       ? [...allocationKeys(newService)].filter((key) => key.startsWith(ipPrefix) || this.#isOutOfRange(key))
       : [];
-    if (scope?.dryRun && newService !== undefined) await this.#checkDryRun(newService, old);
-    if (newService !== undefined) await this.#allocate(newService as Service, new Set([...old, ...unchecked]));
+    if (scope?.dryRun && newService !== undefined) await this.#checkDryRun(newService, oldKeys);
+    if (newService !== undefined) await this.#allocate(newService as Service, new Set([...oldKeys, ...unchecked]));
     const now = allocationKeys(newService as Service | undefined);
     const owner = bytesOf(`${newService?.metadata.namespace ?? ''}/${newService?.metadata.name ?? ''}`);
-    const added = [...now].filter((key) => !old.has(key)).map(bytesOf);
-    const dropped = [...old].filter((key) => !now.has(key)).map(bytesOf);
+    const added = [...now].filter((key) => !oldKeys.has(key)).map(bytesOf);
+    const dropped = [...oldKeys].filter((key) => !now.has(key)).map(bytesOf);
     const compare = added.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
     const puts = added.map((key): Operation => ({ type: 'put', key, value: owner }));
     const deletes = dropped.map((key): Operation => ({ type: 'deleteRange', key }));

@@ -38,15 +38,15 @@ export const nodeLifecycleController: Controller = {
     const rates = new EvictionRates(context.world);
     const byNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
     context.informer<Node>(nodeKind).handle({
-      changed: (node, old, trace) => {
-        if (old === undefined)
+      changed: (node, oldNode, trace) => {
+        if (oldNode === undefined)
           recordNodeEvent(
             context,
             node,
             'RegisteredNode',
             `event: Registered Node ${node.metadata.name} in Controller`,
           );
-        if (heartbeatOf(node) !== heartbeatOf(old)) heartbeats.noteHeartbeat(node.metadata.name);
+        if (heartbeatOf(node) !== heartbeatOf(oldNode)) heartbeats.noteHeartbeat(node.metadata.name);
         queue.add(node.metadata.name, trace);
       },
       deleted: (node) => {

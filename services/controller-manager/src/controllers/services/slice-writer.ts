@@ -73,9 +73,9 @@ export class SliceWriter {
     const informer = context.informer<EndpointSlice>(endpointSliceKind);
     this.#slices = informer.index(keysOf);
     informer.handle({
-      changed: (slice, old) => {
+      changed: (slice, oldSlice) => {
         onSliceEvent(slice);
-        if (old !== undefined && !deepEqual(keysOf(old), keysOf(slice))) onSliceEvent(old);
+        if (oldSlice !== undefined && !deepEqual(keysOf(oldSlice), keysOf(slice))) onSliceEvent(oldSlice);
       },
       deleted: onSliceEvent,
     });
@@ -164,13 +164,13 @@ export class SliceWriter {
     }
   }
 
-  async #save(key: string, old: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
+  async #save(key: string, oldSlice: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
     const record = prepareSteps(this.#context, key, callContext, slice.metadata);
-    const { metadata } = await (old === undefined ? client.create(slice, callContext) : client.update(slice, callContext));
+    const { metadata } = await (oldSlice === undefined ? client.create(slice, callContext) : client.update(slice, callContext));
     const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
     this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
-    record(old?.endpoints ?? [], slice.endpoints ?? []);
+    record(oldSlice?.endpoints ?? [], slice.endpoints ?? []);
   }
 }
 

@@ -163,9 +163,9 @@ export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly en
  */
 function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, activePods: readonly Pod[]): Pod[] {
   const fresh = activePods.find(isUpdated);
-  const old = activePods.find((pod) => !isUpdated(pod));
+  const outdatedPod = activePods.find((pod) => !isUpdated(pod));
   const isNeeded = (pod: Pod) => fresh === undefined || (isReady(pod) && !isAvailable(fresh));
-  return activePods.filter((pod) => pod !== fresh && !(pod === old && isNeeded(pod)));
+  return activePods.filter((pod) => pod !== fresh && !(pod === outdatedPod && isNeeded(pod)));
 }
 
 /** Plans the next steps of a rolling update. Call it if `planDaemons` leaves nothing to do. */

@@ -68,7 +68,7 @@ export function byRevision(a: ReplicaSet, b: ReplicaSet): number {
 export function missingAnnotations(
   deployment: Deployment,
   currentSet: ReplicaSet | undefined,
-  old: readonly ReplicaSet[],
+  oldSets: readonly ReplicaSet[],
 ): Record<string, string> {
   const currentAnnotations = currentSet?.metadata.annotations ?? {};
   const missing = Object.fromEntries(
@@ -77,7 +77,7 @@ export function missingAnnotations(
     ),
   );
   const currentRevision = currentSet === undefined ? 0n : revisionOf(currentSet);
-  const nextRevision = highestRevision(old) + 1n;
+  const nextRevision = highestRevision(oldSets) + 1n;
   if (currentRevision >= nextRevision || currentAnnotations[revisionAnnotation] === String(nextRevision)) return missing;
   missing[revisionAnnotation] = String(nextRevision);
   if (currentRevision === 0n) return missing;
@@ -101,7 +101,7 @@ export function revisedMetadata(
 }
 
 /** Builds the ReplicaSet for the current template, with the size of the rollout's first step. */
-export function newSet(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet {
+export function newSet(deployment: Deployment, oldSets: readonly ReplicaSet[]): ReplicaSet {
   const { spec, metadata } = deployment;
   const hash = stableHash(spec?.template, deployment.status?.collisionCount ?? 0);
   const labels = { ...spec?.template.metadata?.labels, [hashLabel]: hash };
@@ -112,11 +112,11 @@ export function newSet(deployment: Deployment, old: readonly ReplicaSet[]): Repl
       name: `${metadata.name.slice(0, nameLengthMax - hash.length - 1)}-${hash}`,
       ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
       labels,
-      annotations: { ...missingAnnotations(deployment, undefined, old), ...sizeAnnotations(deployment) },
+      annotations: { ...missingAnnotations(deployment, undefined, oldSets), ...sizeAnnotations(deployment) },
       ownerReferences: [controllerReference(deploymentKind, deployment)],
     },
     spec: {
-      replicas: nextSize(deployment, 0, old),
+      replicas: nextSize(deployment, 0, oldSets),
       minReadySeconds: spec?.minReadySeconds ?? 0,
       selector: { ...spec?.selector, matchLabels: { ...spec?.selector.matchLabels, [hashLabel]: hash } },
       template: withLabels(spec?.template, labels),

@@ -10,7 +10,7 @@ import type { Sets } from './deployment-status.js';
  */
 export function planRollback(
   deployment: Deployment,
-  { currentSet, old }: Sets,
+  { currentSet, oldSets }: Sets,
 ): { readonly next: Deployment; readonly event: EventInput } | undefined {
   const { metadata } = deployment;
   const { [rollbackAnnotation]: revisionText = '', ...annotations } = metadata.annotations ?? {};
@@ -23,8 +23,8 @@ export function planRollback(
   const targetRevision = BigInt(revisionText);
   const set =
     targetRevision === 0n
-      ? old.toSorted(byRevision).at(-1)
-      : [...old, currentSet].find((candidate) => candidate && revisionOf(candidate) === targetRevision);
+      ? oldSets.toSorted(byRevision).at(-1)
+      : [...oldSets, currentSet].find((candidate) => candidate && revisionOf(candidate) === targetRevision);
   if (set === undefined)
     return rejectRollback(
       'DeploymentRollbackRevisionNotFound',

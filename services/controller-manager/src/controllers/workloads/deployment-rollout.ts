@@ -19,25 +19,25 @@ const available = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?
 export function planRollout(
   deployment: Deployment,
   currentSet: ReplicaSet | undefined,
-  old: readonly ReplicaSet[],
+  oldSets: readonly ReplicaSet[],
   oldPodsExist: boolean,
 ): ScaleStep[] {
-  const used = old.filter((set) => sizeOf(set) > 0).sort(byAge);
+  const used = oldSets.filter((set) => sizeOf(set) > 0).sort(byAge);
   if (deployment.spec?.strategy?.type === 'Recreate' && (oldPodsExist || used.length > 0))
     return used.map((set) => ({ set, replicas: 0 }));
   if (currentSet === undefined) return [];
-  const replicas = nextSize(deployment, sizeOf(currentSet), old);
+  const replicas = nextSize(deployment, sizeOf(currentSet), oldSets);
   return replicas === sizeOf(currentSet) ? scaleDown(deployment, currentSet, used) : [{ set: currentSet, replicas }];
 }
 
 /** Returns the size to which the current set may grow. */
-export function nextSize(deployment: Deployment, size: number, old: readonly ReplicaSet[]): number {
+export function nextSize(deployment: Deployment, size: number, oldSets: readonly ReplicaSet[]): number {
   const desired = deployment.spec?.replicas ?? 1;
-  return Math.min(desired, Math.max(size, desired + surgeOf(deployment) - total(old)));
+  return Math.min(desired, Math.max(size, desired + surgeOf(deployment) - total(oldSets)));
 }
 
 /** Shrinks old sets as far as availability allows, starting with pods that are not available anyway. */
-function scaleDown(deployment: Deployment, currentSet: ReplicaSet, old: readonly ReplicaSet[]): ScaleStep[] {
+function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: readonly ReplicaSet[]): ScaleStep[] {
   const minAvailable = (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
   const steps: ScaleStep[] = [];
   const shrink = (sets: readonly ReplicaSet[], budget: number, removable: (set: ReplicaSet) => number) => {
@@ -52,11 +52,11 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, old: readonly
     });
   };
   const cleaned = shrink(
-    old,
-    total(old) + available(currentSet) - minAvailable,
+    oldSets,
+    total(oldSets) + available(currentSet) - minAvailable,
     (set) => sizeOf(set) - available(set),
   );
-  shrink(cleaned, old.reduce((sum, set) => sum + available(set), available(currentSet)) - minAvailable, sizeOf);
+  shrink(cleaned, oldSets.reduce((sum, set) => sum + available(set), available(currentSet)) - minAvailable, sizeOf);
   return steps;
 }
 

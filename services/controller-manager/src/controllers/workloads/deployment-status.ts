@@ -9,7 +9,7 @@ import { maxUnavailableOf } from './deployment-limits.js';
 
 export interface Sets {
   readonly currentSet: ReplicaSet | undefined;
-  readonly old: readonly ReplicaSet[];
+  readonly oldSets: readonly ReplicaSet[];
 }
 
 type ConditionState = Pick<DeploymentCondition, 'status' | 'reason' | 'message'>;
@@ -34,8 +34,8 @@ const unavailable = {
 
 /** A progressDeadlineSeconds of MaxInt32 disables the deadline and the Progressing condition. */
 const hasDeadline = ({ spec }: Deployment): boolean => spec?.progressDeadlineSeconds !== 2 ** 31 - 1;
-const allOf = ({ currentSet, old }: Sets): readonly ReplicaSet[] =>
-  currentSet === undefined ? old : [currentSet, ...old];
+const allOf = ({ currentSet, oldSets }: Sets): readonly ReplicaSet[] =>
+  currentSet === undefined ? oldSets : [currentSet, ...oldSets];
 
 function findCondition(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type);

@@ -103,8 +103,8 @@ async function claimSets(
   };
   const sets = await claimObjects(context, claim, callContext);
   const current = currentSetOf(deployment, sets);
-  const old = sets.filter((set) => set !== current);
-  return { old, currentSet: current && (await syncCurrentSet(context, deployment, { current, old }, callContext)) };
+  const oldSets = sets.filter((set) => set !== current);
+  return { oldSets, currentSet: current && (await syncCurrentSet(context, deployment, { current, old: oldSets }, callContext)) };
 }
 
 /**
@@ -114,14 +114,14 @@ async function claimSets(
 async function syncReplicas(
   context: ControllerContext,
   deployment: Deployment,
-  { currentSet, old }: Sets,
+  { currentSet, oldSets }: Sets,
   callContext: CallContext,
 ): Promise<boolean> {
-  const all = currentSet === undefined ? old : [...old, currentSet];
+  const all = currentSet === undefined ? oldSets : [...oldSets, currentSet];
   const paused = deployment.spec?.paused === true;
   const steps = paused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
   for (const step of steps) await scale(context, deployment, step, callContext);
-  if (paused) await cleanUp(context, deployment, old, callContext);
+  if (paused) await cleanUp(context, deployment, oldSets, callContext);
   return !paused && steps.length === 0;
 }
 
@@ -132,21 +132,21 @@ async function advanceRollout(
   sets: Sets,
   callContext: CallContext,
 ): Promise<Deployment> {
-  const { old } = sets;
+  const { oldSets } = sets;
   let { currentSet } = sets;
   let deployment = before;
   const nowMs = context.world.clock.nowMs();
-  const isDraining = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, old);
+  const isDraining = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);
   if (currentSet === undefined && !isDraining) {
-    currentSet = await createSet(context, deployment, old, callContext);
+    currentSet = await createSet(context, deployment, oldSets, callContext);
     const message = `Created new replica set "${currentSet.metadata.name}"`;
     deployment = withProgress(deployment, { status: 'True', reason: 'NewReplicaSetCreated', message }, nowMs);
   }
-  for (const step of planRollout(deployment, currentSet, old, isDraining))
+  for (const step of planRollout(deployment, currentSet, oldSets, isDraining))
     await scale(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
-  if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, old, callContext);
-  const status = rolloutStatus(deployment, { currentSet, old }, nowMs);
+  if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, oldSets, callContext);
+  const status = rolloutStatus(deployment, { currentSet, oldSets }, nowMs);
   return { ...deployment, metadata: revisedMetadata(deployment, currentSet), status };
 }
 

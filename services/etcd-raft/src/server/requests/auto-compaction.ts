@@ -68,9 +68,9 @@ export class AutoCompactor {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
     const { retentionMs } = this.#policy;
     this.#samples.push({ atMs: nowMs, revision: store.revision });
-    const old = this.#samples.findLastIndex(({ atMs }) => nowMs - atMs >= retentionMs);
-    if (old < 0) return 0;
-    this.#samples = this.#samples.slice(old);
+    const lastExpiredIndex = this.#samples.findLastIndex(({ atMs }) => nowMs - atMs >= retentionMs);
+    if (lastExpiredIndex < 0) return 0;
+    this.#samples = this.#samples.slice(lastExpiredIndex);
     return this.#samples[0]?.revision ?? 0;
   }
 }

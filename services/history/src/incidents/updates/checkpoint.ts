@@ -68,9 +68,9 @@ export function advance(previous: Checkpoint, analysis: Analysis, atMs: number):
   const needed = neededItems(analysis, tracked, evidenceFromMs);
   const wasPinned = new Set(previous.pinned.flat());
   let { evidence } = analysis.model;
-  const old = new Set(itemsBefore(evidence, evidenceFromMs).filter((item) => !needed.has(item)));
-  const [retried = [], ...pinned] = previous.pinned.map((batch) => batch.filter((item) => old.has(item)));
-  for (const batch of [retried, [...old].filter((item) => !wasPinned.has(item))]) {
+  const removableItems = new Set(itemsBefore(evidence, evidenceFromMs).filter((item) => !needed.has(item)));
+  const [retried = [], ...pinned] = previous.pinned.map((batch) => batch.filter((item) => removableItems.has(item)));
+  for (const batch of [retried, [...removableItems].filter((item) => !wasPinned.has(item))]) {
     if (batch.length === 0) continue;
     const reduced = withoutItems(evidence, new Set(batch));
     const trial = analyzeAfter(atMs, reduced, past);

@@ -57,26 +57,26 @@ export function withoutItems(evidence: Evidence, items: ReadonlySet<EvidenceItem
 export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): RetainedEvidence {
   const samples = samplesIn(evidence).sort((a, b) => a.toMs - b.toMs);
   const excess = new Set<EvidenceItem>(samples.slice(0, -samplesMax));
-  const old = filtered(evidence, (item) => timeOf(item) < toMs && !excess.has(item));
+  const oldEvidence = filtered(evidence, (item) => timeOf(item) < toMs && !excess.has(item));
   const within = <Point extends { readonly timeMs: number }>(points: readonly Point[]): Point[] =>
     points
       .filter(({ timeMs }, index) => timeMs < toMs && (points[index + 1]?.timeMs ?? forever) >= fromMs)
       .slice(-pointsMax);
-  const services = old.services
+  const services = oldEvidence.services
     .map((service) => ({
       ...service,
       endpoints: within(service.endpoints),
       backends: within(service.backends ?? []),
     }))
     .filter(({ endpoints }) => endpoints.some(({ isDeleted }) => !isDeleted));
-  return { ...old, services, omissions: evidence.omissions };
+  return { ...oldEvidence, services, omissions: evidence.omissions };
 }
 
 export function withRetained(retained: RetainedEvidence, recent: Evidence): Evidence {
   const services = new Map(recent.services.map((service) => [service.service, service]));
-  for (const old of retained.services) {
-    const current = services.get(old.service);
-    services.set(old.service, current === undefined ? old : joinedService(old, current));
+  for (const oldService of retained.services) {
+    const current = services.get(oldService.service);
+    services.set(oldService.service, current === undefined ? oldService : joinedService(oldService, current));
   }
   return {
     ...recent,
@@ -88,23 +88,23 @@ export function withRetained(retained: RetainedEvidence, recent: Evidence): Evid
 }
 
 function joinedSamples(
-  old: readonly ConnectionCount[] = [],
+  oldSamples: readonly ConnectionCount[] = [],
   recent: readonly ConnectionCount[] = [],
 ): ConnectionCount[] {
-  return old.concat(recent).sort((a, b) => a.fromMs - b.fromMs);
+  return oldSamples.concat(recent).sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function joinedService(old: ServiceAvailability, recent: ServiceAvailability): ServiceAvailability {
+function joinedService(oldService: ServiceAvailability, recent: ServiceAvailability): ServiceAvailability {
   const points = <Point extends { readonly timeMs: number }>(
     earlier: readonly Point[] = [],
     later: readonly Point[] = [],
   ): Point[] => earlier.filter(({ timeMs }) => timeMs < (later[0]?.timeMs ?? forever)).concat(later);
   return {
     ...recent,
-    endpoints: points(old.endpoints, recent.endpoints),
-    backends: points(old.backends, recent.backends),
-    connections: joinedSamples(old.connections, recent.connections),
-    observations: joinedSamples(old.observations, recent.observations),
+    endpoints: points(oldService.endpoints, recent.endpoints),
+    backends: points(oldService.backends, recent.backends),
+    connections: joinedSamples(oldService.connections, recent.connections),
+    observations: joinedSamples(oldService.observations, recent.observations),
   };
 }
 

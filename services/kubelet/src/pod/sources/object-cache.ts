@@ -32,9 +32,9 @@ class RecentResponses<T> {
    */
   get(key: string, knownSinceMs: number, load: () => Promise<T>): Promise<T | undefined> {
     const nowMs = this.#clock.monotonicMs();
-    for (const [old, { atMs }] of this.#requests) {
+    for (const [oldKey, { atMs }] of this.#requests) {
       if (nowMs - atMs <= ageMaxMs) break;
-      this.#requests.delete(old);
+      this.#requests.delete(oldKey);
     }
     const cachedRequest = this.#requests.get(key);
     if (cachedRequest !== undefined && cachedRequest.atMs >= knownSinceMs) return cachedRequest.answer;

@@ -17,18 +17,18 @@ export function matchesApiStatus(pod: Pod, { conditions = [] }: PodStatus): bool
  * Whether a change of the pod consists only of the kubelet's own status write (`writtenVersion`), which needs
  * no reconciliation. Always false for terminated pods, because they still have to be cleaned up.
  */
-export function isOwnWrite(pod: Pod, old: Pod | undefined, writtenVersion: string | undefined): boolean {
+export function isOwnWrite(pod: Pod, oldPod: Pod | undefined, writtenVersion: string | undefined): boolean {
   const { resourceVersion, generation, deletionTimestamp, labels, annotations } = pod.metadata;
   const { phase } = pod.status ?? {};
   return (
-    old !== undefined &&
+    oldPod !== undefined &&
     writtenVersion !== undefined &&
     writtenVersion === resourceVersion &&
     phase !== 'Succeeded' &&
     phase !== 'Failed' &&
-    generation === old.metadata.generation &&
-    deletionTimestamp === old.metadata.deletionTimestamp &&
-    deepEqual(labels, old.metadata.labels) &&
-    deepEqual(annotations, old.metadata.annotations)
+    generation === oldPod.metadata.generation &&
+    deletionTimestamp === oldPod.metadata.deletionTimestamp &&
+    deepEqual(labels, oldPod.metadata.labels) &&
+    deepEqual(annotations, oldPod.metadata.annotations)
   );
 }

@@ -27,8 +27,8 @@ export async function rotateLog(world: World, directory: string): Promise<boolea
   const size = await file.size().finally(() => file.close());
   if (size < fileBytesMax) return false;
   await linkToPart(world, directory, newest + 1);
-  for (const old of parts.slice(0, Math.max(0, parts.length + 1 - filesMax)))
-    await removePart(world, `${directory}/log`, old);
+  for (const oldPart of parts.slice(0, Math.max(0, parts.length + 1 - filesMax)))
+    await removePart(world, `${directory}/log`, oldPart);
   return true;
 }
 

@@ -8,10 +8,10 @@ import { clockText } from '../../model/format.js';
 import { wordsOf } from './table.js';
 
 /** Adds the changes of a poll to earlier ones, without duplicates and in order. Keeps the newest `max`. */
-export function mergeChanges(old: readonly Change[], newChanges: readonly Change[], max: number): Change[] {
+export function mergeChanges(existingChanges: readonly Change[], newChanges: readonly Change[], max: number): Change[] {
   const keyOf = (change: Change) => `${change.revision} ${change.timeMs} ${changeKey(change)}`;
-  const knownKeys = new Set(old.map(keyOf));
-  const mergedChanges = sortChanges([...old, ...newChanges.filter((change) => !knownKeys.has(keyOf(change)))]);
+  const knownKeys = new Set(existingChanges.map(keyOf));
+  const mergedChanges = sortChanges([...existingChanges, ...newChanges.filter((change) => !knownKeys.has(keyOf(change)))]);
   return mergedChanges.length > max ? mergedChanges.slice(mergedChanges.length - max) : mergedChanges;
 }
 

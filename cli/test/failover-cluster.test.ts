@@ -113,7 +113,7 @@ t.test("pods that tolerate every taint avoid the client's node", async (t) => {
 });
 
 t.test('a substitute StorageClass is planned for each class name that the manifests need', async (t) => {
-  const claim = (storageClassName?: string, mode = 'ReadWriteOnce') => ({
+  const makePvc = (storageClassName?: string, mode = 'ReadWriteOnce') => ({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: storageClassName || 'data' },
@@ -133,15 +133,15 @@ t.test('a substitute StorageClass is planned for each class name that the manife
       .map(({ metadata, provisioner }) => `${metadata.name}=${/disk|local/.exec(provisioner)}`)
       .join();
   t.equal(
-    await types([claim(), claim('gp3'), claim('standard')]),
+    await types([makePvc(), makePvc('gp3'), makePvc('standard')]),
     'kubelab-test-default=disk,gp3=disk,standard=disk',
   );
   t.equal(
     await types([storageClass('a', 'ebs.csi.aws.com'), storageClass('b', 'rancher.io/local-path')]),
     'a=disk,b=local',
   );
-  t.equal(await types([claim(''), claim('mine'), storageClass('a', 'kubernetes.io/no-provisioner')]), '');
-  t.equal(await types([claim('manual'), { ...claim('manual'), kind: 'PersistentVolume' }]), '');
+  t.equal(await types([makePvc(''), makePvc('mine'), storageClass('a', 'kubernetes.io/no-provisioner')]), '');
+  t.equal(await types([makePvc('manual'), { ...makePvc('manual'), kind: 'PersistentVolume' }]), '');
   const database = {
     apiVersion: 'example.com/v1',
     kind: 'Database',
@@ -150,11 +150,11 @@ t.test('a substitute StorageClass is planned for each class name that the manife
   };
   t.equal(await types([database]), 'ssd=disk,kubelab-test-default=disk');
   t.equal(
-    await types([claim(), claim('gp3')], { storage: { default: 'local', classes: { gp3: 'local' } } }),
+    await types([makePvc(), makePvc('gp3')], { storage: { default: 'local', classes: { gp3: 'local' } } }),
     'gp3=local,kubelab-test-default=local',
   );
-  t.strictSame((await plan([claim('efs', 'ReadWriteMany')])).classes[0]?.parameters, { shared: 'true' });
-  t.strictSame(await plan([claim(), claim('gp3'), claim('standard')], { strict: false }), {
+  t.strictSame((await plan([makePvc('efs', 'ReadWriteMany')])).classes[0]?.parameters, { shared: 'true' });
+  t.strictSame(await plan([makePvc(), makePvc('gp3'), makePvc('standard')], { strict: false }), {
     classes: [],
     missing: ['gp3'],
     shared: [],

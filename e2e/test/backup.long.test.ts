@@ -24,7 +24,7 @@ const snapshot = fileOf('snapshot.db');
 
 t.teardown(() => Promise.all([cluster.remove(), newCluster.remove()]));
 
-const claimAndPod = `
+const podWithPvcs = `
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: notes}
@@ -86,7 +86,7 @@ t.test(
     await requireEtcd();
     await cluster.up(...minimalFlags);
     await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
-    t.equal((await kubectl.result(['apply', '-f', '-'], claimAndPod)).code, 0);
+    t.equal((await kubectl.result(['apply', '-f', '-'], podWithPvcs)).code, 0);
     await kubectl('run', 'early', '--image=busybox', '--', 'sleep', '36001');
     await kubectl('create', 'configmap', 'kept');
     await Promise.all([untilPods(kubectl, 3), untilReady(cluster, 'notes'), untilReady(cluster, 'early')]);

@@ -75,7 +75,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
     volumeBindingMode: 'WaitForFirstConsumer',
     parameters: { path: join(cluster.directory, 'volumes') },
   };
-  const claim = {
+  const pvc = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: 'data' },
@@ -111,7 +111,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
   };
   const untilSucceeded = (name: string) =>
     kubectl('wait', '--for=jsonpath={.status.phase}=Succeeded', `pod/${name}`, '--timeout=60s');
-  await apply(storage, claim);
+  await apply(storage, pvc);
   t.equal(
     await kubectl('get', 'pvc', 'data', '-o=jsonpath={.status.phase}'),
     'Pending',

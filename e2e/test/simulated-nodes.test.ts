@@ -15,7 +15,7 @@ const database = {
   ports: [{ name: 'sql', containerPort: 5432 }],
   volumeMounts: [{ name: 'data', mountPath: '/data' }],
 };
-const claim = {
+const pvcTemplate = {
   metadata: { name: 'data' },
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
 };
@@ -44,7 +44,7 @@ const cluster = await startCluster({
       serviceName: 'db',
       selector: { matchLabels: labels },
       template: { metadata: { labels }, spec: { securityContext, containers: [database] } },
-      volumeClaimTemplates: [claim],
+      volumeClaimTemplates: [pvcTemplate],
     }),
     job('backup'),
     job('restore'),

@@ -39,7 +39,7 @@ const writer = (node: string) => ({
     ],
   },
 });
-const claim = {
+const pvc = {
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   metadata: { name: 'data' },
@@ -54,7 +54,7 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   const kubectl = cluster.kubectl();
   const createObject = async (object: object) =>
     t.equal((await kubectl.result(['create', '-f', '-'], JSON.stringify(object))).stderr, '');
-  await createObject(claim);
+  await createObject(pvc);
   await createObject(writer('node-2'));
   const uid = (await kubectl.json('get', 'pvc', 'data')).at('metadata.uid');
   const logPath = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);

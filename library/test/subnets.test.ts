@@ -11,19 +11,19 @@ t.test(
   'each cluster gets a different subnet until all 31 are taken, and then subnets are shared',
   async (t) => {
     const taken = new Set<string>();
-    const claim = async ({ host }: { host: string }) => {
+    const claimSubnet = async ({ host }: { host: string }) => {
       if (taken.has(host)) return undefined;
       taken.add(host);
       return () => void taken.delete(host);
     };
     const subnets = [];
-    for (let count = 0; count < 31; count += 1) subnets.push(await takeSubnet({ random }, claim));
+    for (let count = 0; count < 31; count += 1) subnets.push(await takeSubnet({ random }, claimSubnet));
     t.equal(new Set(subnets.map((subnet) => subnet.podCidr(1))).size, 31);
-    const shared = await takeSubnet({ random }, claim);
+    const shared = await takeSubnet({ random }, claimSubnet);
     shared.release();
     t.equal(taken.size, 31, 'releasing a shared subnet keeps the claim of the first cluster');
     subnets[5]?.release();
-    t.equal((await takeSubnet({ random }, claim)).podCidr(1), subnets[5]?.podCidr(1));
+    t.equal((await takeSubnet({ random }, claimSubnet)).podCidr(1), subnets[5]?.podCidr(1));
   },
 );
 

@@ -31,10 +31,10 @@ const suites: readonly Suite[] = [
 ];
 
 for (const { name, generate, reference = 'bash', isMutated = false } of suites) {
-  const claim = isMutated
+  const title = isMutated
     ? 'mutated scripts give the real result or are refused'
     : 'generated scripts give the real result';
-  t.test(`${name}: ${claim}`, async (t) => {
+  t.test(`${name}: ${title}`, async (t) => {
     for (let seed = 1; seed <= seedCount; seed++) {
       const choose = new Chooser(seed);
       const files = inputFiles(choose);

@@ -5,7 +5,7 @@
 import { objectYaml, signingRequest } from './objects.js';
 
 const requirement = '{ key: zone, operator: In, values: [a, b] }';
-const claim = 'accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } }';
+const pvcSpec = 'accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } }';
 const podSpec = `automountServiceAccountToken: false, nodeSelector: { a: b, c: d },
   securityContext: { seccompProfile: { type: RuntimeDefault } }, readinessGates: [{ conditionType: a.b/c }],
   tolerations: [{ key: z, value: b, effect: NoSchedule }, { operator: Exists }],
@@ -27,7 +27,7 @@ const podSpec = `automountServiceAccountToken: false, nodeSelector: { a: b, c: d
     { name: c, downwardAPI: { items: [{ path: a, fieldRef: { fieldPath: metadata.name } }] } },
     { name: d, persistentVolumeClaim: { claimName: rich } }, { name: e, csi: { driver: a } },
     { name: f, projected: { sources: [{ secret: { name: a } }, { configMap: { name: a } }] } },
-    { name: g, ephemeral: { volumeClaimTemplate: { spec: { ${claim} } } } }]`;
+    { name: g, ephemeral: { volumeClaimTemplate: { spec: { ${pvcSpec} } } } }]`;
 const volume = (name: string, spec: string) =>
   objectYaml(
     'v1 PersistentVolume',
@@ -74,7 +74,7 @@ export const describedObjects = [
   objectYaml(
     'v1 PersistentVolumeClaim',
     'rich',
-    `spec: { ${claim}, dataSource: { kind: PersistentVolumeClaim, name: a } }`,
+    `spec: { ${pvcSpec}, dataSource: { kind: PersistentVolumeClaim, name: a } }`,
   ),
   objectYaml('storage.k8s.io/v1 StorageClass', 'plain', 'provisioner: a'),
   objectYaml(

@@ -5,7 +5,7 @@ import { podSample } from './pods.js';
 import type { Sample } from './sample.js';
 
 const items = 'items: [{key: a, path: a, mode: 256}]';
-const claim = 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}';
+const pvcFields = 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}';
 const volume = 'accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}';
 const secret = '{name: a, namespace: b}';
 
@@ -43,7 +43,7 @@ const podSources = [
   `projected: {defaultMode: 256, sources: [{secret: {name: a, ${items}}}, {configMap: {name: a, items: [{key: a, path: a2}]}},
     {downwardAPI: {items: [{path: c, fieldRef: {fieldPath: metadata.name}}]}}, {serviceAccountToken: {path: c2, expirationSeconds: 600}}]}`,
   'csi: {driver: a.io, nodePublishSecretRef: {name: a}}',
-  `ephemeral: {volumeClaimTemplate: {metadata: {labels: {a: b}}, spec: {${claim}}}}`,
+  `ephemeral: {volumeClaimTemplate: {metadata: {labels: {a: b}}, spec: {${pvcFields}}}}`,
 ];
 const volumeSources = [
   'local: {path: /a}',
@@ -85,7 +85,7 @@ export const volumeSamples: readonly Sample[] = [
 export const storageSamples: readonly Sample[] = [
   {
     kind: 'v1 PersistentVolumeClaim',
-    body: `{spec: {${claim}, storageClassName: none, volumeMode: Block, selector: ${selector}, volumeAttributesClassName: a,
+    body: `{spec: {${pvcFields}, storageClassName: none, volumeMode: Block, selector: ${selector}, volumeAttributesClassName: a,
         dataSource: {kind: PersistentVolumeClaim, name: a}},
       status: {phase: Bound, accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, allocatedResources: {storage: 1Gi},
         allocatedResourceStatuses: {storage: NodeResizePending}, conditions: ${conditions}}}`,
@@ -94,7 +94,7 @@ export const storageSamples: readonly Sample[] = [
   },
   {
     kind: 'v1 PersistentVolumeClaim',
-    body: `{spec: {${claim}, storageClassName: none, dataSourceRef: {apiGroup: a.io, kind: Backup, name: a}}}`,
+    body: `{spec: {${pvcFields}, storageClassName: none, dataSourceRef: {apiGroup: a.io, kind: Backup, name: a}}}`,
     only: ['spec.dataSource', 'spec.dataSourceRef'],
   },
   {

@@ -24,7 +24,7 @@ import { describeIngress, describeNetworkPolicy, describeService } from './netwo
 import { describeNode } from './node.js';
 import { describePod } from './pod.js';
 import { listRelated } from './related.js';
-import { describeClaim, describeQuota } from './resources.js';
+import { describePvc, describeQuota } from './resources.js';
 import { describeSigningRequest } from './signing-request.js';
 import { describeAttributesClass, describeCsiNode, describeStorageClass, describeVolume } from './storage.js';
 import {
@@ -61,7 +61,7 @@ const describers = new Map<string, Describer>([
   ['namespaces', { describe: describeNamespace, hasEvents: false }],
   ['nodes', { describe: describeNode, hasEvents: true }],
   ['services', { describe: describeService, hasEvents: true }],
-  ['persistentvolumeclaims', { describe: describeClaim, hasEvents: true }],
+  ['persistentvolumeclaims', { describe: describePvc, hasEvents: true }],
   ['persistentvolumes', { describe: describeVolume, hasEvents: true }],
   ['storageclasses.storage.k8s.io', { describe: describeStorageClass, hasEvents: true }],
   ['volumeattributesclasses.storage.k8s.io', { describe: describeAttributesClass, hasEvents: true }],

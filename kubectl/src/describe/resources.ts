@@ -30,7 +30,7 @@ export function describeQuota({ metadata, spec, status }: ResourceQuota): Lines 
   return [nameLines(metadata), scopeLines(spec, ' '), table(['Resource', 'Used', 'Hard'], rows.sort())];
 }
 
-export async function describeClaim(
+export async function describePvc(
   { metadata, spec = {}, status = {} }: PersistentVolumeClaim,
   session: Session,
 ): Promise<Lines> {

@@ -48,14 +48,14 @@ export function sourceLines(source: Source): Lines {
         ),
       ),
     ];
-  const claim = source.ephemeral?.volumeClaimTemplate;
-  if (claim)
+  const claimTemplate = source.ephemeral?.volumeClaimTemplate;
+  if (claimTemplate)
     return [
       'Type:\tEphemeralVolume (an inline specification for a volume that gets created and deleted with the pod)',
-      `StorageClass:\t${claim.spec.storageClassName ?? ''}`,
-      `Volume:\t${claim.spec.volumeName ?? ''}`,
-      flat(labelLines({ ...claim.metadata, name: '' })).map((line) => line.replace('\t', '\t    ')),
-      ['Capacity:\t', 'Access Modes:\t', `VolumeMode:\t${claim.spec.volumeMode}`],
+      `StorageClass:\t${claimTemplate.spec.storageClassName ?? ''}`,
+      `Volume:\t${claimTemplate.spec.volumeName ?? ''}`,
+      flat(labelLines({ ...claimTemplate.metadata, name: '' })).map((line) => line.replace('\t', '\t    ')),
+      ['Capacity:\t', 'Access Modes:\t', `VolumeMode:\t${claimTemplate.spec.volumeMode}`],
     ];
   if (csi === undefined) return fieldLines({ ...source });
   return [

@@ -148,7 +148,7 @@ export async function describeStatefulSet(
   { metadata, spec, status }: StatefulSet,
   session: Session,
 ): Promise<Lines> {
-  const claims = (spec?.volumeClaimTemplates ?? []).map((claim) => [
+  const claimLines = (spec?.volumeClaimTemplates ?? []).map((claim) => [
     `Name:\t${claim.metadata?.name}`,
     `StorageClass:\t${claim.spec?.storageClassName ?? ''}`,
     listLines('Labels', pairs(claim.metadata?.labels)),
@@ -166,7 +166,7 @@ export async function describeStatefulSet(
     optional('  Partition', spec?.updateStrategy?.rollingUpdate?.partition),
     await podsLine(session, metadata),
     templateLines(spec?.template),
-    section('Volume Claims', claims, none),
+    section('Volume Claims', claimLines, none),
   ];
 }
 

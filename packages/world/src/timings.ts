@@ -23,7 +23,7 @@ const kubelab = {
   orphanPodMs: 5_000,
   namespaceDeletionDelayMs: 0,
   /** A pending PVC is retried as soon as a PV or StorageClass appears, and not only in intervals. */
-  bindsClaimsAtOnce: true,
+  bindsPvcsImmediately: true,
   /** Time in which a stopping apiserver completes its responses. */
   shutdownGraceMs: 2_000,
   /** Interval of updates of mounted ConfigMaps and Secrets. */
@@ -44,7 +44,7 @@ const kubernetes: typeof kubelab = {
   nodeCheckMs: 5_000,
   orphanPodMs: 40_000,
   namespaceDeletionDelayMs: 5_000,
-  bindsClaimsAtOnce: false,
+  bindsPvcsImmediately: false,
   shutdownGraceMs: 60_000,
   volumeSyncMs: 60_000,
   staticPodCheckMs: 20_000,

@@ -3,7 +3,7 @@ import { flowSchemaKind, priorityLevelKind } from './admission/kinds.js';
 import { apiServiceStrategy } from './aggregation/api-service-strategy.js';
 import { definitionStrategy } from './crd/definition-strategy.js';
 import { certificateStrategy } from './objects/strategies/certificate.js';
-import { claimStrategy } from './objects/strategies/claim.js';
+import { pvcStrategy } from './objects/strategies/claim.js';
 import { daemonSetStrategy } from './objects/strategies/daemon-set.js';
 import {
   claimTemplateStrategy,
@@ -62,7 +62,7 @@ export function strategies(dependencies: {
     },
     'apiextensions.k8s.io/CustomResourceDefinition': definitionStrategy,
     '/LimitRange': limitRangeStrategy,
-    '/PersistentVolumeClaim': claimStrategy,
+    '/PersistentVolumeClaim': pvcStrategy,
     '/ServiceAccount': serviceAccountStrategy,
     'autoscaling/HorizontalPodAutoscaler': autoscalerStrategy(dependencies.storage),
     'resource.k8s.io/DeviceTaintRule': taintRuleStrategy,

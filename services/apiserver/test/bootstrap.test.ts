@@ -7,7 +7,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { claimStoreFormat } from '../src/storage/store-format.js';
+import { ensureStoreFormat } from '../src/storage/store-format.js';
 import { readyServer, startServer } from './harness.js';
 import { openTestStore } from './test-store.js';
 
@@ -33,8 +33,8 @@ t.test('requests that arrive during startup wait until the default roles exist',
 t.test('an apiserver creates the roles if the instance that initialized the store has exited', async (t) => {
   const store = await openTestStore(world);
   // Simulate an apiserver that wrote the format record and exited before it created the roles.
-  t.equal(await claimStoreFormat(store, minorOf(world)), true);
-  t.equal(await claimStoreFormat(store, minorOf(world)), false);
+  t.equal(await ensureStoreFormat(store, minorOf(world)), true);
+  t.equal(await ensureStoreFormat(store, minorOf(world)), false);
   const server = await readyServer(store);
   t.teardown(() => server.stop());
   t.equal((await server.call('GET', '/apis/rbac.authorization.k8s.io/v1/clusterroles/admin')).code, 200);

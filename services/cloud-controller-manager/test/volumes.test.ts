@@ -43,7 +43,7 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
    * Creates a PVC, and stands in for the controller-manager's binder. Returns the name of the volume and of
    * its disk.
    */
-  const claim = async (name: string, overrides: object = {}) => {
+  const createClaim = async (name: string, overrides: object = {}) => {
     const annotations = { 'volume.kubernetes.io/storage-provisioner': driver };
     const resources = { requests: { storage: '1Gi' } };
     const { metadata } = await cluster.create<PersistentVolumeClaim>(claimKind, {
@@ -79,14 +79,14 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
     await cluster.advance(1_000);
     return name;
   };
-  return { cluster, disks, claim, attach, connects: () => connects };
+  return { cluster, disks, createClaim, attach, connects: () => connects };
 }
 
 t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted', async (t) => {
-  const { cluster, disks, claim, attach, connects } = await startWithDriver(t);
+  const { cluster, disks, createClaim, attach, connects } = await startWithDriver(t);
   t.match(await cluster.get(storageClassKind, 'disk'), { provisioner: driver, allowVolumeExpansion: true });
   t.equal(connects(), 0, 'the driver is not loaded before the first PVC');
-  const id = await claim('data');
+  const id = await createClaim('data');
   t.match(await cluster.get(volumeKind, id), {
     spec: { csi: { driver, volumeHandle: id }, claimRef: { name: 'data' } },
   });
@@ -96,7 +96,7 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   const dataSource = { kind: 'PersistentVolumeClaim', name: 'data' };
   const larger = { resources: { requests: { storage: '2Gi' } } };
   await cluster.patch(claimKind, 'data', { spec: larger });
-  const clone = await claim('clone', { dataSource, ...larger });
+  const clone = await createClaim('clone', { dataSource, ...larger });
   t.match(await cluster.get(claimKind, 'data'), { status: { capacity: { storage: '2Gi' } } });
   t.match(await cluster.events('ProvisioningFailed'), [
     /attached to node-1; it is cloned when no pod uses it/,
@@ -126,8 +126,8 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
 });
 
 t.test('a PVC with an unsupported request gets an Event with the reason, and no disk', async (t) => {
-  const { cluster, disks, claim } = await startWithDriver(t);
-  await claim('small');
+  const { cluster, disks, createClaim } = await startWithDriver(t);
+  await createClaim('small');
   for (const [name, overrides] of Object.entries({
     fast: { parameters: { iops: '9' } },
     sync: { mountOptions: ['sync'] },
@@ -153,15 +153,15 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
     'at least as large': { ...source('small'), resources: { requests: { storage: '1Mi' } } },
   };
   for (const [index, [reason, spec]] of Object.entries(refusals).entries()) {
-    await claim(`c${index}`, spec);
+    await createClaim(`c${index}`, spec);
     t.match((await cluster.events('ProvisioningFailed')).join('\n'), reason);
   }
   t.equal(disks.records.size, 1);
 });
 
 t.test('a disk whose real attachment differs from its VolumeAttachment is reattached', async (t) => {
-  const { cluster, disks, claim, attach } = await startWithDriver(t);
-  const id = await claim('data');
+  const { cluster, disks, createClaim, attach } = await startWithDriver(t);
+  const id = await createClaim('data');
   disks.holders.set(id, 'node-7');
   await attach(id);
   t.equal(disks.holders.get(id), 'node-1');

@@ -34,7 +34,7 @@ const volume = (spec: object = {}, metadata: object = {}) => ({
     ...spec,
   },
 });
-const claim = (spec: object = {}, name = 'c') => ({
+const makeClaim = (spec: object = {}, name = 'c') => ({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   metadata: { name, namespace: 'default' },
@@ -56,7 +56,7 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
       metadata: { annotations: { [controllerAttachesAnnotation]: 'true' } },
     });
   await cluster.create(persistentVolumeKind, volume({ accessModes }));
-  await cluster.create(persistentVolumeClaimKind, claim({ accessModes }));
+  await cluster.create(persistentVolumeClaimKind, makeClaim({ accessModes }));
   const attachments = async () => {
     await cluster.advance(1_000);
     return cluster.list<VolumeAttachment>(volumeAttachmentKind);
@@ -224,7 +224,7 @@ t.test(
       },
     };
     for (const [index, [reason, spec]] of Object.entries(specsByError).entries()) {
-      await cluster.create(persistentVolumeClaimKind, claim(spec, `c${index}`));
+      await cluster.create(persistentVolumeClaimKind, makeClaim(spec, `c${index}`));
       await cluster.advance(1_000);
       t.match((await cluster.events()).join('\n'), reason);
       t.equal(
@@ -232,7 +232,7 @@ t.test(
         'Pending',
       );
     }
-    await cluster.create(persistentVolumeClaimKind, claim());
+    await cluster.create(persistentVolumeClaimKind, makeClaim());
     await cluster.advance(1_000);
     await cluster.patch(persistentVolumeKind, 'v', { spec: { capacity: { storage: '2Gi' } } });
     await cluster.advance(1_000);

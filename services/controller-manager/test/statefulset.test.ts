@@ -208,11 +208,11 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
     set(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: policy }),
   );
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
-  const claims = async () =>
+  const listClaims = async () =>
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind))
       .map((claim) => claim.metadata.name)
       .sort();
-  t.strictSame(await claims(), ['data-db-0', 'data-db-1']);
+  t.strictSame(await listClaims(), ['data-db-0', 'data-db-1']);
   t.match((await cluster.listPods())[0]?.spec?.volumes, [
     { name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } },
   ]);
@@ -221,11 +221,11 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
     'create Claim data-db-0 Pod db-0 in StatefulSet db success',
   );
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
-  await cluster.waitUntil('its claim goes with the pod', async () => (await claims()).length === 1);
+  await cluster.waitUntil('its claim goes with the pod', async () => (await listClaims()).length === 1);
   await cluster.delete(statefulSetKind, 'db', { propagationPolicy: 'Foreground' });
   await cluster.waitUntil('the set is gone', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(10_000);
-  t.strictSame(await claims(), ['data-db-0'], 'whenDeleted: Retain');
+  t.strictSame(await listClaims(), ['data-db-0'], 'whenDeleted: Retain');
   t.strictSame(cluster.errors, []);
 });
 
@@ -243,18 +243,18 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
     statefulSetKind,
     set(2, { volumeClaimTemplates: [claimTemplate], podManagementPolicy: 'Parallel' }),
   );
-  const claims = async () =>
+  const listClaims = async () =>
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind)).map(({ metadata }) => metadata);
   await cluster.waitUntil(
     'both',
-    async () => (await claims()).length === 2 && (await listPodNames(cluster)).length === 2,
+    async () => (await listClaims()).length === 2 && (await listPodNames(cluster)).length === 2,
   );
-  const originalClaims = await claims();
+  const originalClaims = await listClaims();
   await cluster.delete(persistentVolumeClaimKind, 'data-db-1');
   // Any change to the StatefulSet triggers a reconciliation.
   await cluster.patch(statefulSetKind, 'db', { metadata: { annotations: { look: 'again' } } });
-  await cluster.waitUntil('again', async () => (await claims()).length === 2, 10_000);
-  t.not((await claims())[1]?.uid, originalClaims[1]?.uid);
+  await cluster.waitUntil('again', async () => (await listClaims()).length === 2, 10_000);
+  t.not((await listClaims())[1]?.uid, originalClaims[1]?.uid);
   t.strictSame(cluster.errors, []);
   isQuotaFull = true;
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });

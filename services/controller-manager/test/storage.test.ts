@@ -20,7 +20,7 @@ const volume = (name: string, storage: string, overrides: object = {}): Persiste
     ...overrides,
   },
 });
-const claim = (name: string, storage: string, overrides: object = {}): PersistentVolumeClaim => ({
+const makeClaim = (name: string, storage: string, overrides: object = {}): PersistentVolumeClaim => ({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   metadata: { name, namespace: 'default' },
@@ -50,9 +50,9 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
     nodes: ['node-1', 'node-2'],
     script: () => ({ readyAfterMs: 200 }),
   });
-const claimOf = (cluster: TestCluster, name = 'c') =>
+const getClaim = (cluster: TestCluster, name = 'c') =>
   cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, name);
-const phase = async (cluster: TestCluster, name = 'c') => (await claimOf(cluster, name)).status?.phase;
+const phase = async (cluster: TestCluster, name = 'c') => (await getClaim(cluster, name)).status?.phase;
 const volumePhase = async (cluster: TestCluster, name: string) =>
   (await cluster.find<PersistentVolume>(persistentVolumeKind, name))?.status?.phase;
 
@@ -65,9 +65,9 @@ t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
   ] as const)
     await cluster.create(persistentVolumeKind, volume(name, size));
   await cluster.waitUntil('available', async () => (await volumePhase(cluster, 'fit')) === 'Available');
-  await cluster.create(persistentVolumeClaimKind, claim('c', '2Gi'));
+  await cluster.create(persistentVolumeClaimKind, makeClaim('c', '2Gi'));
   await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
-  t.match(await claimOf(cluster), {
+  t.match(await getClaim(cluster), {
     metadata: { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } },
     spec: { volumeName: 'fit' },
     status: { capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'] },
@@ -82,11 +82,11 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
     persistentVolumeKind,
     volume('kept', '1Gi', { persistentVolumeReclaimPolicy: 'Retain' }),
   );
-  await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi'));
+  await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
   await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.waitUntil('released', async () => (await volumePhase(cluster, 'kept')) === 'Released');
-  await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi'));
+  await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
   await cluster.advance(20_000);
   t.equal(await phase(cluster), 'Pending', 'a new claim with the same name does not get the volume');
   t.match(await cluster.events('FailedBinding'), [
@@ -104,10 +104,10 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
 t.test('the local provisioner creates a volume on a node, and deletes it with its PVC', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('local'));
-  await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi', { storageClassName: 'local' }));
+  await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'local' }));
   await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
   const [provisioned] = await cluster.list<PersistentVolume>(persistentVolumeKind);
-  const { metadata } = await claimOf(cluster);
+  const { metadata } = await getClaim(cluster);
   t.match(provisioned, {
     metadata: {
       name: `pvc-${metadata.uid}`,
@@ -136,7 +136,7 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
 t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }));
-  await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi', { storageClassName: 'late' }));
+  await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'late' }));
   await cluster.advance(20_000);
   t.equal(await phase(cluster), 'Pending');
   t.match(await cluster.events('WaitForFirstConsumer'), [
@@ -158,14 +158,14 @@ t.test(
     const cluster = await startCluster(t);
     await cluster.delete(storageClassKind, 'standard');
     await cluster.advance(1_000); // Wait for the cache of the admission plugin.
-    const { storageClassName: _none, ...spec } = claim('c', '1Gi').spec ?? {};
-    await cluster.create(persistentVolumeClaimKind, { ...claim('c', '1Gi'), spec });
+    const { storageClassName: _none, ...spec } = makeClaim('c', '1Gi').spec ?? {};
+    await cluster.create(persistentVolumeClaimKind, { ...makeClaim('c', '1Gi'), spec });
     await cluster.advance(2_000);
     await cluster.create(storageClassKind, {
       ...storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
       metadata: { name: 'late', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
-    await cluster.waitUntil('classed', async () => (await claimOf(cluster)).spec?.storageClassName === 'late');
+    await cluster.waitUntil('classed', async () => (await getClaim(cluster)).spec?.storageClassName === 'late');
     t.equal(await phase(cluster), 'Pending');
   },
 );
@@ -177,7 +177,7 @@ t.test(
     await cluster.delete(storageClassKind, 'standard');
     await cluster.advance(1_000); // Wait for the cache of the admission plugin.
     await cluster.create(persistentVolumeClaimKind, {
-      ...claim('c', '1Gi'),
+      ...makeClaim('c', '1Gi'),
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     });
     await cluster.create(storageClassKind, {
@@ -185,9 +185,9 @@ t.test(
       metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
     await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound', 60_000);
-    t.equal((await claimOf(cluster)).spec?.storageClassName, 'standard');
+    t.equal((await getClaim(cluster)).spec?.storageClassName, 'standard');
     await cluster.create(storageClassKind, storageClass('cloud', { provisioner: 'example.com/disk' }));
-    await cluster.create(persistentVolumeClaimKind, claim('d', '1Gi', { storageClassName: 'cloud' }));
+    await cluster.create(persistentVolumeClaimKind, makeClaim('d', '1Gi', { storageClassName: 'cloud' }));
     await cluster.advance(2_000);
     t.match(await cluster.events('ExternalProvisioning'), [
       /created either by the external provisioner 'example.com\/disk'/,
@@ -198,7 +198,7 @@ t.test(
 t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(persistentVolumeKind, volume('v', '1Gi'));
-  await cluster.create(persistentVolumeClaimKind, claim('c', '1Gi'));
+  await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
   const pod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -211,10 +211,10 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   await cluster.create(podKind, pod);
   await cluster.waitUntil('bound', async () => (await phase(cluster)) === 'Bound');
   await cluster.waitUntil('it runs', async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
-  t.strictSame((await claimOf(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
+  t.strictSame((await getClaim(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.advance(10_000);
-  t.ok((await claimOf(cluster)).metadata.deletionTimestamp);
+  t.ok((await getClaim(cluster)).metadata.deletionTimestamp);
   await cluster.delete(persistentVolumeKind, 'v');
   await cluster.delete(podKind, 'user');
   await cluster.waitUntil(
@@ -229,7 +229,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
 t.test('an ephemeral volume has a PVC that exists as long as its pod', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(storageClassKind, storageClass('local'));
-  const volumeClaimTemplate = { spec: claim('x', '1Gi', { storageClassName: 'local' }).spec ?? {} };
+  const volumeClaimTemplate = { spec: makeClaim('x', '1Gi', { storageClassName: 'local' }).spec ?? {} };
   const pod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -246,7 +246,7 @@ t.test('an ephemeral volume has a PVC that exists as long as its pod', async (t)
       (await cluster.find<PersistentVolumeClaim>(persistentVolumeClaimKind, 'user-scratch'))?.status
         ?.phase === 'Bound',
   );
-  t.match((await claimOf(cluster, 'user-scratch')).metadata.ownerReferences, [
+  t.match((await getClaim(cluster, 'user-scratch')).metadata.ownerReferences, [
     { kind: 'Pod', name: 'user', controller: true },
   ]);
   await cluster.delete(podKind, 'user');

@@ -63,8 +63,8 @@ export function createSessions(
       const [givenBytes, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(encodedPayload))];
       if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revoked.has(signed))
         return undefined;
-      const claim: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
-      return identityOf(claim, world.clock.nowMs());
+      const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
+      return identityOf(payload, world.clock.nowMs());
     },
     revoke: (sealed) => {
       const oldest = revoked.values().next();
@@ -74,13 +74,13 @@ export function createSessions(
   };
 }
 
-function identityOf(claim: unknown, nowMs: number): Identity | undefined {
-  if (typeof claim !== 'object' || claim === null) return undefined;
+function identityOf(payload: unknown, nowMs: number): Identity | undefined {
+  if (typeof payload !== 'object' || payload === null) return undefined;
   const {
     commonName,
     organizations,
     untilMs,
-  }: { commonName?: unknown; organizations?: unknown; untilMs?: unknown } = claim;
+  }: { commonName?: unknown; organizations?: unknown; untilMs?: unknown } = payload;
   if (typeof commonName !== 'string' || !Array.isArray(organizations)) return undefined;
   if (typeof untilMs !== 'number' || untilMs <= nowMs) return undefined;
   return { commonName, organizations: organizations.map(String) };

@@ -17,7 +17,7 @@ import {
   withZoneSpread,
   zone,
 } from './support.js';
-import { claim } from './volume-objects.js';
+import { makePvc } from './volume-objects.js';
 
 const nodeEvent = (kind: NodeEventKind, before?: NodeOptions, after?: NodeOptions): ClusterEvent => ({
   kind,
@@ -46,7 +46,7 @@ const tolerationAdded = (key?: string) =>
   );
 const pvcChanged = (name: string): ClusterEvent => ({
   kind: 'PersistentVolumeClaim/Change',
-  object: claim(name),
+  object: makePvc(name),
 });
 
 const web = { labels: { app: 'web' } };
@@ -60,7 +60,7 @@ const amounts = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi', 'a.io/gpu
 const disks = (...names: string[]) => ({
   volumes: names.map((name) => ({ name, gcePersistentDisk: { pdName: name } })),
 });
-const claims = (...names: string[]) => ({
+const withPvcs = (...names: string[]) => ({
   volumes: names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
 });
 
@@ -168,14 +168,14 @@ const cases: [
     'one of its disks',
     disks('x', 'y'),
     [podDeleted(disks('y', 'z'))],
-    [podDeleted(disks('z')), podDeleted(claims('x'))],
+    [podDeleted(disks('z')), podDeleted(withPvcs('x'))],
   ],
   [
     'VolumeRestrictions',
     'its claim',
-    claims('x'),
-    [podDeleted(claims('x', 'y')), pvcChanged('x')],
-    [podDeleted({ namespace: 'other', ...claims('x') }), pvcChanged('y')],
+    withPvcs('x'),
+    [podDeleted(withPvcs('x', 'y')), pvcChanged('x')],
+    [podDeleted({ namespace: 'other', ...withPvcs('x') }), pvcChanged('y')],
   ],
   [
     'DynamicResources',

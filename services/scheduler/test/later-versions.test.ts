@@ -5,11 +5,11 @@ import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
 import { cluster, listerOf, node, outcome, makePod } from './support.js';
-import { claim, meta, onHost, storageClasses, volume } from './volume-objects.js';
+import { makePvc, meta, onHost, storageClasses, volume } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
 const baseObject = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
-const withClaim = makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] });
+const podWithPvc = makePod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] });
 
 t.test('a pod with a RestartAllContainers rule needs a node that declares the feature', async (t) => {
   const incomingPod = makePod('p', {
@@ -54,20 +54,20 @@ t.test('the node with the most storage is preferred, from 1.37 on', async (t) =>
     volume('small', onHost('a')),
     volume('large', { capacity: { storage: '9Gi' }, ...onHost('b') }),
   ]);
-  const listers = { claims: listerOf([claim('data')]), volumes, storageClasses };
-  t.equal(outcome(cluster({ nodes, listers }).decide(withClaim)), 'a');
-  t.equal(outcome(cluster({ nodes, listers, kubernetesVersion: newestVersion }).decide(withClaim)), 'b');
+  const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
+  t.equal(outcome(cluster({ nodes, listers }).decide(podWithPvc)), 'a');
+  t.equal(outcome(cluster({ nodes, listers, kubernetesVersion: newestVersion }).decide(podWithPvc)), 'b');
 });
 
 t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver', async (t) => {
   const name = 'kubelab.dev/local';
   const listers = {
     storageClasses,
-    claims: listerOf([claim('data', { storageClassName: 'made' })]),
+    claims: listerOf([makePvc('data', { storageClassName: 'made' })]),
     csiDrivers: listerOf([{ ...baseObject(name), spec: { preventPodSchedulingIfMissing: true } }]),
     csiNodes: listerOf([{ ...baseObject('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),
   };
-  t.equal(outcome(cluster({ nodes, listers }).decide(withClaim)), 'b');
+  t.equal(outcome(cluster({ nodes, listers }).decide(podWithPvc)), 'b');
 });
 
 t.test(

@@ -9,7 +9,7 @@ import { cluster, feasibleNodes, listerOf, node, outcome, makePod } from './supp
 import { meta, onHost } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
-const claim = (
+const makeClaim = (
   name: string,
   status: ResourceClaim['status'] = {},
   metadata = {},
@@ -49,7 +49,7 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
         writes.push(
           `${name}: ${allocation === undefined ? 'as it is' : allocation.devices?.results?.[0]?.device}`,
         );
-        return claim(name, { allocation }, { resourceVersion: '2' });
+        return makeClaim(name, { allocation }, { resourceVersion: '2' });
       },
     },
   });
@@ -72,13 +72,13 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
 t.test('a pod runs where its devices are, and waits for claims that it cannot use', async (t) => {
   const ownedBy = (uid: string, controller = true) => ({ ownerReferences: [{ uid, controller }] });
   const { decide, plugin } = clusterWithClaims(
-    claim('own', {}, ownedBy('uid-default-p')),
-    claim('foreign', {}, ownedBy('other')),
-    claim('loose', {}, ownedBy('uid-default-p', false)),
-    claim('going', {}, { deletionTimestamp: 'now' }),
-    claim('odd', {}, {}, 'tpu'),
-    claim('near', allocatedOn('b')),
-    claim('anywhere', { allocation: {} }),
+    makeClaim('own', {}, ownedBy('uid-default-p')),
+    makeClaim('foreign', {}, ownedBy('other')),
+    makeClaim('loose', {}, ownedBy('uid-default-p', false)),
+    makeClaim('going', {}, { deletionTimestamp: 'now' }),
+    makeClaim('odd', {}, {}, 'tpu'),
+    makeClaim('near', allocatedOn('b')),
+    makeClaim('anywhere', { allocation: {} }),
   );
   const templated = makePod('p', { resourceClaims: [{ name: 'c', resourceClaimTemplateName: 't' }] });
   const generated = (resourceClaimName?: string) => ({
@@ -104,7 +104,7 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
 });
 
 t.test('a reserved device is unavailable to other pods until its binding fails', async (t) => {
-  const testCluster = clusterWithClaims(claim('x'), claim('y'));
+  const testCluster = clusterWithClaims(makeClaim('x'), makeClaim('y'));
   const { bind, undo } = testCluster.reserve(podWithClaims('x'));
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
   t.match(outcome(testCluster.decide(podWithClaims('x'))), /in the process of being allocated/);
@@ -116,10 +116,10 @@ t.test('a reserved device is unavailable to other pods until its binding fails',
 
 t.test('preBind writes only missing allocations and reservations; unreserve keeps the writes', async (t) => {
   const testCluster = clusterWithClaims(
-    claim('x'),
-    claim('y'),
-    claim('shared', allocatedOn('b', 'q')),
-    claim('mine', allocatedOn('b', 'p')),
+    makeClaim('x'),
+    makeClaim('y'),
+    makeClaim('shared', allocatedOn('b', 'q')),
+    makeClaim('mine', allocatedOn('b', 'p')),
   );
   const { bind, undo } = testCluster.reserve(podWithClaims('x', 'shared', 'mine'));
   t.strictSame([await bind(), testCluster.writes], [undefined, ['x: gpu-0', 'shared: as it is']]);
@@ -132,19 +132,19 @@ t.test('a claim allocated on an unusable node is deallocated, unless another pod
     [['p'], /deallocation of/, ['free x']],
     [['p', 'q'], /still not schedulable/, []],
   ] as const) {
-    const { decide, writes } = clusterWithClaims(claim('x', allocatedOn('gone', ...users)));
+    const { decide, writes } = clusterWithClaims(makeClaim('x', allocatedOn('gone', ...users)));
     t.match(decide(podWithClaims('x')), { message });
     t.strictSame(writes, expected);
   }
 });
 
 t.test('a pod is tried again if its claim changes, or if another claim frees its devices', async (t) => {
-  const table = new HintTable(clusterWithClaims(claim('x')).profile);
+  const table = new HintTable(clusterWithClaims(makeClaim('x')).profile);
   const helps = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
     table.helps('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
-  const [own, otherClaim, busy] = [claim('x'), claim('y'), claim('y', allocatedOn('b'))];
+  const [own, otherClaim, busy] = [makeClaim('x'), makeClaim('y'), makeClaim('y', allocatedOn('b'))];
   t.strictSame(
-    [helps(own), helps(claim('x', allocatedOn('b')), own), helps(otherClaim, busy)],
+    [helps(own), helps(makeClaim('x', allocatedOn('b')), own), helps(otherClaim, busy)],
     [true, true, true],
   );
   t.strictSame(

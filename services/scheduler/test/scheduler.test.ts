@@ -8,7 +8,7 @@ import { parseConfiguration } from '../src/config/configuration.js';
 import { decisionAnnotation, parseDecisionAnnotation } from '../src/record/retained-decision.js';
 import { Scheduler } from '../src/scheduler.js';
 import { node, makePod, withRequests } from './support.js';
-import { claim, storageClass } from './volume-objects.js';
+import { makePvc, storageClass } from './volume-objects.js';
 
 const defaults = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
 
@@ -397,7 +397,7 @@ t.test('a pod that waits for its volume is nominated to its node, until the bind
   const nominated = () => (api.get('pods', 'default/db') as Pod).status?.nominatedNodeName;
   api.put('nodes', node('a'));
   api.put('storageclasses', storageClass('late', 'example.com'));
-  api.put('persistentvolumeclaims', claim('data'));
+  api.put('persistentvolumeclaims', makePvc('data'));
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
   const containers = [{ name: 'main', resources: { requests: { cpu: '2' } } }];
   await advance(100);
@@ -408,7 +408,7 @@ t.test('a pod that waits for its volume is nominated to its node, until the bind
   await advance(1_000);
   t.equal(api.writeCount('POST pods/binding'), 1, 'the nominated pod counts once');
   api.refuse = (_method, path) => (path.includes('persistentvolumeclaims') ? 403 : undefined);
-  api.put('persistentvolumeclaims', claim('data'));
+  api.put('persistentvolumeclaims', makePvc('data'));
   await advance(10_000);
   t.equal(nominated(), undefined);
   t.ok(api.writeCount('PATCH persistentvolumeclaims') < 8, 'the attempts have a back-off');

@@ -7,7 +7,7 @@ import { volumeBinding } from '../src/plugins/volume-binding.js';
 import { cluster, listerOf, makePod } from './support.js';
 import {
   boundPvc,
-  claim,
+  makePvc,
   meta,
   nodes,
   onHost,
@@ -16,7 +16,7 @@ import {
   volume,
 } from './volume-objects.js';
 
-const dynamicPvc = claim('data', { storageClassName: 'made' });
+const dynamicPvc = makePvc('data', { storageClassName: 'made' });
 const pvcWithSelectedNode = {
   ...dynamicPvc,
   metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'a' }, ...meta('data') },
@@ -67,8 +67,8 @@ function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume
 
 t.test('the smallest PVC gets the smallest volume', async (t) => {
   const claims = [
-    claim('large', { resources: { requests: { storage: '2Gi' } } }),
-    claim('small'),
+    makePvc('large', { resources: { requests: { storage: '2Gi' } } }),
+    makePvc('small'),
     dynamicPvc,
   ];
   const { writes, bind, reserve } = reserveNodeA(

@@ -6,7 +6,7 @@ import t from 'tap';
 import { cluster, feasibleNodes, listerOf, node, outcome, makePod, zone } from './support.js';
 import {
   boundPvc,
-  claim,
+  makePvc,
   csi,
   csiNode,
   meta,
@@ -28,7 +28,7 @@ const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
 t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it', async (t) => {
   const fast = (spec: PersistentVolume['spec'] = {}) =>
     volume('v', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'], ...spec }, { disk: 'fast' });
-  const data = claim('data', {
+  const data = makePvc('data', {
     accessModes: ['ReadWriteOnce', 'ReadOnlyMany'],
     selector: { matchLabels: { disk: 'fast' } },
   });
@@ -59,9 +59,9 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
 t.test('a PVC that names a volume counts as bound only once the binding is marked complete', async (t) => {
   const metadata = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' }, ...meta('done') };
   const claims = [
-    claim('late'),
-    claim('begun', { volumeName: 'v' }),
-    claim('done', { volumeName: 'v' }, { metadata }),
+    makePvc('late'),
+    makePvc('begun', { volumeName: 'v' }),
+    makePvc('done', { volumeName: 'v' }, { metadata }),
   ];
   const listers = {
     storageClasses,
@@ -86,7 +86,7 @@ t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t)
     };
     const listers = {
       storageClasses,
-      claims: listerOf([claim('p-v', { storageClassName: 'made' }, { metadata })]),
+      claims: listerOf([makePvc('p-v', { storageClassName: 'made' }, { metadata })]),
     };
     t.equal(
       feasibleNodes(cluster({ nodes, listers }), makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
@@ -111,7 +111,7 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
   for (const [difference, expected] of cases) {
     const listers = {
       storageClasses,
-      claims: listerOf([claim('data', { storageClassName: 'made' })]),
+      claims: listerOf([makePvc('data', { storageClassName: 'made' })]),
       csiDrivers: listerOf([
         { ...baseObject('CSIDriver', 'kubelab.dev/local'), spec: { storageCapacity: true } },
       ]),
@@ -129,9 +129,9 @@ t.test("a node's limit counts attached volumes, and those that will be provision
   const listers = {
     storageClasses: listerOf([storageClass('late', 'd'), storageClass('free', 'other')]),
     claims: listerOf([
-      claim('x'),
-      claim('y'),
-      claim('free', { storageClassName: 'free' }),
+      makePvc('x'),
+      makePvc('y'),
+      makePvc('free', { storageClassName: 'free' }),
       boundPvc('attached', 'v'),
       boundPvc('plain', 'w'),
     ]),

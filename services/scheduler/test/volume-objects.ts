@@ -4,7 +4,7 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod, StorageClas
 import { listerOf, node, makePod, zone } from './support.js';
 
 export const meta = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
-export const claim = (
+export const makePvc = (
   name: string,
   overrides: NonNullable<PersistentVolumeClaim['spec']> = {},
   extra: Partial<PersistentVolumeClaim> = {},
@@ -24,7 +24,7 @@ export const boundPvc = (
   name: string,
   volumeName: string,
   overrides: NonNullable<PersistentVolumeClaim['spec']> = {},
-) => claim(name, { volumeName, ...overrides }, { status: { phase: 'Bound' } });
+) => makePvc(name, { volumeName, ...overrides }, { status: { phase: 'Bound' } });
 export const volume = (
   name: string,
   overrides: NonNullable<PersistentVolume['spec']> = {},

@@ -7,7 +7,7 @@ import { createPodInfo } from '../src/framework/pod-info.js';
 import { type ClusterOptions, cluster, listerOf, outcome, makePod, zone } from './support.js';
 import {
   boundPvc,
-  claim,
+  makePvc,
   csi,
   csiNode,
   meta,
@@ -45,25 +45,25 @@ const cases: readonly Case[] = [
   {
     title: 'a claim that is lost',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', { volumeName: 'v' }, { status: { phase: 'Lost' } })],
+    claims: [makePvc('data', { volumeName: 'v' }, { status: { phase: 'Lost' } })],
     want: noNodesMessage('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
   },
   {
     title: 'a claim that is being deleted',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', {}, { metadata: { ...meta('data'), deletionTimestamp: 'now' } })],
+    claims: [makePvc('data', {}, { metadata: { ...meta('data'), deletionTimestamp: 'now' } })],
     want: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
   },
   {
     title: 'an unbound claim that does not wait for its pod',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', { storageClassName: 'now' })],
+    claims: [makePvc('data', { storageClassName: 'now' })],
     want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
     title: 'an unbound claim of no class',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', { storageClassName: '' })],
+    claims: [makePvc('data', { storageClassName: '' })],
     want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
@@ -89,75 +89,75 @@ const cases: readonly Case[] = [
   {
     title: 'WaitForFirstConsumer: the node with a volume',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data')],
+    claims: [makePvc('data')],
     volumes: [volume('v', onHost('b'))],
     want: 'b',
   },
   {
     title: 'WaitForFirstConsumer: no volume anywhere',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data')],
+    claims: [makePvc('data')],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is too small',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', { resources: { requests: { storage: '2Gi' } } })],
+    claims: [makePvc('data', { resources: { requests: { storage: '2Gi' } } })],
     volumes: [volume('v')],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume of another class',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data')],
+    claims: [makePvc('data')],
     volumes: [volume('v', { storageClassName: 'x' })],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume without the access mode',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', { accessModes: ['ReadWriteMany'] })],
+    claims: [makePvc('data', { accessModes: ['ReadWriteMany'] })],
     volumes: [volume('v')],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is promised to another claim',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data')],
+    claims: [makePvc('data')],
     volumes: [volume('v', { claimRef: { name: 'other', namespace: 'default' } })],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that names the claim',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data')],
+    claims: [makePvc('data')],
     volumes: [volume('v', { ...onHost('b'), claimRef: { name: 'data', namespace: 'default' } })],
     want: 'b',
   },
   {
     title: 'two claims want two volumes',
     incomingPod: podWithPvcs('x', 'y'),
-    claims: [claim('x'), claim('y')],
+    claims: [makePvc('x'), makePvc('y')],
     volumes: [volume('v1', onHost('a')), volume('v2', onHost('b')), volume('v3', onHost('b'))],
     want: 'b',
   },
   {
     title: 'a claim that is provisioned fits anywhere',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', { storageClassName: 'made' })],
+    claims: [makePvc('data', { storageClassName: 'made' })],
     want: 'a',
   },
   {
     title: 'allowedTopologies',
     incomingPod: podWithPvcs('data'),
-    claims: [claim('data', { storageClassName: 'zonal' })],
+    claims: [makePvc('data', { storageClassName: 'zonal' })],
     want: 'b',
   },
   {
     title: 'a node was selected before',
     incomingPod: podWithPvcs('data'),
     claims: [
-      claim(
+      makePvc(
         'data',
         { storageClassName: 'made' },
         { metadata: { ...meta('data'), annotations: { 'volume.kubernetes.io/selected-node': 'b' } } },
@@ -269,7 +269,7 @@ for (const { title, incomingPod, want, claims = [], volumes = [], csiNodes = [],
 t.test('a volume that is reserved for one pod is not used for the next one', async (t) => {
   const testCluster = cluster({
     nodes,
-    listers: listers({ claims: [claim('x'), claim('y')], volumes: [volume('v', onHost('b'))] }),
+    listers: listers({ claims: [makePvc('x'), makePvc('y')], volumes: [volume('v', onHost('b'))] }),
   });
   const [plugin] = testCluster.profile.plugins.reserve;
   const info = createPodInfo(podWithPvcs('x'));
@@ -282,7 +282,7 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
 });
 
 t.test('a pod is bound after its PVCs', async (t) => {
-  const data = claim('data', { storageClassName: 'made' });
+  const data = makePvc('data', { storageClassName: 'made' });
   const selections: string[] = [];
   const testCluster = cluster({
     nodes,

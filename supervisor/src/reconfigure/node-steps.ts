@@ -63,7 +63,7 @@ export function refuseNodeRemoval(dependencies: StepDependencies): Promise<strin
     const unmanaged = (await podsOn(client, name)).filter(
       (pod) => !isFinished(pod) && controllerKindOf(pod) === undefined,
     );
-    const claims = (await volumesOn(client, name))
+    const claimNames = (await volumesOn(client, name))
       .filter(
         ({ spec, status }) =>
           status?.phase !== 'Released' || spec?.persistentVolumeReclaimPolicy !== 'Delete',
@@ -75,10 +75,10 @@ export function refuseNodeRemoval(dependencies: StepDependencies): Promise<strin
       ...(unmanaged.length === 0
         ? []
         : [`pods that no controller would replace (${formatNames(unmanaged.map(keyOf))})`]),
-      ...(claims.length === 0 ? [] : [`the local volumes bound to PVCs (${formatNames(claims)})`]),
+      ...(claimNames.length === 0 ? [] : [`the local volumes bound to PVCs (${formatNames(claimNames)})`]),
     ];
     if (losses.length === 0) return undefined;
-    return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it anyway${claims.length === 0 ? '' : ', and deletes their data'}`;
+    return `${name} has ${losses.join(', and ')}; 'kubelab remove ${name} --force' removes it anyway${claimNames.length === 0 ? '' : ', and deletes their data'}`;
   });
 }
 

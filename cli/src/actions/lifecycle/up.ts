@@ -25,7 +25,7 @@ import { restorePendingBackup } from '../../features/backup/waiting.js';
 import { storedFaults } from '../../features/faults/stored-faults.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
 import { type Lifetime, stopOnProcessExit } from '../../features/lifecycle/lifetime.js';
-import { claimAddresses, requireFreePorts, requireUnusedPodRange } from '../../features/machine/preflight.js';
+import { reserveSubnet, requireFreePorts, requireUnusedPodRange } from '../../features/machine/preflight.js';
 import { tuningArguments } from '../../features/settings/tuning.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { invokedCommand } from '../../host/invoked-command.js';
@@ -146,7 +146,7 @@ async function prepare(
     await withCommandLock(host, { of: dataDirectory, command: 'up' }, () =>
       restorePendingBackup(host, cluster, tls.caPem),
     );
-  const addresses = await claimAddresses(world, cluster, tls);
+  const addresses = await reserveSubnet(world, cluster, tls);
   if (addresses === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
     await requireUnusedPodRange(world, cluster);
   if (addresses === undefined)

@@ -140,7 +140,7 @@ export async function requireFreePorts(
  * listener is closed. Returns undefined if another cluster on this machine uses the same subnet. That can
  * happen because --port selects one of only 31 subnets.
  */
-export async function claimAddresses(
+export async function reserveSubnet(
   world: World,
   { port }: ClusterOptions,
   tls: TlsMaterial,

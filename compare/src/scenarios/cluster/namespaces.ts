@@ -126,7 +126,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-objects',
     covers: ['resourcequota'],
     async run(session) {
-      const { claim } = storageFactories(session.namespace);
+      const { makePvc } = storageFactories(session.namespace);
       const ignoreEventCounts = { random: ['Event.count'] };
       await prepare(
         session,
@@ -146,7 +146,7 @@ export const namespaceScenarios: readonly Scenario[] = [
         await session.create(
           manifest('v1', 'ConfigMap', name),
           makeService(name, { type: 'NodePort', selector: undefined }),
-          claim(name),
+          makePvc(name),
           manifest('rbac.authorization.k8s.io/v1', 'Role', name),
         );
       await session.snapshot('full', ignoreEventCounts);
@@ -162,13 +162,13 @@ export const namespaceScenarios: readonly Scenario[] = [
       const scoped = (scopeName: string, operator: string, values?: string[]) => ({
         scopeSelector: { matchExpressions: [{ scopeName, operator, values }] },
       });
-      const { claim } = storageFactories(session.namespace);
+      const { makePvc } = storageFactories(session.namespace);
       await schedule(
         session,
         makePod('plain'),
         makePod('timed', { activeDeadlineSeconds: 600, ...requesting({ cpu: '1m' }) }),
       );
-      await prepare(session, claim('gold', { volumeAttributesClassName: 'gold' }), claim('plain'));
+      await prepare(session, makePvc('gold', { volumeAttributesClassName: 'gold' }), makePvc('plain'));
       await prepare(
         session,
         ...['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'].map(
@@ -177,7 +177,7 @@ export const namespaceScenarios: readonly Scenario[] = [
         quota('classless', { pods: 2 }, scoped('PriorityClass', 'DoesNotExist')),
         quota('gold', { persistentvolumeclaims: 1 }, scoped('VolumeAttributesClass', 'In', ['gold'])),
       );
-      await session.create(makePod('third'), claim('second', { volumeAttributesClassName: 'gold' }));
+      await session.create(makePod('third'), makePvc('second', { volumeAttributesClassName: 'gold' }));
       await session.patch('pods/plain', { spec: { activeDeadlineSeconds: 600 } });
       await session.snapshot('counted', { random: ['Event.count'] });
     },

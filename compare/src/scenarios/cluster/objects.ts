@@ -28,8 +28,8 @@ export const makePod = (identity: NameOrMetadata, spec: object = {}) =>
 export const makeService = (identity: NameOrMetadata, spec: object = {}) =>
   manifest('v1', 'Service', identity, { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
 
-export const mounting = (...claims: string[]) => ({
-  volumes: claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
+export const mounting = (...claimNames: string[]) => ({
+  volumes: claimNames.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
 });
 
 export const storageRequest = (storage: string) => ({ resources: { requests: { storage } } });
@@ -44,7 +44,7 @@ export function storageFactories(storageClassName: string) {
     driver,
     storageClass: (fields: object = {}) =>
       manifest('storage.k8s.io/v1', 'StorageClass', storageClassName, { provisioner: driver, ...fields }),
-    claim: (identity: NameOrMetadata, spec: object = {}) =>
+    makePvc: (identity: NameOrMetadata, spec: object = {}) =>
       manifest('v1', 'PersistentVolumeClaim', identity, {
         spec: { ...shared, ...storageRequest('1Gi'), ...spec },
       }),

@@ -25,7 +25,7 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-matching',
     covers: ['persistentvolume-binder'],
     async run(session) {
-      const { claim, volume } = storageFactories(session.namespace);
+      const { makePvc, volume } = storageFactories(session.namespace);
       const withSize = (storage: string) => ({ capacity: { storage } });
       await prepare(
         session,
@@ -37,11 +37,11 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('gold', withSize('20Gi'), { labels: { tier: 'gold' } }),
       );
       await session.create(
-        claim('data'),
-        claim('block', { volumeMode: 'Block' }),
-        claim('gold', { selector: withLabel('tier', 'gold') }),
-        claim('huge', storageRequest('1Ti')),
-        claim('classless', { storageClassName: '', ...storageRequest('1Pi') }),
+        makePvc('data'),
+        makePvc('block', { volumeMode: 'Block' }),
+        makePvc('gold', { selector: withLabel('tier', 'gold') }),
+        makePvc('huge', storageRequest('1Ti')),
+        makePvc('classless', { storageClassName: '', ...storageRequest('1Pi') }),
       );
       await session.snapshot('bound', ignoreEventCounts);
       await session.kubectl('get pvc');
@@ -53,7 +53,7 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['persistentvolume-binder'],
     async run(session) {
       const { namespace } = session;
-      const { claim, volume } = storageFactories(namespace);
+      const { makePvc, volume } = storageFactories(namespace);
       await prepare(
         session,
         volume('free'),
@@ -63,17 +63,17 @@ export const volumeScenarios: readonly Scenario[] = [
       const forVolume = (name: string) => ({ volumeName: `${namespace}-${name}` });
       const forFreeVolume = forVolume('free');
       await session.create(
-        claim('large', { ...forFreeVolume, ...storageRequest('2Gi') }),
-        claim('class', { ...forFreeVolume, storageClassName: 'other' }),
-        claim('mode', { ...forFreeVolume, volumeMode: 'Block' }),
-        claim('access', { ...forFreeVolume, accessModes: ['ReadWriteMany'] }),
-        claim('data', forVolume('wanted')),
-        claim('thief', forVolume('reserved')),
-        claim('early', forVolume('missing')),
+        makePvc('large', { ...forFreeVolume, ...storageRequest('2Gi') }),
+        makePvc('class', { ...forFreeVolume, storageClassName: 'other' }),
+        makePvc('mode', { ...forFreeVolume, volumeMode: 'Block' }),
+        makePvc('access', { ...forFreeVolume, accessModes: ['ReadWriteMany'] }),
+        makePvc('data', forVolume('wanted')),
+        makePvc('thief', forVolume('reserved')),
+        makePvc('early', forVolume('missing')),
       );
       await untilPhase(session, 'persistentvolumeclaims/data', 'Bound');
       await session.snapshot('named', ignoreEventCounts);
-      await session.create(claim('owner', { storageClassName: 'other' }));
+      await session.create(makePvc('owner', { storageClassName: 'other' }));
       await session.snapshot('reserved', ignoreEventCounts);
     },
   },
@@ -82,7 +82,7 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['persistentvolume-binder'],
     async run(session) {
       const { namespace } = session;
-      const { claim, volume, driver } = storageFactories(namespace);
+      const { makePvc, volume, driver } = storageFactories(namespace);
       const deletePolicy = { persistentVolumeReclaimPolicy: 'Delete' };
       const volumes = [
         volume('kept'),
@@ -93,7 +93,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
       ];
       await prepare(session, ...volumes);
-      await bind(session, ...volumes.map(({ metadata: { name } }) => claim(name, { volumeName: name })));
+      await bind(session, ...volumes.map(({ metadata: { name } }) => makePvc(name, { volumeName: name })));
       await session.kubectl('delete pvc --all');
       await session.snapshot('released', ignoreEventCounts);
       await session.patch(`persistentvolumes/${namespace}-kept`, { spec: { claimRef: null } });
@@ -104,10 +104,10 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-protection',
     covers: ['persistentvolumeclaim-protection', 'persistentvolume-protection'],
     async run(session) {
-      const { claim, volume } = storageFactories(session.namespace);
+      const { makePvc, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
-      await bind(session, claim('data'));
+      await bind(session, makePvc('data'));
       await schedule(session, makePod('web', mounting('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
       await session.patch(dataVolume, { metadata: { finalizers: null } });
@@ -126,14 +126,14 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-lost',
     covers: ['persistentvolume-binder'],
     async run(session) {
-      const { claim, volume } = storageFactories(session.namespace);
+      const { makePvc, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data'));
-      await bind(session, claim('data'));
+      await bind(session, makePvc('data'));
       const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
       await session.create(
-        claim({ name: 'copy', annotations }, { volumeName: `${session.namespace}-data` }),
-        claim({ name: 'nameless', annotations }),
+        makePvc({ name: 'copy', annotations }, { volumeName: `${session.namespace}-data` }),
+        makePvc({ name: 'nameless', annotations }),
       );
       await session.snapshot('copies of a bound claim');
       await session.delete(dataVolume);
@@ -153,9 +153,9 @@ export const volumeScenarios: readonly Scenario[] = [
         late: { volumeBindingMode: 'WaitForFirstConsumer' },
       };
       for (const [name, fields] of Object.entries(classes)) {
-        const { claim, storageClass } = storageFactories(`${session.namespace}-${name}`);
+        const { makePvc, storageClass } = storageFactories(`${session.namespace}-${name}`);
         await prepare(session, storageClass(fields));
-        await session.create(claim(name));
+        await session.create(makePvc(name));
       }
       await session.snapshot('waiting', ignoreEventCounts);
       await prepare(session, makePod('web', { ...mounting('late'), schedulerName: 'other' }));
@@ -167,9 +167,9 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-expansion',
     covers: ['persistentvolume-expander'],
     async run(session) {
-      const { claim, volume, storageClass } = storageFactories(session.namespace);
+      const { makePvc, volume, storageClass } = storageFactories(session.namespace);
       await prepare(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
-      await bind(session, claim('data'));
+      await bind(session, makePvc('data'));
       await session.patch(dataClaim, { spec: storageRequest('2Gi') });
       await session.snapshot('requested');
       await session.patch(`persistentvolumes/${session.namespace}-data`, {
@@ -182,7 +182,7 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-attributes',
     covers: ['volumeattributesclass-protection', 'persistentvolume-binder'],
     async run(session) {
-      const { claim, volume, driver } = storageFactories(session.namespace);
+      const { makePvc, volume, driver } = storageFactories(session.namespace);
       const attributesClass = { volumeAttributesClassName: session.namespace };
       const target = `volumeattributesclasses/${session.namespace}`;
       await prepare(
@@ -194,7 +194,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('plain'),
         volume('tuned', { ...attributesClass, capacity: { storage: '2Gi' } }),
       );
-      await bind(session, claim('data', attributesClass));
+      await bind(session, makePvc('data', attributesClass));
       await session.delete(target);
       await session.snapshot('in use');
       await remove(session, dataClaim);
@@ -206,7 +206,7 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'ephemeral-claims',
     covers: ['ephemeral-volume'],
     async run(session) {
-      const { claim } = storageFactories(session.namespace);
+      const { makePvc } = storageFactories(session.namespace);
       const volumeClaimTemplate = {
         metadata: { labels: { app: 'web' } },
         spec: {
@@ -219,7 +219,7 @@ export const volumeScenarios: readonly Scenario[] = [
         schedulerName: 'other',
         volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate } }],
       };
-      await prepare(session, claim('late-data'));
+      await prepare(session, makePvc('late-data'));
       await session.create(makePod('web', spec), makePod('late', spec));
       await session.snapshot('one name is taken', ignoreEventCounts);
       await session.delete('persistentvolumeclaims/late-data');
@@ -233,11 +233,11 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['attachdetach'],
     alone: true,
     async run(session) {
-      const { claim, volume } = storageFactories(session.namespace);
+      const { makePvc, volume } = storageFactories(session.namespace);
       const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' };
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
       await prepare(session, volume('data'));
-      await bind(session, claim('data'));
+      await bind(session, makePvc('data'));
       await schedule(session, makePod('first', { ...mounting('data'), nodeName: 'a' }));
       const attachmentOn = async (node: string) =>
         (await session.list('volumeattachments')).find(({ spec }) => propertiesOf(spec).nodeName === node);
@@ -260,11 +260,11 @@ export const volumeScenarios: readonly Scenario[] = [
     alone: true,
     slow: true,
     async run(session) {
-      const { claim, storageClass } = storageFactories(session.namespace);
+      const { makePvc, storageClass } = storageFactories(session.namespace);
       await prepare(
         session,
-        claim('data', { storageClassName: undefined }),
-        claim('classless', { storageClassName: '' }),
+        makePvc('data', { storageClassName: undefined }),
+        makePvc('classless', { storageClassName: '' }),
       );
       const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
       await session.create(storageClass({ metadata: { name: session.namespace, annotations } }));
@@ -276,7 +276,7 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'host-volumes',
     covers: ['persistentvolume-binder', 'persistentvolume-expander'],
     async run(session) {
-      const { claim, volume, storageClass } = storageFactories(session.namespace);
+      const { makePvc, volume, storageClass } = storageFactories(session.namespace);
       const source = { csi: undefined, persistentVolumeReclaimPolicy: 'Delete' };
       const nodeAffinity = { required: { nodeSelectorTerms: [withLabel(hostLabel, 'node-0')] } };
       await prepare(
@@ -287,7 +287,7 @@ export const volumeScenarios: readonly Scenario[] = [
       );
       await bind(
         session,
-        ...['data', 'local'].map((name) => claim(name, { volumeName: `${session.namespace}-${name}` })),
+        ...['data', 'local'].map((name) => makePvc(name, { volumeName: `${session.namespace}-${name}` })),
       );
       for (const name of ['data', 'local'])
         await session.patch(`persistentvolumeclaims/${name}`, { spec: storageRequest('2Gi') });

@@ -8,7 +8,7 @@ import { register, withWebhook } from '../usage/webhooks.js';
 import { joinSteps } from './parts.js';
 
 const owner = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
-const claim = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
+const pvcSpecPrefix = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
 const container = (extraFields: string) => `template: {spec: {containers: [{name: c, image: i, ${extraFields}}]}}`;
 
 /**
@@ -35,7 +35,7 @@ const nonCanonicalObjects = [
     'v1',
     'PersistentVolumeClaim',
     'persistentvolumeclaims',
-    `spec: {${claim}: ${specSuffix}}`,
+    `spec: {${pvcSpecPrefix}: ${specSuffix}}`,
   ]),
   ['v1', 'Secret', 'secrets', 'stringData: {a: b}'],
   ['v1', 'Secret', 'secrets', 'data: {a: YR==}'],

@@ -13,7 +13,7 @@ const deviceRequest = (name: string, fields: object = {}) => ({
   exactly: { deviceClassName: 'gpu', ...fields },
 });
 const oneDevice = { requests: [deviceRequest('gpu')] };
-const claim = (name: string, devices: object = oneDevice) =>
+const makeClaim = (name: string, devices: object = oneDevice) =>
   manifest(version, 'ResourceClaim', name, { spec: { devices } });
 const podWithClaim = (name: string, resourceClaimName = name, spec: object = {}) =>
   makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName }], ...spec });
@@ -43,7 +43,7 @@ export const deviceScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a');
       await session.create(podWithClaim('web'));
       await session.snapshot('no claim');
-      await session.create(claim('web'));
+      await session.create(makeClaim('web'));
       await session.snapshot('no class');
       await session.create(deviceClass);
       await session.snapshot('no device');
@@ -59,7 +59,7 @@ export const deviceScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
-      await prepare(session, deviceClass, slice('b', 1), claim('shared'), claim('next'));
+      await prepare(session, deviceClass, slice('b', 1), makeClaim('shared'), makeClaim('next'));
       await schedule(
         session,
         podWithClaim('first', 'shared'),
@@ -112,8 +112,8 @@ export const deviceScenarios: readonly Scenario[] = [
       const attributes = `device.attributes["${driver}"]`;
       const alternative = (name: string, count: number) => ({ name, count, deviceClassName: 'gpu' });
       const claims = [
-        claim('nothing', {}),
-        claim('newest', {
+        makeClaim('nothing', {}),
+        makeClaim('newest', {
           requests: [
             deviceRequest('gpu', {
               allocationMode: 'All',
@@ -121,7 +121,7 @@ export const deviceScenarios: readonly Scenario[] = [
             }),
           ],
         }),
-        claim('same-bus', {
+        makeClaim('same-bus', {
           requests: [
             deviceRequest('any'),
             deviceRequest('large', celSelector(`device.capacity["${driver}"].memory == quantity("6Gi")`)),
@@ -129,14 +129,14 @@ export const deviceScenarios: readonly Scenario[] = [
           constraints: [{ matchAttribute: `${driver}/bus` }],
           config: [{ requests: ['any'], opaque }],
         }),
-        claim('fallback', {
+        makeClaim('fallback', {
           requests: [{ name: 'gpu', firstAvailable: [alternative('many', 5), alternative('few', 2)] }],
           config: [{ requests: ['gpu/many'], opaque }, { requests: ['gpu/few'], opaque }, { opaque }],
         }),
-        claim('admin', { requests: [deviceRequest('gpu', { adminAccess: true })] }),
-        claim('all', { requests: [deviceRequest('gpu', { allocationMode: 'All' })] }),
-        claim('too-many', { requests: [deviceRequest('gpu', { count: 33 })] }),
-        claim('mistyped', { requests: [deviceRequest('gpu', celSelector(`${attributes}.buss == 1`))] }),
+        makeClaim('admin', { requests: [deviceRequest('gpu', { adminAccess: true })] }),
+        makeClaim('all', { requests: [deviceRequest('gpu', { allocationMode: 'All' })] }),
+        makeClaim('too-many', { requests: [deviceRequest('gpu', { count: 33 })] }),
+        makeClaim('mistyped', { requests: [deviceRequest('gpu', celSelector(`${attributes}.buss == 1`))] }),
       ];
       await session.patch(`namespaces/${session.namespace}`, {
         metadata: { labels: { 'resource.kubernetes.io/admin-access': 'true' } },
@@ -163,9 +163,9 @@ export const deviceTaintScenario: Scenario = {
     const disruption = '.status.conditions[?(@.type=="DisruptionTarget")]';
     const columns = `A:.metadata.name,B:.spec.nodeName,C:${disruption}.reason,D:${disruption}.message`;
     await session.kubelet.addNode('a');
-    await prepare(session, deviceClass, slice('a', 2), claim('plain'));
+    await prepare(session, deviceClass, slice('a', 2), makeClaim('plain'));
     await taint('NoSchedule');
-    await prepare(session, claim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }));
+    await prepare(session, makeClaim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }));
     await schedule(session, podWithClaim('plain'), podWithClaim('tolerant'));
     await session.kubelet.holdTermination(true);
     for (const effect of ['NoSchedule', 'NoExecute']) {

@@ -15,7 +15,7 @@ import {
 } from '../cluster/objects.js';
 import { bind, prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
 
-const { driver, storageClass, claim, volume } = storageFactories('fast');
+const { driver, storageClass, makePvc, volume } = storageFactories('fast');
 const delayed = { volumeBindingMode: 'WaitForFirstConsumer' };
 const selectedNode = 'volume.kubernetes.io/selected-node';
 const zoneAffinity = (zone: string) => ({
@@ -50,7 +50,7 @@ export const volumeScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       await setUp(session);
-      await session.create(claim('unbound'), claim({ name: 'leaving', finalizers: ['example.com/hold'] }));
+      await session.create(makePvc('unbound'), makePvc({ name: 'leaving', finalizers: ['example.com/hold'] }));
       await session.delete('persistentvolumeclaims/leaving');
       await session.settle();
       await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, mounting(name))));
@@ -70,7 +70,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('small', zoneAffinity('a')),
         volume('large', { ...zoneAffinity('b'), capacity: { storage: '5Gi' } }),
       );
-      await prepare(session, claim('data', storageRequest('2Gi')), claim('huge', storageRequest('1Ti')));
+      await prepare(session, makePvc('data', storageRequest('2Gi')), makePvc('huge', storageRequest('1Ti')));
       await schedule(
         session,
         makePod('web', mounting('data')),
@@ -93,7 +93,7 @@ export const volumeScenarios: readonly Scenario[] = [
           allowedTopologies: [{ matchLabelExpressions: [{ key: zoneLabel, values: ['b'] }] }],
         }),
       );
-      await prepare(session, claim('data'));
+      await prepare(session, makePvc('data'));
       await session.create(makePod('web', mounting('data')));
       await untilSelected(session);
       await session.snapshot('selected', ignoreRepeatedEvents);
@@ -126,7 +126,7 @@ export const volumeScenarios: readonly Scenario[] = [
         storageClass(delayed),
         capacityIn('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
-      await prepare(session, claim('data', storageRequest('2Gi')));
+      await prepare(session, makePvc('data', storageRequest('2Gi')));
       await schedule(session, makePod('web', mounting('data')));
       await session.snapshot('no room', ignoreRepeatedEvents);
       await session.create(capacityIn('b', { capacity: '2Gi' }));
@@ -149,7 +149,7 @@ export const volumeScenarios: readonly Scenario[] = [
         await session.create(volume(name, {}, { labels }));
       await session.settle();
       const volumeNames = Object.keys(labelsByName);
-      await bind(session, ...volumeNames.map((name) => claim(name, { volumeName: `fast-${name}` })));
+      await bind(session, ...volumeNames.map((name) => makePvc(name, { volumeName: `fast-${name}` })));
       await schedule(session, ...volumeNames.map((name) => makePod(name, mounting(name))));
       await session.snapshot('decided');
     },
@@ -162,7 +162,7 @@ export const volumeScenarios: readonly Scenario[] = [
       await setUp(session);
       const exclusive = { accessModes: ['ReadWriteOncePod'] };
       await prepare(session, volume('data', { ...exclusive, ...zoneAffinity('a') }));
-      await bind(session, claim('data', exclusive));
+      await bind(session, makePvc('data', exclusive));
       const disk = {
         nodeSelector: { [zoneLabel]: 'b' },
         volumes: [{ name: 'disk', rbd: { monitors: ['ceph'], image: 'disk' } }],
@@ -194,7 +194,7 @@ export const volumeScenarios: readonly Scenario[] = [
         manifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
         ...['x', 'y', 'left'].map((name) => volume(name, zoneAffinity('a'))),
       );
-      await bind(session, ...['x', 'y'].map((name) => claim(name, { volumeName: `fast-${name}` })));
+      await bind(session, ...['x', 'y'].map((name) => makePvc(name, { volumeName: `fast-${name}` })));
       await schedule(
         session,
         makePod('first', mounting('x')),
@@ -226,7 +226,7 @@ export const storageScoreScenario: Scenario = {
       storageClass(delayed),
       storageCapacity('a', '2Gi'),
       storageCapacity('b', '50Gi'),
-      claim('data'),
+      makePvc('data'),
     );
     await session.create(makePod('db', mounting('data')));
     await untilSelected(session);

@@ -8,7 +8,7 @@ import { untilCount, makeReady, reach, setImage, setSpec } from './steps.js';
 const web = 'statefulsets/web';
 const parallel = { podManagementPolicy: 'Parallel' };
 /** The pods set nodeName to bypass the scheduler, so that they run although their PVCs stay unbound. */
-const withClaims = {
+const specWithPvcs = {
   template: template('web:1', { nodeName: 'node-0', volumes: [{ name: 'cache', emptyDir: {} }] }),
   volumeClaimTemplates: [
     {
@@ -149,7 +149,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-claims',
     covers: ['statefulset'],
     run: async (session) => {
-      await startStatefulSet(session, 2, withClaims);
+      await startStatefulSet(session, 2, specWithPvcs);
       await setSpec(session, web, { replicas: 1 });
       await session.snapshot('retained', ignoreFailedBinding);
       await setSpec(session, web, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
@@ -164,7 +164,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await startStatefulSet(session, 2, {
-        ...withClaims,
+        ...specWithPvcs,
         persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
       });
       await session.kubelet.holdTermination(true);

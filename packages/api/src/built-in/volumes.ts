@@ -7,10 +7,10 @@ import type {
   VolumeAttributesClass,
 } from '../generated/types.js';
 import { ageColumn, column, nameColumn, unset, wide } from '../printing/column.js';
-import { claimValidator } from '../validate/storage/claim.js';
+import { pvcValidator } from '../validate/storage/claim.js';
 import { attributesClassValidator, storageClassValidator } from '../validate/storage/drivers.js';
 import { volumeValidator } from '../validate/storage/volume.js';
-import { claimWarner, storageClassWarner, volumeWarner } from '../warnings/storage.js';
+import { pvcWarner, storageClassWarner, volumeWarner } from '../warnings/storage.js';
 import type { BuiltInKind } from './contract.js';
 
 const modeAbbreviations: Readonly<Record<string, string>> = {
@@ -65,8 +65,8 @@ export const persistentVolumeClaim: BuiltInKind = {
   kind: 'PersistentVolumeClaim',
   shortNames: ['pvc'],
   returnsDeleted: true,
-  validator: claimValidator,
-  warner: claimWarner,
+  validator: pvcValidator,
+  warner: pvcWarner,
   columns: [
     nameColumn,
     column<PersistentVolumeClaim>('Status', ({ metadata, status }) =>

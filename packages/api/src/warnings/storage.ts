@@ -60,7 +60,7 @@ function classWarnings({ fields }: Cursor<KubeObject>): string[] {
   ];
 }
 
-export const claimWarner: Warner<PersistentVolumeClaim> = {
+export const pvcWarner: Warner<PersistentVolumeClaim> = {
   warnings: (pvc) => [...classWarnings(pvc), ...claimWarnings(pvc.at('spec'))],
 };
 

@@ -85,7 +85,7 @@ const flow = (fields: object) => ({
   rules: [{ subjects: [{ kind: 'User', user: { name: 'u' } }], resourceRules: [{ ...rule, ...fields }] }],
 });
 const finalizers = (...names: string[]) => ({ metadata: { name: 'x', finalizers: names } });
-const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+const pvcSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 
 const projectedVolume = (...paths: string[]) => ({
   volumes: [
@@ -183,7 +183,7 @@ const tables: readonly Table[] = [
   [
     'persistentvolumeclaims',
     [[{ dataSource: { kind: 'PersistentVolumeClaim' } }, 'spec.dataSource.name: Required value']],
-    withSpec(claim),
+    withSpec(pvcSpec),
   ],
   [
     'storageclasses',

@@ -287,28 +287,28 @@ const policies: readonly Row[] = [
   [ingressFrom({}), 'spec.ingress[0].from[0]: Required value: must specify a peer'],
 ];
 
-const claim = (overrides: object) => ({
+const pvcSpec = (overrides: object) => ({
   accessModes: ['ReadWriteOnce'],
   resources: { requests: { storage: '1Gi' } },
   ...overrides,
 });
-const claims: readonly Row[] = [
-  [claim({})],
+const pvcRows: readonly Row[] = [
+  [pvcSpec({})],
   [
-    claim({ accessModes: ['ReadWriteOnce', 'ReadWriteOncePod'] }),
+    pvcSpec({ accessModes: ['ReadWriteOnce', 'ReadWriteOncePod'] }),
     'spec.accessModes: Forbidden: may not use ReadWriteOncePod with other access modes',
   ],
   [
-    claim({ accessModes: ['All'] }),
+    pvcSpec({ accessModes: ['All'] }),
     'spec.accessModes: Unsupported value: "All": supported values: "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"',
   ],
   [
-    claim({ storageClassName: 'A' }),
+    pvcSpec({ storageClassName: 'A' }),
     'spec.storageClassName: Invalid value: "A": a lowercase RFC 1123 subdomain',
   ],
-  [claim({ resources: {} }), 'spec.resources[storage]: Required value'],
+  [pvcSpec({ resources: {} }), 'spec.resources[storage]: Required value'],
   [
-    claim({ resources: { requests: { storage: '0' } } }),
+    pvcSpec({ resources: { requests: { storage: '0' } } }),
     'spec.resources[storage]: Invalid value: "0": must be greater than zero',
   ],
 ];
@@ -396,7 +396,7 @@ const tables: readonly Table[] = [
   ['hpa', autoscalers, spec],
   ['ingresses', ingresses, spec],
   ['netpol', policies, spec],
-  ['pvc', claims, spec],
+  ['pvc', pvcRows, spec],
   ['pv', volumes, spec],
   ['quota', quotas, spec],
   ['limits', limitRanges, spec],

@@ -71,7 +71,7 @@ export function restrictNode(scope: RequestScope, graph: NodeGraph, write: NodeW
       restrictOwnNode(nodeName, write, refuse);
       return;
     case '/PersistentVolumeClaim':
-      restrictClaim(nodeName, write, refuse);
+      restrictPvc(nodeName, write, refuse);
       return;
     case 'coordination.k8s.io/Lease':
       if (object.metadata.namespace !== 'kube-node-lease')
@@ -229,7 +229,7 @@ function isForbiddenLabel(key: string): boolean {
   return !kubeletLabels.has(key) && !kubeletLabelDomains.some(within);
 }
 
-function restrictClaim(nodeName: string, write: NodeWrite, refuse: Refuse): void {
+function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
   if (write.operation !== 'UPDATE') throw refuse('may only update PVC status');
   const comparable = (claim: KubeObject) => {
     const { metadata, status, ...rest } = claim as PersistentVolumeClaim;

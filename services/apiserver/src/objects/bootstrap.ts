@@ -24,7 +24,7 @@ import {
   bootstrapRoles,
 } from '../auth/bootstrap.js';
 import { objectKeyText } from '../storage/keys.js';
-import { claimStoreFormat, DowngradeError } from '../storage/store-format.js';
+import { ensureStoreFormat, DowngradeError } from '../storage/store-format.js';
 import { type StoredObject, UndecodableError } from '../storage/stored-object.js';
 import type { ApiObjects } from './api-objects.js';
 import { applyStatus } from './apply-status.js';
@@ -208,7 +208,7 @@ export class Bootstrap {
 
   async #claimStore(): Promise<void> {
     try {
-      this.#initializedStore = await claimStoreFormat(
+      this.#initializedStore = await ensureStoreFormat(
         this.#dependencies.apiObjects.storage.store,
         minorOf(this.#dependencies.world),
       );

@@ -12,7 +12,7 @@ export class DowngradeError extends Error {}
  * NewerFormatError if a newer release of kubelab has written to the store, and with DowngradeError if the
  * store has a higher version.
  */
-export async function claimStoreFormat(store: Store, serverMinor: number, revision = 0): Promise<boolean> {
+export async function ensureStoreFormat(store: Store, serverMinor: number, revision = 0): Promise<boolean> {
   const { succeeded, responses } = await store.txn({
     compare: [{ key, target: 'modRevision', result: 'equal', number: revision }],
     success: [{ type: 'put', key, value: bytesOf(storeRecord(serverMinor)) }],
@@ -24,5 +24,5 @@ export async function claimStoreFormat(store: Store, serverMinor: number, revisi
   const stored = minorInRecord('the store', record.value);
   const reason = downgradeReason({ stored, wanted: serverMinor });
   if (reason !== undefined) throw new DowngradeError(reason);
-  return stored < serverMinor && claimStoreFormat(store, serverMinor, record.modRevision);
+  return stored < serverMinor && ensureStoreFormat(store, serverMinor, record.modRevision);
 }

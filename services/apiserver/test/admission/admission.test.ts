@@ -82,9 +82,9 @@ t.test('admission', async (t) => {
       '403 pods "x" is forbidden: cpu max limit to request ratio per Container is 5, but provided ratio is 6.000000',
     );
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '3Gi' } } };
-    const claims = '/api/v1/namespaces/limited/persistentvolumeclaims';
+    const claimsPath = '/api/v1/namespaces/limited/persistentvolumeclaims';
     t.equal(
-      codeAndMessage(await call('POST', claims, { body: { metadata: { name: 'x' }, spec: claim } })),
+      codeAndMessage(await call('POST', claimsPath, { body: { metadata: { name: 'x' }, spec: claim } })),
       '403 persistentvolumeclaims "x" is forbidden: maximum storage usage per PersistentVolumeClaim is 2Gi, but request is 3Gi',
     );
   });
@@ -168,21 +168,21 @@ t.test('admission', async (t) => {
       allowVolumeExpansion: true,
     });
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-    const claims = `${v1}/persistentvolumeclaims`;
+    const claimsPath = `${v1}/persistentvolumeclaims`;
     await eventually('the default class', async () => {
-      const response = await call('POST', claims, { body: { metadata: { name: 'x' }, spec }, query: dryRun });
+      const response = await call('POST', claimsPath, { body: { metadata: { name: 'x' }, spec }, query: dryRun });
       return response.at('spec.storageClassName') === 'std';
     });
-    const claim = await create(claims, { metadata: { name: 'data' }, spec });
+    const claim = await create(claimsPath, { metadata: { name: 'data' }, spec });
     t.strictSame(claim.at('metadata.finalizers'), ['kubernetes.io/pvc-protection']);
     const body = { spec: { resources: { requests: { storage: '2Gi' } } } };
     t.match(
-      codeAndMessage(await call('PATCH', `${claims}/data`, { body, headers: merge })),
+      codeAndMessage(await call('PATCH', `${claimsPath}/data`, { body, headers: merge })),
       /^4\d\d .*forbidden|immutable/i,
     );
-    await call('PATCH', `${claims}/data/status`, { body: { status: { phase: 'Bound' } }, headers: merge });
+    await call('PATCH', `${claimsPath}/data/status`, { body: { status: { phase: 'Bound' } }, headers: merge });
     t.equal(
-      (await call('PATCH', `${claims}/data`, { body, headers: merge })).code,
+      (await call('PATCH', `${claimsPath}/data`, { body, headers: merge })).code,
       200,
       'a bound PVC can be expanded',
     );

@@ -111,7 +111,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       });
     const errorPrefix = 'node "node-1" can only create pods with';
     const secret = { name: 'v', secret: { secretName: 's' } };
-    const claim = { name: 'v', persistentVolumeClaim: { claimName: 'c' } };
+    const claimVolume = { name: 'v', persistentVolumeClaim: { claimName: 'c' } };
     const table: readonly (readonly [Parameters<typeof createMirrorPod>[0], string])[] = [
       [
         { mirror: false },
@@ -135,7 +135,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       [{ owners: [{ ...owner, uid: 'x' }] }, `node node-1 UID mismatch: expected x got ${nodeUid}`],
       [{ spec: { volumes: [secret] } }, 'a mirror pod may not reference secrets'],
       [
-        { spec: { volumes: [claim] } },
+        { spec: { volumes: [claimVolume] } },
         'node "node-1" can not create pods that reference persistentvolumeclaims',
       ],
     ];

@@ -126,9 +126,9 @@ t.test('subresources reject input that would have no effect', async (t) => {
 });
 
 t.test('a LimitRange counts sidecars, and does not block the deletion of a PVC', async (t) => {
-  const claims = `${core}/persistentvolumeclaims`;
+  const claimsPath = `${core}/persistentvolumeclaims`;
   await create(
-    claims,
+    claimsPath,
     'metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2}}}',
   );
   await create(
@@ -139,8 +139,8 @@ t.test('a LimitRange counts sidecars, and does not block the deletion of a PVC',
   await waitForResponse('but limit is 4', () =>
     tryPod('initContainers: [{name: s, image: i, restartPolicy: Always}]'),
   );
-  await send('DELETE', `${claims}/a`);
-  t.match(await send('PATCH', `${claims}/a`, 'metadata: {finalizers: null}'), /^200/);
+  await send('DELETE', `${claimsPath}/a`);
+  t.match(await send('PATCH', `${claimsPath}/a`, 'metadata: {finalizers: null}'), /^200/);
 });
 
 t.test('a TLS Secret with a mismatched key pair gets a warning', async (t) => {

@@ -55,13 +55,13 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       : 'No controller replaces this pod. Fix the cause, then delete the pod and create it again.';
     return { ...finding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
   }
-  const claim = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, source) : undefined;
+  const pvcFinding = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, source) : undefined;
   const needsClaim =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
-  if (claim !== undefined && (claim.state === 'broken' || needsClaim))
+  if (pvcFinding !== undefined && (pvcFinding.state === 'broken' || needsClaim))
     return markExpected(
-      because(ref, 'is waiting for a volume', claim),
-      claim.state === 'waiting' && isNew(pod, evidence.nowMs),
+      because(ref, 'is waiting for a volume', pvcFinding),
+      pvcFinding.state === 'waiting' && isNew(pod, evidence.nowMs),
     );
   return spec?.nodeName ? diagnoseOnNode(evidence, pod, source) : diagnosePlacement(evidence, pod, source);
 }

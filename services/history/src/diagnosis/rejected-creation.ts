@@ -54,11 +54,11 @@ export async function diagnoseRejectedReplicaSet(
 export async function diagnoseRejectedClaim(
   evidence: Evidence,
   pod: Pod,
-  claim: string,
+  claimName: string,
 ): Promise<Finding | undefined> {
   const { message } =
     (await warningOf(evidence, pod, /^FailedBinding$/, (event) =>
-      `${event.message}`.includes(`"${claim}"`),
+      `${event.message}`.includes(`"${claimName}"`),
     )) ?? {};
   return message === undefined ? undefined : rejectionFinding(evidence, pod, { objectLabel: 'its PVC', message });
 }

@@ -298,7 +298,7 @@ t.test('a bound PVC resolves to the host path of its PV; an unusable PVC is an e
 t.test('PVCs of the local provisioner are accessible to pods, but not to other host users', async (t) => {
   const { directory, sources, mount } = await setUp(t);
   const mode = async (path: string) => (await stat(`${directory}/${path}`)).mode & 0o777;
-  const claim = (path: string) => {
+  const mountPvc = (path: string) => {
     const metadata = { name: 'pv', annotations: { 'pv.kubernetes.io/provisioned-by': 'kubelab.dev/local' } };
     sources.claims.set('disk', { spec: { volumeName: 'pv' }, status: { phase: 'Bound' } });
     sources.volumes.set('pv', { metadata, spec: { hostPath: { path: `${directory}/${path}` } } });
@@ -308,7 +308,7 @@ t.test('PVCs of the local provisioner are accessible to pods, but not to other h
     await mkdir(`${directory}/${path}`);
     await chmod(`${directory}/${path}`, path.endsWith('postgres') ? 0o700 : 0o755);
   }
-  await claim('old/pvc-2');
+  await mountPvc('old/pvc-2');
   const older = ['old', 'old/pvc-1', 'old/pvc-2', 'old/pvc-postgres'];
   t.strictSame(
     await Promise.all(older.map(mode)),
@@ -316,9 +316,9 @@ t.test('PVCs of the local provisioner are accessible to pods, but not to other h
     'the modes of a directory created by an older kubelab are updated',
   );
   await chmod(`${directory}/old/pvc-2`, 0o755);
-  await claim('old/pvc-2');
+  await mountPvc('old/pvc-2');
   t.equal(await mode('old/pvc-2'), 0o755, 'a mode set by a pod is preserved');
-  await claim('shared/pvc-3');
+  await mountPvc('shared/pvc-3');
   t.strictSame(
     [await mode('shared'), await mode('shared/pvc-3')],
     [0o755, 0o755],

@@ -42,7 +42,7 @@ export class NodeInfo {
   /** The size in bytes of each image on the node, keyed by every name of the image. */
   images: ReadonlyMap<string, number>;
   /** The number of the node's pods that use each PVC. */
-  claims: Map<string, number> | undefined;
+  podCountByClaim: Map<string, number> | undefined;
   /**
    * Set from a cache-wide counter whenever this node changes. A snapshot's copy is up to date if it has the
    * same generation.
@@ -117,7 +117,7 @@ export class NodeInfo {
     copy.scoredMemoryBytes = this.scoredMemoryBytes;
     copy.podsWithAffinity = this.podsWithAffinity;
     copy.hostPorts = this.hostPorts;
-    copy.claims = this.claims === undefined ? undefined : new Map(this.claims);
+    copy.podCountByClaim = this.podCountByClaim === undefined ? undefined : new Map(this.podCountByClaim);
     copy.generation = this.generation;
     return copy;
   }
@@ -148,9 +148,9 @@ export class NodeInfo {
     const { required, requiredAnti, preferred, preferredAnti } = affinities;
     if (required.length + requiredAnti.length + preferred.length + preferredAnti.length > 0)
       this.podsWithAffinity += sign;
-    for (const claim of info.claims) {
-      this.claims ??= new Map();
-      this.claims.set(claim, (this.claims.get(claim) ?? 0) + sign);
+    for (const claim of info.claimKeys) {
+      this.podCountByClaim ??= new Map();
+      this.podCountByClaim.set(claim, (this.podCountByClaim.get(claim) ?? 0) + sign);
     }
   }
 }

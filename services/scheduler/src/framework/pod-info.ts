@@ -30,7 +30,7 @@ export interface PodInfo {
    */
   readonly requiredNodes: NodeMatcher | undefined;
   /** The keys of the pod's PVCs, such as `default/data`, including the PVCs of ephemeral volumes. */
-  readonly claims: readonly string[];
+  readonly claimKeys: readonly string[];
   readonly terminating: boolean;
   /** Milliseconds since the epoch, or Infinity if the pod has not started. */
   readonly startedMs: number;
@@ -94,7 +94,7 @@ export function createPodInfo(pod: Pod): PodInfo {
     hostPorts: hostPortsOf(pod),
     affinities: affinitiesOf(pod),
     requiredNodes: compileRequiredAffinity(pod),
-    claims: claimNames(pod).map(({ name }) => `${namespace}/${name}`),
+    claimKeys: claimNames(pod).map(({ name }) => `${namespace}/${name}`),
     terminating: pod.metadata.deletionTimestamp !== undefined,
     startedMs: started === undefined ? Number.POSITIVE_INFINITY : Date.parse(started),
   };

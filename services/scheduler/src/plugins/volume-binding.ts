@@ -62,7 +62,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
   const binder = new Binder(handle, (args.bindTimeoutSeconds ?? 600) * 1_000);
   const scoreAt = shapeFunction(args.shape ?? defaultShape);
   const preScore: Plugin['preScore'] = (info) => {
-    const claims = info.claims.length === 0 ? [] : claimsOf(info.pod, handle.listers);
+    const claims = info.claimKeys.length === 0 ? [] : claimsOf(info.pod, handle.listers);
     if (typeof claims === 'string' || claims.every(isBound)) return undefined;
     return {
       score: ({ node }) => {
@@ -75,7 +75,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
     name,
     ...(hasFeature(handle, 'StorageCapacityScoring') && { preScore }),
     preFilter: (info) => {
-      if (info.claims.length === 0) return undefined;
+      if (info.claimKeys.length === 0) return undefined;
       const claims = claimsOf(info.pod, handle.listers);
       if (typeof claims === 'string') return { refused: unresolvable(name, claims) };
       const unbound = claims.filter((claim) => !isBound(claim));
@@ -89,7 +89,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
       };
       return { filter };
     },
-    reserve: (info, { node }) => (info.claims.length === 0 ? undefined : binder.reserve(info, node)),
+    reserve: (info, { node }) => (info.claimKeys.length === 0 ? undefined : binder.reserve(info, node)),
     unreserve: (info) => binder.release(info),
     needsPreBind: (info) => binder.hasPlan(info),
     preBind: (info, nodeName) => binder.bind(info, nodeName),

@@ -28,7 +28,7 @@ export function claimKey({ metadata }: PersistentVolumeClaim): string {
 /** Requeues a pod when one of its PVCs changes. */
 export const ownClaimHint: QueueingHint = {
   on: ['PersistentVolumeClaim/Change'],
-  helps: ({ claims }, event) => 'object' in event && claims.includes(claimKey(event.object)),
+  helps: ({ claimKeys }, event) => 'object' in event && claimKeys.includes(claimKey(event.object)),
 };
 
 export function storageClassOf(claim: PersistentVolumeClaim): string {

@@ -29,8 +29,8 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
     });
   return {
     name,
-    preFilter: ({ claims }) => {
-      const podVolumes = claims.length === 0 ? [] : volumesOf(claims);
+    preFilter: ({ claimKeys }) => {
+      const podVolumes = claimKeys.length === 0 ? [] : volumesOf(claimKeys);
       if (podVolumes.length === 0) return undefined;
       const required = podVolumes
         .filter(({ driver }) => listers.csiDrivers.get(driver)?.spec.preventPodSchedulingIfMissing)
@@ -46,7 +46,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
             const missing = required.find(({ driver }) => !limits.has(driver));
             if (missing !== undefined) return missing.status;
             if (podVolumes.every(({ driver }) => limits.get(driver) === undefined)) return undefined;
-            const used = [...(node.claims ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
+            const used = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
             const attached = new Map<string, Set<string>>();
             for (const { driver, id } of [...volumesOf(used), ...attachedTo(node.name)])
               attached.set(driver, (attached.get(driver) ?? new Set()).add(id));

@@ -6,7 +6,7 @@ import { ownClaimHint } from './volume-claims.js';
 
 const name = 'VolumeRestrictions';
 const diskTaken = unschedulable(name, 'node(s) had no available disk');
-const claimTaken = unschedulable(
+const pvcConflict = unschedulable(
   name,
   'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
 );
@@ -43,20 +43,20 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
     name,
     preFilter: (info, snapshot) => {
       const disks = disksOf(info);
-      if (info.claims.length === 0 && disks.length === 0) return undefined;
+      if (info.claimKeys.length === 0 && disks.length === 0) return undefined;
       const missing = claimNames(info.pod).find(
         (claim) => !claim.ephemeral && listers.claims.get(`${info.namespace}/${claim.name}`) === undefined,
       );
       if (missing !== undefined)
         return { refused: unresolvable(name, `persistentvolumeclaim "${missing.name}" not found`) };
       const exclusive = new Set(
-        info.claims.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
+        info.claimKeys.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
       );
       if (exclusive.size === 0 && disks.length === 0) return undefined;
       let userCount = 0;
       for (const node of exclusive.size === 0 ? [] : snapshot.nodes)
-        for (const claim of exclusive) userCount += node.claims?.get(claim) ?? 0;
-      const exclusiveUsesOf = (other: PodInfo) => other.claims.filter((claim) => exclusive.has(claim)).length;
+        for (const claim of exclusive) userCount += node.podCountByClaim?.get(claim) ?? 0;
+      const exclusiveUsesOf = (other: PodInfo) => other.claimKeys.filter((claim) => exclusive.has(claim)).length;
       return {
         filter: {
           filter: (node) => {
@@ -65,7 +65,7 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
                 disks.some((mine) => mine.id === theirs.id && !(mine.readOnly && theirs.readOnly)),
               );
             if (disks.length > 0 && node.pods.some(conflict)) return diskTaken;
-            return userCount > 0 ? claimTaken : undefined;
+            return userCount > 0 ? pvcConflict : undefined;
           },
           addPod: (added) => {
             userCount += exclusiveUsesOf(added);
@@ -95,7 +95,7 @@ function sharesVolume(info: PodInfo, deletedPod: Pod | undefined): boolean {
     (claim) => `${deletedPod.metadata.namespace ?? ''}/${claim.name}`,
   );
   return (
-    claims.some((claim) => info.claims.includes(claim)) ||
+    claims.some((claim) => info.claimKeys.includes(claim)) ||
     disksOf(info).some(({ id }) => disks.some((disk) => disk.id === id))
   );
 }

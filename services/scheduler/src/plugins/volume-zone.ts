@@ -29,8 +29,8 @@ function zonesOf({ metadata }: PersistentVolume): { key: string; values: Readonl
 export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
   return {
     name,
-    preFilter: ({ pod, claims }) => {
-      if (claims.length === 0) return undefined;
+    preFilter: ({ pod, claimKeys }) => {
+      if (claimKeys.length === 0) return undefined;
       const pvcs = claimsOf(pod, listers);
       if (typeof pvcs === 'string') return { refused: unresolvable(name, pvcs) };
       const volumeNames = pvcs.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');

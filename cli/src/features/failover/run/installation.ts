@@ -192,8 +192,8 @@ export class Installation {
     const placed = { ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } };
     const object = jobs?.track(placed) ?? placed;
     if ((await this.#read(target)) === undefined) {
-      for (const claim of statefulSetPvcs(object)) {
-        if ((await this.#read(claim)) === undefined) this.#created.push(claim);
+      for (const pvc of statefulSetPvcs(object)) {
+        if ((await this.#read(pvc)) === undefined) this.#created.push(pvc);
       }
       this.#created.push(target);
     }

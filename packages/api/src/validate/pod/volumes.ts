@@ -91,9 +91,9 @@ const checkSource = sourceUnion(sourceChecks);
  */
 export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined): Volumes {
   const valid = new Map<string, Volume>();
-  const claimOf = (name: string) => `${podName}-${name}`;
+  const ephemeralPvcName = (name: string) => `${podName}-${name}`;
   const ephemeralClaims = new Set(
-    list.value?.filter(({ ephemeral }) => podName && ephemeral).map(({ name }) => claimOf(name)),
+    list.value?.filter(({ ephemeral }) => podName && ephemeral).map(({ name }) => ephemeralPvcName(name)),
   );
   for (const volume of list.items()) {
     const name = volume.at('name');
@@ -101,8 +101,8 @@ export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined
       checkSource(volume);
       checkInitiator(volume.fields.iscsi, name);
       if (podName && name.text && volume.fields.ephemeral)
-        for (const detail of dnsSubdomain(claimOf(name.text)))
-          name.invalid(`PVC name "${claimOf(name.text)}": ${detail}`);
+        for (const detail of dnsSubdomain(ephemeralPvcName(name.text)))
+          name.invalid(`PVC name "${ephemeralPvcName(name.text)}": ${detail}`);
       volume.need('name')?.format(dnsLabel);
       if (valid.has(name.text)) name.duplicate();
     });

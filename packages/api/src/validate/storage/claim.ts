@@ -21,7 +21,7 @@ const resizeStates = [
   'NodeResizePending',
 ];
 
-export const claimValidator: Validator<PersistentVolumeClaim> = {
+export const pvcValidator: Validator<PersistentVolumeClaim> = {
   strictFinalizers: true,
   check(claim, old) {
     checkClaimSpec(claim.at('spec'));
@@ -32,16 +32,16 @@ export const claimValidator: Validator<PersistentVolumeClaim> = {
     for (const [, amount] of status.at('capacity').entries()) checkStoredAmount(amount);
     const states = status.at('allocatedResourceStatuses');
     for (const [name, state] of states.entries()) {
-      checkClaimResource(name.reportedAt(states));
+      checkResourceName(name.reportedAt(states));
       if (!resizeStates.includes(state.text)) name.reportedAt(states).unsupported(resizeStates);
     }
     const amounts = status.at('allocatedResources');
     for (const [name, amount] of amounts.entries())
-      if (checkClaimResource(name.reportedAt(amounts))) checkStoredAmount(amount);
+      if (checkResourceName(name.reportedAt(amounts))) checkStoredAmount(amount);
   },
 };
 
-function checkClaimResource(name: Cursor<string>): boolean {
+function checkResourceName(name: Cursor<string>): boolean {
   return name.format(qualifiedName) && (!isNativeResource(name.text) || name.oneOf(['storage']));
 }
 

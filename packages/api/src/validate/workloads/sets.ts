@@ -129,10 +129,10 @@ function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
   spec.need('selector');
   checkNotEmpty(selector, 'statefulset');
   if (checkSelector(selector)) {
-    const claims = new Set(spec.fields.volumeClaimTemplates?.map(({ metadata }) => metadata?.name ?? ''));
+    const claimNames = new Set(spec.fields.volumeClaimTemplates?.map(({ metadata }) => metadata?.name ?? ''));
     const volumes = [
-      ...[...claims].map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
-      ...(template.fields.spec?.volumes ?? []).filter(({ name }) => !claims.has(name)),
+      ...[...claimNames].map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
+      ...(template.fields.spec?.volumes ?? []).filter(({ name }) => !claimNames.has(name)),
     ];
     const podSpec = {
       containers: [],

@@ -39,14 +39,14 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
     validate: async (attributes) => {
       const { kind, operation, subresource, object } = attributes;
       const isPod = kind === podKind && (subresource === 'resize' || operation === 'CREATE');
-      const isClaim = kind === persistentVolumeClaimKind && subresource === '';
+      const isPvc = kind === persistentVolumeClaimKind && subresource === '';
       // Terminating objects are skipped, so that a PVC's finalizers can always be removed.
-      if ((!isPod && !isClaim) || object.metadata.deletionTimestamp !== undefined) return;
+      if ((!isPod && !isPvc) || object.metadata.deletionTimestamp !== undefined) return;
       for (const range of await rangesOf(attributes)) {
         const limits = range.spec?.limits ?? [];
         const rangeViolations = isPod
           ? podViolations(object as Pod, limits)
-          : claimViolations(object as PersistentVolumeClaim, limits);
+          : pvcViolations(object as PersistentVolumeClaim, limits);
         const messages = [...new Set(rangeViolations)];
         if (messages.length === 0) continue;
         const why = messages.length === 1 ? (messages[0] ?? '') : `[${messages.join(', ')}]`;
@@ -161,7 +161,7 @@ function violations(item: LimitRangeItem, { requests, limits }: Amounts): string
 const millis = (quantity: string | undefined) => Math.round(quantityValue(quantity) * 1_000);
 
 /** Checks PVCs, which have requests but no limits. */
-function claimViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {
+function pvcViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {
   const requests = spec?.resources?.requests ?? {};
   return items
     .filter(({ type }) => type === 'PersistentVolumeClaim')

@@ -5,7 +5,7 @@ import type { Strategy } from '../strategy.js';
  * The strategy for PersistentVolumeClaims. Keeps `dataSource` and its successor `dataSourceRef` in sync
  * (KEP-1495).
  */
-export const claimStrategy: Strategy = {
+export const pvcStrategy: Strategy = {
   defaultStatus: (claim: PersistentVolumeClaim) => {
     claim.status = { ...claim.status, phase: claim.status?.phase || 'Pending' };
   },

@@ -25,7 +25,7 @@ export async function reconcileVolume(
     await setPhase(context, volume, { phase: 'Available' }, callContext);
     return;
   }
-  const claim = await claimOf(context, volume, callContext);
+  const claim = await findBoundClaim(context, volume, callContext);
   if (claim === undefined) return reclaim(context, volume, callContext);
   if (!claim.spec?.volumeName) warnOnVolumeModeMismatch(context, volume, claim);
   // Nothing to do here: any incomplete binding is finished when the PVC is reconciled.
@@ -67,7 +67,7 @@ export async function setPhase(
     .updateStatus({ ...volume, status: { ...retained, ...desiredStatus } }, callContext);
 }
 
-async function claimOf(context: ControllerContext, volume: PersistentVolume, callContext: CallContext) {
+async function findBoundClaim(context: ControllerContext, volume: PersistentVolume, callContext: CallContext) {
   const { namespace, name = '', uid } = volume.spec?.claimRef ?? {};
   const cachedClaim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
   if (cachedClaim?.metadata.uid === uid) return cachedClaim;

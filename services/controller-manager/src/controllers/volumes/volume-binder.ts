@@ -27,7 +27,7 @@ export const volumeBinderController: Controller = {
     const volumesByClaim = volumes.index((volume) => [claimKeyOf(volume)]);
     const enqueueUnbound = (isAffected: (claim: PersistentVolumeClaim) => boolean) => {
       // Without this setting, pending PVCs wait for their periodic recheck.
-      if (!timingsOf(context.world).bindsClaimsAtOnce) return;
+      if (!timingsOf(context.world).bindsPvcsImmediately) return;
       for (const claim of claims.list())
         if (claim.status?.phase !== 'Bound' && isAffected(claim)) queue.add(`claim ${keyOf(claim)}`);
     };

@@ -19,12 +19,12 @@ export function podOfOrdinal(
 ): Pod {
   const name = `${set.metadata.name}-${ordinal}`;
   const pod = podFromTemplate(set, statefulSetKind, revision.template, name);
-  const claims = (set.spec?.volumeClaimTemplates ?? []).map((template) => ({
+  const claimVolumes = (set.spec?.volumeClaimTemplates ?? []).map((template) => ({
     name: template.metadata.name,
     persistentVolumeClaim: { claimName: claimName(set, template, ordinal), readOnly: false },
   }));
   const otherVolumes = (pod.spec?.volumes ?? []).filter(
-    (volume) => !claims.some((claim) => claim.name === volume.name),
+    (volume) => !claimVolumes.some((claim) => claim.name === volume.name),
   );
   const subdomain = set.spec?.serviceName ?? '';
   const labels = {
@@ -41,7 +41,7 @@ export function podOfOrdinal(
       ...pod.spec,
       hostname: name,
       subdomain,
-      ...(claims.length + otherVolumes.length === 0 ? {} : { volumes: [...claims, ...otherVolumes] }),
+      ...(claimVolumes.length + otherVolumes.length === 0 ? {} : { volumes: [...claimVolumes, ...otherVolumes] }),
     },
   };
 }

@@ -25,24 +25,24 @@ const notObserved = { state: 'not-observed', evidence: [] } as const;
  */
 export function statesFrom(observations: readonly StateObservation[]): StateSpan[] {
   const edges = observations
-    .flatMap((claim) =>
+    .flatMap((observation) =>
       // A single connection has no duration, so it is extended to 1 ms to appear in the timeline.
       mergeSpans(
-        claim.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) })),
+        observation.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) })),
       ).flatMap((span) => [
-        { claim, atMs: span.fromMs, begins: true },
-        { claim, atMs: span.toMs, begins: false },
+        { claim: observation, atMs: span.fromMs, begins: true },
+        { claim: observation, atMs: span.toMs, begins: false },
       ]),
     )
     .sort((a, b) => a.atMs - b.atMs);
   const active = new Set<StateObservation>();
   const spans: StateSpan[] = [];
   let fromMs = 0;
-  for (const { claim, atMs, begins } of edges) {
+  for (const { claim: observation, atMs, begins } of edges) {
     if (atMs > fromMs) spans.push({ fromMs, toMs: atMs, ...verdictOf([...active]) });
     fromMs = Math.max(fromMs, atMs);
-    if (begins) active.add(claim);
-    else active.delete(claim);
+    if (begins) active.add(observation);
+    else active.delete(observation);
   }
   return coalesced(fromMs === forever ? spans : [...spans, { fromMs, toMs: forever, ...notObserved }]);
 }

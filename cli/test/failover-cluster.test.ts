@@ -156,7 +156,7 @@ t.test('a substitute StorageClass is planned for each class name that the manife
   t.strictSame((await plan([makePvc('efs', 'ReadWriteMany')])).classes[0]?.parameters, { shared: 'true' });
   t.strictSame(await plan([makePvc(), makePvc('gp3'), makePvc('standard')], { strict: false }), {
     classes: [],
-    missing: ['gp3'],
+    missingClasses: ['gp3'],
     shared: [],
   });
 });

@@ -9,7 +9,7 @@ import { type RunRequest, type SearchOptions, search } from '../src/features/sha
 import { change, runOf, stages } from './shake-records.js';
 
 /** A sample difference, whose text needs escaping in XML. */
-const missing = { in: 'existence', object: 'b', path: '', text: 'b is <missing> & "\u0001\uffff' } as const;
+const missingObject = { in: 'existence', object: 'b', path: '', text: 'b is <missing> & "\u0001\uffff' } as const;
 
 function entriesOf(step: number): Entry[] {
   if (step === 0) return [{ is: 'read', step, verb: 'list', resource: 'configmaps', allowsStale: true }];
@@ -83,8 +83,8 @@ t.test('every plan name in a report can be parsed by --plan', async (t) => {
 t.test('a plan passes only if its fault fired, and a difference counts only if it repeats', async (t) => {
   const rows: [string, (request: RunRequest) => Partial<Run>][] = [
     ['notFired', () => ({ hasFired: false })],
-    ['inconclusive', () => ({ hasFired: false, differences: [missing] })],
-    ['inconclusive', ({ timeoutFactor }) => ({ differences: timeoutFactor === undefined ? [missing] : [] })],
+    ['inconclusive', () => ({ hasFired: false, differences: [missingObject] })],
+    ['inconclusive', ({ timeoutFactor }) => ({ differences: timeoutFactor === undefined ? [missingObject] : [] })],
   ];
   for (const [outcome, result] of rows) {
     const report = await searchWith(result, { plans: [{ kind: 'restart', step: 1 }] });
@@ -100,7 +100,7 @@ t.test(
     const report = await searchWith(
       ({ plan, baseline }) => {
         const fails = plan?.step === 3 && 'trigger' in plan && baseline.stages.some(({ step }) => step === 1);
-        return { differences: fails ? [missing] : [] };
+        return { differences: fails ? [missingObject] : [] };
       },
       { jobs: 3 },
     );
@@ -115,7 +115,7 @@ t.test(
 );
 
 t.test('symptoms that overlap are one finding, with only an excerpt of the output', async (t) => {
-  const lacks = (object: string) => ({ ...missing, object, text: `${object} is missing` });
+  const lacks = (object: string) => ({ ...missingObject, object, text: `${object} is missing` });
   const failure = (second: number) => `2026-01-02T03:04:0${second}Z\tERROR\t${'x'.repeat(400)} the cause`;
   const output = [failure(1), 'example.com/pkg.(*Controller).Start', '\t/go/controller.go:1', failure(2)];
   const symptoms = [[], ['b'], ['a', 'b'], ['c']];

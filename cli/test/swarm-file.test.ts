@@ -40,9 +40,9 @@ t.test('if any one machine fails, each kind of component still runs, except for 
     const survivors = containers
       .filter(({ machine }) => machine !== failedMachine)
       .flatMap(({ components }) => components);
-    const missing = needed.filter((kind) => !survivors.some(({ description }) => description === kind));
+    const missingKinds = needed.filter((kind) => !survivors.some(({ description }) => description === kind));
     t.strictSame(
-      missing.map(({ kind }) => kind),
+      missingKinds.map(({ kind }) => kind),
       [],
       `machine ${failedMachine}`,
     );

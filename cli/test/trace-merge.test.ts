@@ -74,7 +74,7 @@ t.test("a restarted sender's earlier messages come from the receiver, and the ga
   const past = {
     logs,
     records: mergeLogs(logs, []),
-    missing: [],
+    missingComponents: [],
     stored: { records: [], isTruncated: false },
   };
   t.strictSame(keysOf(past.records), [1, 2]);
@@ -97,7 +97,7 @@ t.test("gaps in a dead sender's messages and between election terms are reported
   const past = {
     logs: new Map([['a-1', { records: [], sinceMs: 5_000, hasDropped: true }]]),
     records,
-    missing: [{ name: 'a-0', reason: 'down' }] as const,
+    missingComponents: [{ name: 'a-0', reason: 'down' }] as const,
     stored: { records, isTruncated: false },
   };
   const filter = { all: true, follow: false, output: 'text' } as const;

@@ -15,9 +15,9 @@ import {
  * namespace.
  */
 export async function withKubernetes(check: (kubeconfig: string) => Promise<number>): Promise<number> {
-  const missing = missingForRealCluster();
-  if (missing.length > 0) {
-    process.stderr.write(`Kubernetes runs without nodes, which need: ${missing.join(', ')}\n`);
+  const missingPrerequisites = missingForRealCluster();
+  if (missingPrerequisites.length > 0) {
+    process.stderr.write(`Kubernetes runs without nodes, which need: ${missingPrerequisites.join(', ')}\n`);
     const plane = await startRealControlPlane(['--allow-privileged']);
     await plane.startControllers();
     return check(plane.kubeconfig('admin')).finally(plane.stop);

@@ -8,7 +8,7 @@ export interface ClusterFacts {
   readonly version: string;
   readonly minor: number;
   /** The unmet prerequisites, each with the reason that the report shows for skipped checks. */
-  readonly missing: ReadonlyMap<Need, string>;
+  readonly unmetNeeds: ReadonlyMap<Need, string>;
 }
 
 export async function detectClusterFacts(
@@ -28,25 +28,25 @@ export async function detectClusterFacts(
   );
   const runtimes = ready.map((node) => String(fieldAt(node, 'status.nodeInfo.containerRuntimeVersion')));
   const dns = await connection.call('GET', '/api/v1/namespaces/kube-system/services/kube-dns');
-  const missing = new Map<Need, string>();
-  if (ready.length === 0) missing.set('nodes', 'needs a ready node');
-  if (ready.length < 2) missing.set('two nodes', 'needs two ready nodes');
+  const unmetNeeds = new Map<Need, string>();
+  if (ready.length === 0) unmetNeeds.set('nodes', 'needs a ready node');
+  if (ready.length < 2) unmetNeeds.set('two nodes', 'needs two ready nodes');
   if (ready.length === 0 || runtimes.some((runtime) => runtime.startsWith('process:')))
-    missing.set(
+    unmetNeeds.set(
       'isolated containers',
       'needs containers with their own users and files (--runtime namespace)',
     );
   if (!/^(127\.|localhost$|\[::1\]$)/.test(connection.server.hostname))
-    missing.set('webhooks', 'needs a cluster on this machine, whose apiserver reaches 127.0.0.1');
-  if (dns.code !== 200) missing.set('DNS', 'needs cluster DNS');
-  else if (missing.has('isolated containers') && !mayMount())
-    missing.set('DNS', 'needs containers with their own resolv.conf (root, or --runtime namespace)');
-  if (spawnSync('kubectl', ['version', '--client']).status !== 0) missing.set('kubectl', 'needs kubectl');
-  if (!slow) missing.set('patience', 'takes several minutes; run it with --slow');
+    unmetNeeds.set('webhooks', 'needs a cluster on this machine, whose apiserver reaches 127.0.0.1');
+  if (dns.code !== 200) unmetNeeds.set('DNS', 'needs cluster DNS');
+  else if (unmetNeeds.has('isolated containers') && !mayMount())
+    unmetNeeds.set('DNS', 'needs containers with their own resolv.conf (root, or --runtime namespace)');
+  if (spawnSync('kubectl', ['version', '--client']).status !== 0) unmetNeeds.set('kubectl', 'needs kubectl');
+  if (!slow) unmetNeeds.set('patience', 'takes several minutes; run it with --slow');
   return {
     version: String(fieldAt(version.body, 'gitVersion')),
     minor: Number.parseInt(String(fieldAt(version.body, 'minor')), 10),
-    missing,
+    unmetNeeds,
   };
 }
 

@@ -72,8 +72,8 @@ async function runOne(
   { area, title, needs, since, limitMs, run }: Behaviour,
   id: string,
 ): Promise<Outcome> {
-  const missing = needs.map((need) => facts.missing.get(need)).find((reason) => reason !== undefined);
-  if (missing !== undefined) return { area, title, state: 'not run', note: missing, tookMs: 0 };
+  const skipReason = needs.map((need) => facts.unmetNeeds.get(need)).find((reason) => reason !== undefined);
+  if (skipReason !== undefined) return { area, title, state: 'not run', note: skipReason, tookMs: 0 };
   const startedMs = performance.now();
   const lab = new Lab(servers, id);
   const stop = new AbortController();

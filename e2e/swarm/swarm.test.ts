@@ -107,8 +107,8 @@ const serviceClientScript = `(async () => {
 async function untilClusterReady(): Promise<void> {
   const areRunning = async () => {
     const lines = await firstMachine.run('docker', 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}');
-    const missing = lines.split('\n').filter((line) => line !== '' && !line.endsWith(' 1/1'));
-    if (missing.length > 0) throw new Error(missing.join(', '));
+    const unreadyServices = lines.split('\n').filter((line) => line !== '' && !line.endsWith(' 1/1'));
+    if (unreadyServices.length > 0) throw new Error(unreadyServices.join(', '));
     return true;
   };
   await until('all services run', areRunning, waitOptions);

@@ -34,8 +34,8 @@ export async function installDebian(system: RootFileSystem, root: string): Promi
   // below.
   mkdirSync(join(root, programsFolder), { recursive: true });
   copyFileSync(join(root, 'usr/bin/script'), join(root, programsFolder, 'script'));
-  const missing = [...system.without, ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : [])];
-  for (const name of missing)
+  const removedPrograms = [...system.without, ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : [])];
+  for (const name of removedPrograms)
     for (const folder of ['usr/bin', 'usr/sbin']) rmSync(join(root, folder, name), { force: true });
 
   if (system.traits.includes('bash-as-sh')) replaceProgram(root, 'sh', 'bash');

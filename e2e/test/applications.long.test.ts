@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { missingForNamespaces } from '@kubelab/kubelet';
+import { findNamespaceRuntimeProblems } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
@@ -61,10 +61,10 @@ const images = {
 };
 
 t.before(async () => {
-  const missing = await missingForNamespaces(createRealWorld({ host: 'test' }));
+  const missingPrerequisites = await findNamespaceRuntimeProblems(createRealWorld({ host: 'test' }));
   for (const [program, name] of requiredPrograms)
-    if (!existsSync(program)) missing.push(`apt-get install ${name}`);
-  if (missing.length > 0) throw new Error(`this machine cannot run the applications: ${missing.join(', ')}`);
+    if (!existsSync(program)) missingPrerequisites.push(`apt-get install ${name}`);
+  if (missingPrerequisites.length > 0) throw new Error(`this machine cannot run the applications: ${missingPrerequisites.join(', ')}`);
   await cluster.up('--runtime', 'namespace');
   const layout = join(cluster.dataDirectory, 'layout');
   writeLayout(layout, images);

@@ -174,8 +174,8 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     core().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...created, data: { a: '2' } } }),
   );
   t.match(stale, { code: 409, status: { reason: 'Conflict', message: /the object has been modified/ } });
-  const missing = await errorResponseOf(core().readNamespacedConfigMap({ namespace, name: 'nothing' }));
-  t.match(missing, {
+  const notFoundError = await errorResponseOf(core().readNamespacedConfigMap({ namespace, name: 'nothing' }));
+  t.match(notFoundError, {
     code: 404,
     status: { reason: 'NotFound', message: 'configmaps "nothing" not found', details: { name: 'nothing' } },
   });

@@ -13,10 +13,10 @@ import { mistakes } from '../failover/corpus/corpus.js';
 import { checkExample, failoverExamples, kubelabEntry, scratchFolder } from '../src/failover.js';
 import { mustRun } from '../src/run.js';
 
-const missing = await unmetRequirements(createRealWorld({ host: 'test' }), [
+const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), [
   process.getuid?.() === 0 ? 'rights' : 'user-namespace',
 ]);
-skipFileIf(missing.length > 0 ? `needs ${missing.join('; ')}` : undefined);
+skipFileIf(missingRequirements.length > 0 ? `needs ${missingRequirements.join('; ')}` : undefined);
 
 t.test(
   "a generated test plan finds the example's misconfiguration, and the suggested fix passes",

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { missingForNamespaces } from '@kubelab/kubelet';
+import { findNamespaceRuntimeProblems } from '@kubelab/kubelet';
 import { MockRegistry } from '@kubelab/registry/mock';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
@@ -34,8 +34,8 @@ spec:
 `;
 
 t.test('images from a registry', async (t) => {
-  const missing = await missingForNamespaces(createRealWorld({ host: 'test' }));
-  if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
+  const missingRequirements = await findNamespaceRuntimeProblems(createRealWorld({ host: 'test' }));
+  if (missingRequirements.length > 0) return void t.pass(t.name, { skip: `needs ${missingRequirements.join('; ')}` });
   const registry = await MockRegistry.start();
   t.teardown(async () => {
     await cluster.remove();

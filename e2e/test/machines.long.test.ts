@@ -22,7 +22,7 @@ import { mustRun, run, until } from '../src/run.js';
 
 const timeoutMs = 120_000;
 const flags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-exit-of', String(process.pid)];
-const missing = await unmetRequirements(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
+const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
 
 /**
  * Creates a simulated machine with IP forwarding disabled. `prefix` is a wrapper command for each kubelab
@@ -63,8 +63,8 @@ async function runExample({ kubelab, inside }: Machine): Promise<string> {
 
 function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
   t.test(name, async (t) => {
-    if (missing.length === 0) return body(t);
-    t.pass(t.name, { skip: `needs root with ${missing.join('; ')}` });
+    if (missingRequirements.length === 0) return body(t);
+    t.pass(t.name, { skip: `needs root with ${missingRequirements.join('; ')}` });
   });
 }
 

@@ -19,13 +19,13 @@ import { mustRun, run, runInBackground, until } from '../src/run.js';
 
 const waitOptions = { timeoutMs: 120_000 };
 const [machineIp, nodeIp] = ['192.168.77.1', '192.168.77.2'];
-const missing = [
+const missingRequirements = [
   ...(await unmetRequirements(createRealWorld({ host: 'test' }), ['rights'])),
   ...missingForRealNode(),
 ];
 const isIsolated = process.argv[2] === 'isolated';
-if (missing.length > 0) {
-  t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
+if (missingRequirements.length > 0) {
+  t.pass(t.name, { skip: `needs ${missingRequirements.join('; ')}` });
   process.exit();
 }
 const programsOf = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');

@@ -148,8 +148,8 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   ];
   const isComplete = async (): Promise<boolean> => {
     const text = await cluster.kubelab('trace', 'deployment/calm', '--all');
-    const missing = expected.find((pattern) => !pattern.test(text));
-    if (missing !== undefined) throw new Error(`no match for ${missing} in\n${text}`);
+    const unmatchedPattern = expected.find((pattern) => !pattern.test(text));
+    if (unmatchedPattern !== undefined) throw new Error(`no match for ${unmatchedPattern} in\n${text}`);
     return true;
   };
   t.ok(await until('history-0 has the spans', isComplete, { timeoutMs: 30_000 }), 'the changes have causes');

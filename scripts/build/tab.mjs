@@ -88,12 +88,12 @@ function exportedNames(path) {
 async function stubModuleFor(name) {
   const path = substituteOf(name);
   const implemented = existsSync(path) ? exportedNames(path) : [];
-  const missing = Object.keys(await import(name)).filter(
+  const missingNames = Object.keys(await import(name)).filter(
     (key) => /^\w+$/.test(key) && !implemented.includes(key),
   );
   const reexports =
     implemented.length === 0 ? '' : `export { ${implemented.join(', ')} } from ${JSON.stringify(path)};`;
-  return reexports + throwingStubs(missing, `${name}.`);
+  return reexports + throwingStubs(missingNames, `${name}.`);
 }
 
 function throwingStubs(names, prefix = '') {

@@ -17,8 +17,8 @@ export const pathWithEtcd = [process.env.PATH, cache].join(delimiter);
 export function fetchEtcd() {
   const isInstalled = (/** @type {string} */ program) =>
     pathWithEtcd.split(delimiter).some((folder) => existsSync(join(folder, program)));
-  const missing = Object.entries(packages).filter(([program]) => !isInstalled(program));
-  if (missing.length === 0 || !isInstalled('apt-get')) return;
+  const missingPrograms = Object.entries(packages).filter(([program]) => !isInstalled(program));
+  if (missingPrograms.length === 0 || !isInstalled('apt-get')) return;
   console.error('kubelab: downloading etcd for the tests (once) ...');
   // Uses private package lists, because the machine's own may be missing or out of date.
   const listsFolder = join(cache, 'lists');
@@ -44,10 +44,10 @@ export function fetchEtcd() {
   ];
   try {
     run('apt-get', ...aptFlags, 'update');
-    run('apt-get', ...aptFlags, 'download', ...missing.map(([, name]) => name));
+    run('apt-get', ...aptFlags, 'download', ...missingPrograms.map(([, name]) => name));
     const archives = readdirSync(cwd).filter((name) => name.endsWith('.deb'));
     for (const archive of archives) run('dpkg-deb', '--extract', archive, 'files');
-    for (const [program] of missing) renameSync(join(cwd, 'files/usr/bin', program), join(cache, program));
+    for (const [program] of missingPrograms) renameSync(join(cwd, 'files/usr/bin', program), join(cache, program));
   } catch (error) {
     console.error(`kubelab: skipping the tests that need etcd. ${error}`);
   } finally {

@@ -51,8 +51,8 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
       await cluster.processes.kubelab('image', 'load', writeEchoImage(root, folder));
       return { cluster, image };
     }
-    const missing = missingForContainerd();
-    if (missing.length > 0) throw new Error(`it needs ${missing.join(', ')}`);
+    const missingRequirements = missingForContainerd();
+    if (missingRequirements.length > 0) throw new Error(`it needs ${missingRequirements.join(', ')}`);
     const containerd = await startContainerd(folder, containerdPodCidr);
     daemons.push(containerd);
     importImage(containerd.socket, writeEchoImage(root, folder));

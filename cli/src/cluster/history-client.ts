@@ -51,7 +51,7 @@ export async function withHistory<T>(
       const failure =
         error !== undefined && queries.target(spec).client.connected
           ? new UsageError(error.message)
-          : new NoHistoryError(await explainMissing(host, knownCluster, result));
+          : new NoHistoryError(await explainNoResponse(host, knownCluster, result));
       throw Object.assign(failure, { cause: error });
     };
     const ready = request('debug.ready', {}, responseDeadlineMs);
@@ -73,26 +73,26 @@ function noHistoryMessage({ cluster }: KnownCluster): string {
     : "this cluster has no history-0; add it with 'kubelab add history'";
 }
 
-async function explainMissing(
+async function explainNoResponse(
   { world }: CommandHost,
   knownCluster: KnownCluster,
-  missing: MissingComponent,
+  missingComponent: MissingComponent,
 ): Promise<string> {
-  const { name, reason } = missing;
+  const { name, reason } = missingComponent;
   if (reason === 'busy' || reason === 'unresponsive') {
     // Includes the Docker hint here. Otherwise withDockerRemedy() would probe the container to add one, and
     // time out again.
     const ifPaused = knownCluster.cluster.containers
       ? `. If Docker paused it, run 'docker compose unpause ${name}'`
       : '';
-    return `${describeMissing([missing])[0]}; try again, or check 'kubelab status'${ifPaused}`;
+    return `${describeMissing([missingComponent])[0]}; try again, or check 'kubelab status'${ifPaused}`;
   }
   if (knownCluster.cluster.byHand) return noHistoryMessage(knownCluster);
   if (!(await isListening(world, knownCluster)))
     return knownCluster.cluster.containers
       ? containersAreDown
       : "no cluster is running here; start one with 'npm start'";
-  if (missing.error?.code === 'unauthenticated')
-    return `${describeMissing([missing])[0]}; check 'kubelab status'`;
+  if (missingComponent.error?.code === 'unauthenticated')
+    return `${describeMissing([missingComponent])[0]}; check 'kubelab status'`;
   return `${name} is not responding, because it is down; check 'kubelab status', or start it with 'kubelab start ${name}'`;
 }

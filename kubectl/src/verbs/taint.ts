@@ -37,9 +37,9 @@ export const taint: Verb = {
         throw new KubectlError(
           `node ${name} already has ${conflicts} taint(s) with same effect(s) and --overwrite is false`,
         );
-      const missing = removed.find((change) => !exists(change));
-      if (missing !== undefined)
-        throw new KubectlError(`taint "${missing.key}${missing.effect && `:${missing.effect}`}" not found`);
+      const missingTaint = removed.find((change) => !exists(change));
+      if (missingTaint !== undefined)
+        throw new KubectlError(`taint "${missingTaint.key}${missingTaint.effect && `:${missingTaint.effect}`}" not found`);
       const remaining = currentTaints.filter(
         (present) => ![...added, ...removed].some((change) => matchesTaint(change, present)),
       );

@@ -103,7 +103,7 @@ t.test('no field repeats the description of its type, because kubectl prints bot
 });
 
 t.test("a field's description mentions its default and its enum values", (t) => {
-  const missing = typeNames.flatMap((type) => {
+  const missingMentions = typeNames.flatMap((type) => {
     const { defaults, enums } = rulesOf(type);
     const expectedMentions = [
       ...Object.entries(defaults).map(
@@ -115,7 +115,7 @@ t.test("a field's description mentions its default and its enum values", (t) => 
       .filter(([name, value]) => fieldDescription(type, name)?.includes(String(value)) !== true)
       .map(([name, value]) => `${shortType(type)}.${name}: ${value}`);
   });
-  t.strictSame(missing, []);
+  t.strictSame(missingMentions, []);
   t.end();
 });
 

@@ -131,11 +131,11 @@ export async function runControllers<Base extends ControllerBase>(
   await Promise.race([informers.whenSettled(), stopped]);
   await Promise.all(
     started.map(async ({ controller: { name, workers }, queue, reconcile, needs }) => {
-      const missing = needs.filter(([, informer]) => !informer.synced);
-      if (missing.length > 0 && !signal.aborted) {
-        const resources = missing.map(([{ resource }]) => resource);
+      const unsyncedInformers = needs.filter(([, informer]) => !informer.synced);
+      if (unsyncedInformers.length > 0 && !signal.aborted) {
+        const resources = unsyncedInformers.map(([{ resource }]) => resource);
         log.warn({ controller: name, resources }, 'this controller waits until it may list these kinds');
-        await Promise.race([Promise.all(missing.map(([, informer]) => informer.whenSynced())), stopped]);
+        await Promise.race([Promise.all(unsyncedInformers.map(([, informer]) => informer.whenSynced())), stopped]);
       }
       await runWorkers(queue, reconcile, { workers, log, name, ...tracerOption });
     }),

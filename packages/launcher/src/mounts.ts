@@ -133,9 +133,9 @@ function mount(plan: Plan, { type, source, destination, options }: Mount, source
 }
 
 function makeReadOnly(plan: Plan, path: string): void {
-  plan.block((missing) => {
+  plan.block((skip) => {
     const bound = plan.attempt('mount', path, path, 0, MS.BIND | MS.REC);
-    plan.whenEqual(bound, -errno.NOENT, missing);
+    plan.whenEqual(bound, -errno.NOENT, skip);
     plan.check(`make ${path} read-only`, bound);
     restrictMount(plan, path, MS.RDONLY);
   });

@@ -17,8 +17,8 @@ const debianPackages = {
 /** Returns a reason to skip a test, with the packages to install, or undefined if all programs exist. */
 export function missingPrograms(...programs: (keyof typeof debianPackages)[]): string | undefined {
   const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin', '/sbin'];
-  const missing = programs.filter((name) => !folders.some((folder) => existsSync(join(folder, name))));
-  if (missing.length === 0) return undefined;
-  const packages = missing.map((name) => debianPackages[name]);
-  return `needs ${missing.join(', ')} (sudo apt install ${packages.join(' ')})`;
+  const missingNames = programs.filter((name) => !folders.some((folder) => existsSync(join(folder, name))));
+  if (missingNames.length === 0) return undefined;
+  const packages = missingNames.map((name) => debianPackages[name]);
+  return `needs ${missingNames.join(', ')} (sudo apt install ${packages.join(' ')})`;
 }

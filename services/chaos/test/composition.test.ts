@@ -103,9 +103,9 @@ class ModelRun {
     });
     for (let previouslyMissing: string[] = []; !isOver; await this.cluster.wait(startupMs)) {
       const facts = observedFacts(this.cluster);
-      const missing = held.filter((key) => !(key in facts));
-      assert.deepEqual({ weakened: missing.filter((key) => previouslyMissing.includes(key)) }, { weakened: [] });
-      previouslyMissing = missing;
+      const missingFacts = held.filter((key) => !(key in facts));
+      assert.deepEqual({ weakened: missingFacts.filter((key) => previouslyMissing.includes(key)) }, { weakened: [] });
+      previouslyMissing = missingFacts;
     }
     return work;
   }

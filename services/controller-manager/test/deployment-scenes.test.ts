@@ -185,19 +185,19 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
 
 t.test('the revision-history annotation and the ReplicaSet name are truncated to their limits', async (t) => {
   const annotated = deployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
-  const missing = (history: string) =>
+  const annotationsForHistory = (history: string) =>
     missingAnnotations(annotated, setOf('new', 30, 1, { 'revision-history': history }), [
       setOf('b', 31, 0),
       setOf('a', 2, 0),
     ]);
-  t.strictSame(missing('1'), {
+  t.strictSame(annotationsForHistory('1'), {
     note: 'x',
     [`${prefix}revision`]: '32',
     [`${prefix}revision-history`]: '1,30',
   });
   const long = `${'2,'.repeat(998)}2`;
   for (const history of [long, `1,${long}`])
-    t.equal(missing(history)[`${prefix}revision-history`], `${long},30`);
+    t.equal(annotationsForHistory(history)[`${prefix}revision-history`], `${long},30`);
   t.strictSame(missingAnnotations(deployment(), setOf('new', 9, 1), [setOf('old', 1, 0)]), {});
   t.strictSame(missingAnnotations(deployment(), undefined, []), { [`${prefix}revision`]: '1' });
   t.equal(newSet(deployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);

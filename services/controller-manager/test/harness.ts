@@ -79,8 +79,8 @@ export class TestCluster extends SimulatedCluster {
 
   #runControllers({ controllers: controllerNames, refuse, answer }: ClusterSetup): void {
     const enabledControllers = every.filter(({ name }) => controllerNames.includes(name));
-    const missing = controllerNames.filter((name) => !enabledControllers.some((controller) => controller.name === name));
-    if (missing.length > 0) throw new Error(`no such controllers: ${missing.join(', ')}`);
+    const unknownNames = controllerNames.filter((name) => !enabledControllers.some((controller) => controller.name === name));
+    if (unknownNames.length > 0) throw new Error(`no such controllers: ${unknownNames.join(', ')}`);
     const { world, options } = this;
     const log = this.failureLog('controller-manager');
     const transport = this.transportOf(manager);

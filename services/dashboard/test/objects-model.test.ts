@@ -234,7 +234,7 @@ t.test('an owner tree runs from the root owner to all dependents, and stops at c
   );
   t.equal(countOf(tree === undefined ? [] : [tree]), 4);
   const [orphan] = ownerTrees([], owned('Pod', 'p', 'gone'));
-  t.equal(orphan?.missing, true, 'an owner that is not there');
+  t.equal(orphan?.isMissing, true, 'an owner that is not there');
   t.equal(ownerTrees([], owned('Pod', 'p', 'x', 'y')).length, 2, 'two owners, two trees');
   const circle = [owned('A', 'a', 'b'), owned('B', 'b', 'a')];
   t.ok(countOf(ownerTrees(circle, owned('A', 'a', 'b'))) < 10);

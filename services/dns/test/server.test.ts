@@ -101,8 +101,8 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
   const answer = await queryUdp(address, query('web.shop.svc.ZONE'));
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
   t.strictSame(dataOf(answer), ['10.96.0.20']);
-  const missing = await queryUdp(address, query('webb.shop.svc.ZONE'));
-  t.match(missing, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
+  const unknownNameResponse = await queryUdp(address, query('webb.shop.svc.ZONE'));
+  t.match(unknownNameResponse, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
   const aaaaResponse = await queryUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
   t.match(aaaaResponse, {
     rcode: 'NOERROR',

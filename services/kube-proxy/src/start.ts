@@ -103,15 +103,15 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const missing = await addresses.sync(addressesToAssign(desired, serviceState, config), plane.hostsInUse?.());
+    const unassignedAddresses = await addresses.sync(addressesToAssign(desired, serviceState, config), plane.hostsInUse?.());
     if (stopped) return;
     const hostPorts = pods.listeners();
-    const listeners = [...hostPorts, ...desired.filter(({ host }) => !missing.has(host))];
+    const listeners = [...hostPorts, ...desired.filter(({ host }) => !unassignedAddresses.has(host))];
     const applyKernelRules = rules && (() => rules.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
     plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(serviceState), applyKernelRules);
     // The retry has its own timer, so that it does not delay other changes.
     retry?.cancel();
-    if (missing.size > 0) retry = world.timers.setTimeout(scheduleSync, addressRetryMs);
+    if (unassignedAddresses.size > 0) retry = world.timers.setTimeout(scheduleSync, addressRetryMs);
   };
   const scheduleSync = () => {
     pending ??= world.timers.setTimeout(() => void sync(), syncDelayMs);

@@ -9,7 +9,7 @@ export type { ContainerRuntime } from './runtime/cri.js';
 export { findOciRuntimes, ociRuntimeAdvice } from './runtime/namespace/host/oci-runtimes.js';
 export {
   findProgram,
-  missingForNamespaces,
+  findNamespaceRuntimeProblems,
   missingPrograms,
   neededPackages,
   neededPrograms,

@@ -76,11 +76,11 @@ export class Watcher {
       const stored = [...history.entries()]
         .filter(([, object]) => object.kind === kind.kind)
         .map(([key, object]) => describe(object, history.revisionOf(key)));
-      const missing = stored.filter((line) => !cached.includes(line));
-      return missing.length === 0 && cached.length === stored.length
+      const missingVersions = stored.filter((line) => !cached.includes(line));
+      return missingVersions.length === 0 && cached.length === stored.length
         ? []
         : [
-            `${this.#name} has ${cached.length} ${kind.resource}, the store ${stored.length}; it lacks [${missing}]`,
+            `${this.#name} has ${cached.length} ${kind.resource}, the store ${stored.length}; it lacks [${missingVersions}]`,
           ];
     });
   }

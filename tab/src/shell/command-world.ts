@@ -44,7 +44,7 @@ function timersUntil(timers: Timers, hasExited: () => boolean): Timers {
 }
 
 function diskOver(base: Disk, files: Files): Disk {
-  const missing = (path: string) => new DiskError('notFound', path, `there is no file ${path}`);
+  const notFoundError = (path: string) => new DiskError('notFound', path, `there is no file ${path}`);
   return {
     ...base,
     exists: async (path) => files.exists(path),
@@ -54,7 +54,7 @@ function diskOver(base: Disk, files: Files): Disk {
     },
     readFile: async (path) => {
       const text = files.read(path);
-      if (text === undefined) throw missing(path);
+      if (text === undefined) throw notFoundError(path);
       return Buffer.from(text);
     },
     list: async (path) => {
@@ -62,7 +62,7 @@ function diskOver(base: Disk, files: Files): Disk {
       if (names !== undefined) return names;
       throw files.exists(path)
         ? new DiskError('notDirectory', path, `${path} is not a directory`)
-        : missing(path);
+        : notFoundError(path);
     },
     writeFileAtomic: async (path, data) =>
       files.write(path, typeof data === 'string' ? data : new TextDecoder().decode(data)),

@@ -45,8 +45,8 @@ export async function chaosReport(
     for await (const record of watchFault(client, id)) {
       const { report } = record;
       if (report === undefined) {
-        const missing = explainMissingReport(record);
-        if (!hasAnnouncedWait) host.terminal.progress(missing);
+        const waitingMessage = explainMissingReport(record);
+        if (!hasAnnouncedWait) host.terminal.progress(waitingMessage);
         hasAnnouncedWait = true;
         continue;
       }

@@ -64,20 +64,20 @@ async function followStart(
       terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
     }
     if (status?.ready === true) return;
-    const missing = components.filter((component) => !isDone(component));
-    const needed = missing.filter((component) => !isOptional(component, components));
+    const unreadyComponents = components.filter((component) => !isDone(component));
+    const needed = unreadyComponents.filter((component) => !isOptional(component, components));
     const broken = needed.find(isBroken);
     if (broken !== undefined) throw new UsageError(`${broken.name} cannot start: ${lastErrorOf(broken)}`);
-    if (needed.length > 0 || missing.length === 0) lastBlockedAtMs = elapsed();
-    else if (missing.every(isBroken) || elapsed() - lastBlockedAtMs > stragglerMs) {
-      for (const component of missing) terminal.progress(warningAbout(component));
+    if (needed.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = elapsed();
+    else if (unreadyComponents.every(isBroken) || elapsed() - lastBlockedAtMs > stragglerMs) {
+      for (const component of unreadyComponents) terminal.progress(warningAbout(component));
       return;
     }
     // A fault injected in the previous run may keep components down. Healing it needs a running cluster, so
     // `up` succeeds with a warning.
-    const isStuck = missing.length > 0 && elapsed() - lastReadyAtMs > stragglerMs;
+    const isStuck = unreadyComponents.length > 0 && elapsed() - lastReadyAtMs > stragglerMs;
     const faults = isStuck ? await activeFaults() : [];
-    if (faults.length > 0) return terminal.progress(faultWarning(missing, faults));
+    if (faults.length > 0) return terminal.progress(faultWarning(unreadyComponents, faults));
     if (await deadline.hasPassed()) throw notReadyError(status, elapsed());
     if (status === undefined || ready === previousReadyCount) await world.timers.sleep(pollMs);
   }
@@ -97,8 +97,8 @@ function warningAbout(component: ComponentStatus): string {
   return `warning: the cluster is running without ${name}, which is not ready${reason}. ${remedy}`;
 }
 
-function faultWarning(missing: readonly ComponentStatus[], faults: readonly string[]): string {
-  const names = missing.map(({ name }) => name).join(', ');
+function faultWarning(unreadyComponents: readonly ComponentStatus[], faults: readonly string[]): string {
+  const names = unreadyComponents.map(({ name }) => name).join(', ');
   return `warning: the cluster is running without ${names}, and has active faults (${faults.join('; ')}). Run 'kubelab chaos heal' to heal them`;
 }
 

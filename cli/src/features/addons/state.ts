@@ -35,9 +35,9 @@ export function stateOf(cluster: {
   const { addonObjects, present, pods } = cluster;
   if (present.length === 0) return { state: 'disabled', reasons: [] };
   const titles = new Set(present.map(titleOf));
-  const missing = addonObjects.map(titleOf).filter((title) => !titles.has(title));
+  const missingTitles = addonObjects.map(titleOf).filter((title) => !titles.has(title));
   const reasons = [
-    ...missing.map((title) => `${title} is missing`),
+    ...missingTitles.map((title) => `${title} is missing`),
     ...present.filter(isWorkload).flatMap((workload) => whyNotReady(workload, pods)),
   ];
   return { state: reasons.length === 0 ? 'ready' : 'not ready', reasons };

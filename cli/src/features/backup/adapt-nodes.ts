@@ -22,14 +22,14 @@ function nodeNumberOf(name: string): number | undefined {
  */
 export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: boolean): string[] {
   const isMissing = (name: string) => nodeNumberOf(name) !== undefined && !target.nodes.includes(name);
-  const missing = new Set<string>();
+  const missingNodes = new Set<string>();
   const changed = new Set<string>();
   editObjects<Node>(keys, 'core/nodes/', (node) => {
     const { name } = node.metadata;
     const nodeNumber = nodeNumberOf(name);
     if (nodeNumber === undefined) return undefined;
     if (isMissing(name)) {
-      missing.add(name);
+      missingNodes.add(name);
       keys.delete(`/registry/coordination.k8s.io/leases/kube-node-lease/${name}`);
       return 'delete';
     }
@@ -54,7 +54,7 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
     return undefined;
   });
   const moves = adaptVolumes(keys, target, isMissing);
-  return [...[...missing].map((name) => `no ${name}, so its pods are rescheduled`), ...moves];
+  return [...[...missingNodes].map((name) => `no ${name}, so its pods are rescheduled`), ...moves];
 }
 
 function isTiedToNode({ metadata }: Pod): boolean {

@@ -15,8 +15,8 @@ export function certificateDefect(
   nowMs: number,
 ): string | undefined {
   const { name, commonName, sharedKeys = [] } = request;
-  const missing = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find((file) => !files.has(file));
-  if (missing !== undefined) return `pki/${missing} is missing`;
+  const missingFile = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find((file) => !files.has(file));
+  if (missingFile !== undefined) return `pki/${missingFile} is missing`;
   const authority = tryParse(() => new X509Certificate(files.get('ca.crt') ?? ''));
   if (authority === undefined) return 'pki/ca.crt is not a certificate';
   const certificate = tryParse(() => new X509Certificate(files.get(`${name}.crt`) ?? ''));

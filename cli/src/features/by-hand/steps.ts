@@ -18,8 +18,8 @@ export const startCommand = (...names: readonly string[]): string =>
 const pendingStart =
   (...names: readonly string[]): Step['due'] =>
   ({ components }) => {
-    const missing = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
-    return missing.length === 0 ? undefined : startCommand(...missing.map(({ name }) => name));
+    const missingComponents = components.filter(({ name, isAdded }) => names.includes(name) && !isAdded);
+    return missingComponents.length === 0 ? undefined : startCommand(...missingComponents.map(({ name }) => name));
   };
 
 function pendingBinding({ objects }: Facts): string | undefined {
@@ -34,8 +34,8 @@ function pendingMemberChange({ components }: Facts): string | undefined {
   const learner = members.find(({ isLearner }) => isLearner);
   if (learner !== undefined)
     return learner.pid === undefined ? startCommand(learner.name) : `kubelab by-hand promote ${learner.name}`;
-  const missing = members.find(({ isAdded }) => !isAdded);
-  return missing && `kubelab by-hand add-learner ${missing.name}`;
+  const missingMember = members.find(({ isAdded }) => !isAdded);
+  return missingMember && `kubelab by-hand add-learner ${missingMember.name}`;
 }
 
 function pendingStaticPods({ components }: Facts): string | undefined {

@@ -11,7 +11,7 @@ const onByDefault = splitWords(`NamespaceLifecycle LimitRanger ServiceAccount Ta
   DefaultIngressClass MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy
   ValidatingAdmissionWebhook ResourceQuota ClusterTrustBundleAttest PodTopologyLabels PodResizeValidator`);
 const offByDefault = splitWords('AlwaysAdmit NodeRestriction OwnerReferencesPermissionEnforcement');
-const missingInKubelab = splitWords(`AlwaysDeny AlwaysPullImages DenyServiceExternalIPs
+const unsupportedPlugins = splitWords(`AlwaysDeny AlwaysPullImages DenyServiceExternalIPs
   EventRateLimit ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology
   NamespaceAutoProvision NamespaceExists PodNodeSelector PodTolerationRestriction`);
 
@@ -30,14 +30,14 @@ export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<stri
     );
   const available = [...onByDefault, ...offByDefault];
   for (const name of [...only, ...enabled, ...disabled]) {
-    if (!available.includes(name) && !missingInKubelab.includes(name))
+    if (!available.includes(name) && !unsupportedPlugins.includes(name))
       throw new UsageError(`there is no admission plugin '${name}'`, 2);
     if (enabled.includes(name) && disabled.includes(name))
       throw new UsageError(`the admission plugin ${name} is both enabled and disabled`, 2);
   }
   const requestedPlugins = only.length > 0 ? only : [...onByDefault, ...enabled];
   for (const name of requestedPlugins)
-    if (missingInKubelab.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
+    if (unsupportedPlugins.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
   const plugins = new Map(available.map((name) => [name, requestedPlugins.includes(name) && !disabled.includes(name)]));
   return plugins.set('DenyPrivileged', !flags.boolean('allow-privileged', false));
 }

@@ -1,5 +1,5 @@
 import type { Versioned } from '@kubelab/api';
-import { missingForNamespaces } from '@kubelab/kubelet';
+import { findNamespaceRuntimeProblems } from '@kubelab/kubelet';
 import {
   type ClusterOptions,
   defaultPort,
@@ -93,7 +93,7 @@ export async function clusterOf(
     if (containerRuntimeEndpoint === undefined)
       return chooseContainerSetup(host, requirements, onUnavailable);
     // containerd runs the containers, but kubelab still sets up their network.
-    const missing = await missingForNamespaces(world);
+    const missing = await findNamespaceRuntimeProblems(world);
     return missing.length === 0 ? {} : { missing };
   };
   const cluster = {

@@ -11,7 +11,7 @@ export interface PastMessages {
   /** Oldest first. They include messages that do not match the filter. */
   readonly records: readonly MessageRecord[];
   readonly logs: ReadonlyMap<string, MessageLog>;
-  readonly missing: readonly MissingComponent[];
+  readonly missingComponents: readonly MissingComponent[];
   /** Undefined if history-0 did not respond. */
   readonly stored: StoredMessages | undefined;
 }
@@ -32,7 +32,7 @@ export async function pastMessages(
     JSON.parse(
       decoder.decode((await client.request('history.messages', { head, payload: noBytes }, callOptions)).payload),
     );
-  const [history, { values, missing }] = await Promise.all([
+  const [history, { values, missing: missingComponents }] = await Promise.all([
     queries.queryAll(
       specs.filter((spec) => spec.kind === 'history'),
       readStored,
@@ -41,7 +41,7 @@ export async function pastMessages(
   ]);
   const logs = new Map(values.map(({ name, value }) => [name, value]));
   const stored = history.values[0]?.value;
-  return { records: mergeLogs(logs, stored?.records ?? []), logs, missing, stored };
+  return { records: mergeLogs(logs, stored?.records ?? []), logs, missingComponents, stored };
 }
 
 function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
@@ -61,7 +61,7 @@ function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
 /** Describes what the trace may lack, in the period from `shownSinceMs` on. */
 export function describeGaps(past: PastMessages, filter: TraceFilter, shownSinceMs: number): string[] {
   const { logs, stored } = past;
-  const missing = describeMissing(past.missing.filter(({ name }) => matchesComponent(name, filter.from)));
+  const missing = describeMissing(past.missingComponents.filter(({ name }) => matchesComponent(name, filter.from)));
   const sources = stored === undefined ? 'peers' : 'peers and history-0';
   const notes = missing.map((text) => `${text}: showing the messages that ${sources} recorded`);
   if (stored?.isTruncated)

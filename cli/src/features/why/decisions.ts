@@ -136,14 +136,14 @@ async function querySchedulers<T>(
     throw new UsageError(
       "no scheduler runs, so new pods stay Pending; 'kubelab start scheduler' starts the schedulers",
     );
-  const missing = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
-  const standbys = schedulers.filter((spec) => missing.every(({ name }) => name !== spec.name));
+  const failedSchedulers = failures.filter(({ error }) => error?.code !== 'failedPrecondition');
+  const standbys = schedulers.filter((spec) => failedSchedulers.every(({ name }) => name !== spec.name));
   const standbyResults = await queries.queryAll(standbys, createQuery(true));
-  const invalid = [...missing, ...standbyResults.missing].find(
+  const invalid = [...failedSchedulers, ...standbyResults.missing].find(
     ({ error }) => error?.code === 'invalidArgument',
   );
   if (invalid?.error) throw new UsageError(invalid.error.message);
-  const states = [...describeMissing(missing), ...standbys.map(({ name }) => `${name} is on standby`)];
+  const states = [...describeMissing(failedSchedulers), ...standbys.map(({ name }) => `${name} is on standby`)];
   const summary = `no active scheduler responds (${states.join('; ')})`;
   const [first, ...others] = standbyResults.values.map(({ value }) => value);
   if (first === undefined)

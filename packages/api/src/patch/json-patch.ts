@@ -138,7 +138,7 @@ class Document {
     );
   }
 
-  #find(op: string, path: string, missing: string): Location {
+  #find(op: string, path: string, missingMessage: string): Location {
     const keys = path
       .split('/')
       .slice(1)
@@ -146,7 +146,7 @@ class Document {
     const key = keys.pop();
     const parent = keys.reduce(child, this.root);
     if (key === undefined || key === '__proto__' || !(isObject(parent) || Array.isArray(parent)))
-      throw new NotApplicable(`${op} operation does not apply: ${missing}: missing value`);
+      throw new NotApplicable(`${op} operation does not apply: ${missingMessage}: missing value`);
     return { parent, key, about: `error in ${op} for path: '${path}'` };
   }
 }

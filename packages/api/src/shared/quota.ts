@@ -282,7 +282,7 @@ const requiredInContainers: Readonly<Record<string, readonly ['requests' | 'limi
 export function missingResourcesMessage(resourceNames: readonly string[], pod: Pod): string | undefined {
   if (pod.spec !== undefined && hasPodLevelResources(pod.spec)) return undefined;
   const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-  const missing = [...resourceNames].sort().flatMap((name) => {
+  const missingEntries = [...resourceNames].sort().flatMap((name) => {
     const rule = requiredInContainers[name];
     if (rule === undefined) return [];
     const [field, resource] = rule;
@@ -294,5 +294,5 @@ export function missingResourcesMessage(resourceNames: readonly string[], pod: P
       `${name} for: ${[...new Set(withoutResource.map((container) => container.name))].sort().join(',')}`,
     ];
   });
-  return missing.length === 0 ? undefined : `must specify ${missing.join('; ')}`;
+  return missingEntries.length === 0 ? undefined : `must specify ${missingEntries.join('; ')}`;
 }

@@ -104,8 +104,8 @@ export function checkWatches(
   }
   const inOrder = [...history.values()].sort((a, b) => a.event.revision - b.event.revision);
   for (const watch of watches) {
-    const missing = findMissingEvent(watch, inOrder);
-    if (missing !== undefined) return missing;
+    const violation = findMissingEvent(watch, inOrder);
+    if (violation !== undefined) return violation;
   }
   return undefined;
 }

@@ -80,8 +80,8 @@ export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'ku
   const userFlags = new Set(programArgs.map((argument) => argument.split('=')[0]));
   // By default Kubernetes' programs listen on a fixed port of all addresses, so instances would collide.
   const flags = { kubeconfig, 'secure-port': '0', 'bind-address': '127.0.0.1', ...kubernetesFlags };
-  const missing = Object.entries(flags).filter(([flag]) => !userFlags.has(`--${flag}`));
-  return [...missing.map(([flag, value]) => `--${flag}=${value}`), ...programArgs];
+  const missingFlags = Object.entries(flags).filter(([flag]) => !userFlags.has(`--${flag}`));
+  return [...missingFlags.map(([flag, value]) => `--${flag}=${value}`), ...programArgs];
 }
 
 /**

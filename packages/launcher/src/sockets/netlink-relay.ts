@@ -111,6 +111,6 @@ function flush(plan: Plan, file: Variable): void {
 }
 
 function exitUnlessAll(plan: Plan, transferred: Variable, expectedBytes: Value): void {
-  const missing = plan.compute('add', expectedBytes, plan.compute('multiply', transferred, -1));
-  plan.when(missing, 'nonzero', () => plan.exit(0));
+  const missingBytes = plan.compute('add', expectedBytes, plan.compute('multiply', transferred, -1));
+  plan.when(missingBytes, 'nonzero', () => plan.exit(0));
 }

@@ -344,8 +344,8 @@ export class ApiServices {
     const cache = apiObjects.storage.cache(apiServiceKind);
     await cache.waitFor(0);
     const registeredNames = new Set(cache.all().map(({ object }) => object.metadata.name));
-    const missing = localServices(custom.groupVersions()).filter(({ metadata }) => !registeredNames.has(metadata.name));
-    const creations = missing.map((apiService) => apiObjects.create(scope, apiServiceKind, '', apiService));
+    const missingApiServices = localServices(custom.groupVersions()).filter(({ metadata }) => !registeredNames.has(metadata.name));
+    const creations = missingApiServices.map((apiService) => apiObjects.create(scope, apiServiceKind, '', apiService));
     for (const outcome of await Promise.allSettled(creations))
       if (outcome.status === 'rejected' && !isReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
     const isAutoManaged = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';

@@ -86,10 +86,10 @@ function assertHeld(
   requestedRules: readonly PolicyRule[],
   { user, kind, name }: { readonly user: UserInfo; readonly kind: KindInfo; readonly name: string },
 ): void {
-  const missing = uncovered(held, requestedRules);
-  if (missing.length === 0) return;
+  const missingRules = uncovered(held, requestedRules);
+  if (missingRules.length === 0) return;
   const who = `user ${JSON.stringify(user.name)} (groups=${quoted(user.groups)})`;
-  const lines = [...new Set(compacted(missing).map(ruleText))].sort();
+  const lines = [...new Set(compacted(missingRules).map(ruleText))].sort();
   throw statusErrors.forbidden(
     kind,
     name,

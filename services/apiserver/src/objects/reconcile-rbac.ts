@@ -25,15 +25,15 @@ export function reconciledRole(
   const next: ClusterRole = { ...existing, metadata: mergedMetadata(existing, desired) };
   if (desired.aggregationRule === undefined) {
     const retained = without(existing.rules ?? [], withdrawn);
-    const missing = missingRules(retained, desired.rules ?? []);
-    if (missing.length > 0 || retained.length < (existing.rules ?? []).length)
-      next.rules = [...retained, ...missing];
+    const rulesToAdd = missingRules(retained, desired.rules ?? []);
+    if (rulesToAdd.length > 0 || retained.length < (existing.rules ?? []).length)
+      next.rules = [...retained, ...rulesToAdd];
   } else {
     // The aggregation controller writes the rules of this role.
     const currentSelectors = existing.aggregationRule?.clusterRoleSelectors ?? [];
     const selectors = desired.aggregationRule.clusterRoleSelectors ?? [];
-    const missing = selectors.filter((selector) => !currentSelectors.some((other) => deepEqual(selector, other)));
-    if (missing.length > 0) next.aggregationRule = { clusterRoleSelectors: [...currentSelectors, ...missing] };
+    const missingSelectors = selectors.filter((selector) => !currentSelectors.some((other) => deepEqual(selector, other)));
+    if (missingSelectors.length > 0) next.aggregationRule = { clusterRoleSelectors: [...currentSelectors, ...missingSelectors] };
   }
   return deepEqual(next, existing) ? existing : next;
 }
@@ -49,11 +49,11 @@ export function reconciledBinding(
   if (isProtected(existing)) return existing;
   if (!deepEqual(existing.roleRef, desired.roleRef)) return undefined;
   const currentSubjects = existing.subjects ?? [];
-  const missing = (desired.subjects ?? []).filter(
+  const missingSubjects = (desired.subjects ?? []).filter(
     (subject) => !currentSubjects.some((other) => deepEqual(subject, other)),
   );
   const next: ClusterRoleBinding = { ...existing, metadata: mergedMetadata(existing, desired) };
-  if (missing.length > 0) next.subjects = [...currentSubjects, ...missing];
+  if (missingSubjects.length > 0) next.subjects = [...currentSubjects, ...missingSubjects];
   return deepEqual(next, existing) ? existing : next;
 }
 

@@ -236,10 +236,10 @@ t.test('a server responds in protobuf', async (t) => {
   );
 
   await t.test('errors are a Status in protobuf, if requested', async (t) => {
-    const missing = await call('GET', `${maps}/none`, { headers });
-    t.strictSame([missing.code, missing.headers['content-type']], [404, type]);
+    const notFoundResponse = await call('GET', `${maps}/none`, { headers });
+    t.strictSame([notFoundResponse.code, notFoundResponse.headers['content-type']], [404, type]);
     const json = await call('GET', `${maps}/none`);
-    t.strictSame(withoutZeros(decodeProtobuf(missing.bytes)), withoutZeros(json.json));
+    t.strictSame(withoutZeros(decodeProtobuf(notFoundResponse.bytes)), withoutZeros(json.json));
   });
 
   await t.test('the response has the preferred format of the client that the server supports', async (t) => {

@@ -95,8 +95,8 @@ t.test('HTTP/2', async (t) => {
     const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem, ALPNProtocols: ['h2'] };
     const socket = connectTls({ host: '127.0.0.1', port: Number(new URL(url).port), ...tls });
     t.strictSame(await frameTypes(socket, '/openapi/v2', String(etag)), [1]);
-    const missing = { ':method': 'POST', ':path': '/nothing' };
-    t.equal((await sendRequest(client, missing, 'x'.repeat(500_000))).head[':status'], 404);
+    const unknownPathRequest = { ':method': 'POST', ':path': '/nothing' };
+    t.equal((await sendRequest(client, unknownPathRequest, 'x'.repeat(500_000))).head[':status'], 404);
     await createConfigMap('large', { text: 'x'.repeat(500_000) });
     const zipped = await sendRequest(client, { ':path': `${configMaps}/large`, 'accept-encoding': 'gzip' });
     t.equal(zipped.head['content-encoding'], 'gzip');

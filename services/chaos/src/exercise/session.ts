@@ -46,11 +46,11 @@ export class ExerciseSession {
   /** Rejects with WireError, or with ScenarioError if the text is not a valid exercise. */
   async start(source: Required<ExerciseSource>, starter: ExerciseCaller): Promise<OpenExercise> {
     const exercise = exerciseOf(source);
-    const missing = missingComponents(exercise, this.#dependencies.calls.componentNames).join(' and ');
-    if (missing !== '')
+    const missingNames = missingComponents(exercise, this.#dependencies.calls.componentNames).join(' and ');
+    if (missingNames !== '')
       throw new WireError(
         'failedPrecondition',
-        `${source.name} needs ${missing}, which this cluster does not have; add components with 'kubelab add'`,
+        `${source.name} needs ${missingNames}, which this cluster does not have; add components with 'kubelab add'`,
       );
     starter.onStep(0, exercise.steps.length);
     return this.#serialized(async (cluster) => {

@@ -121,11 +121,11 @@ export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOu
     watches.flatMap(({ events }) => events.map(({ revision, key }) => `${revision} ${key}`)),
   );
   const completeTo = Math.max(0, ...watchesOfAllKeys.map(({ complete }) => complete));
-  const missing = writes.filter(({ revision, key }) => !seen.has(`${revision} ${key}`));
-  const momentsOf = (some: typeof missing) => some.map(({ revision }) => calledAt.get(revision) ?? 0);
+  const missingWrites = writes.filter(({ revision, key }) => !seen.has(`${revision} ${key}`));
+  const momentsOf = (some: typeof missingWrites) => some.map(({ revision }) => calledAt.get(revision) ?? 0);
   return {
-    lost: momentsOf(missing.filter(({ revision }) => revision <= completeTo)),
-    unseen: momentsOf(missing.filter(({ revision }) => revision > completeTo)),
+    lost: momentsOf(missingWrites.filter(({ revision }) => revision <= completeTo)),
+    unseen: momentsOf(missingWrites.filter(({ revision }) => revision > completeTo)),
   };
 }
 

@@ -101,9 +101,9 @@ export class Scenarios {
   }
 
   #reasonNotToRun(scenario: Scenario, componentNames: readonly string[]): string | undefined {
-    const missing = componentsMissingFor(scenario, componentNames).join(' and ');
-    if (missing !== '')
-      return `'${scenario.title}' needs ${missing}, which this cluster does not have; add components with 'kubelab add'`;
+    const missingNames = componentsMissingFor(scenario, componentNames).join(' and ');
+    if (missingNames !== '')
+      return `'${scenario.title}' needs ${missingNames}, which this cluster does not have; add components with 'kubelab add'`;
     if (this.#currentRun !== undefined)
       return `the scenario '${this.#currentRun.title}' is running: wait for it to finish`;
     if (this.#timer === undefined) return this.#loadError;

@@ -138,7 +138,7 @@ export class LiveVerdict {
       getService: (key) => controllers.getService(key),
       // While no watch works, the known endpoints may be stale.
       readyEndpoints: (key) => (watches.isOpen() ? 0 : controllers.readyEndpoints(key)),
-      missingKinds: () => this.#missing(neededForServices),
+      missingKinds: () => this.#missingKinds(neededForServices),
     });
     const watch = new WatchVerdict({
       world,
@@ -282,8 +282,8 @@ export class LiveVerdict {
           };
     const { watches, events, gaps, duplicates, backwards, example } = watch.status();
     const { kinds, converged, waitingFor } = controllers.status();
-    const missing = converged ? [] : this.#missing(['controller-manager', 'scheduler']);
-    const absent = missing.map((kind) => `a ${kind}: this cluster has none`);
+    const missingKinds = converged ? [] : this.#missingKinds(['controller-manager', 'scheduler']);
+    const absent = missingKinds.map((kind) => `a ${kind}: this cluster has none`);
     const { isWell, ...serviceStats } = services.status();
     const report: VerdictReport = {
       state: 'watching',
@@ -302,7 +302,7 @@ export class LiveVerdict {
     return { ...report, state: this.#state(report, judged.undecided.length > 0, isWell) };
   }
 
-  #missing(kinds: readonly TargetKind[]): TargetKind[] {
+  #missingKinds(kinds: readonly TargetKind[]): TargetKind[] {
     const present = Object.keys(currentOf(this.#dependencies.components)).map(kindOf);
     return kinds.filter((kind) => !present.includes(kind));
   }

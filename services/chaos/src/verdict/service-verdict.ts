@@ -77,17 +77,17 @@ export class ServiceVerdict {
       client.for<Namespace>(namespaceKind).create(buildNamespace(namespace), { signal }),
     );
     this.#deploying = this.#deploy();
-    if (this.#missing().length === 0) await this.#deploying;
+    if (this.#missingKinds().length === 0) await this.#deploying;
   }
 
-  #missing(): readonly string[] {
+  #missingKinds(): readonly string[] {
     return this.#dependencies.missingKinds?.() ?? [];
   }
 
   async #deploy(): Promise<void> {
     const { namespace, client, world } = this.#dependencies;
     const { signal } = this.#stopping;
-    while (this.#missing().length > 0 && !signal.aborted) await world.timers.sleep(retryMs);
+    while (this.#missingKinds().length > 0 && !signal.aborted) await world.timers.sleep(retryMs);
     await this.#createWithRetry(() =>
       client.for<Deployment>(deploymentKind).create(deployment(namespace), { signal }),
     );
@@ -105,7 +105,7 @@ export class ServiceVerdict {
     const { client, namespace } = this.#dependencies;
     await this.#deploying;
     // Without a controller-manager the namespace would stay Terminating, and block the next verdict.
-    if (this.#missing().includes('controller-manager')) return;
+    if (this.#missingKinds().includes('controller-manager')) return;
     try {
       await client.for<Namespace>(namespaceKind).delete({ name: namespace });
     } catch (error) {
@@ -117,13 +117,13 @@ export class ServiceVerdict {
 
   status(): VerdictReport['services'] & { readonly isWell: boolean } {
     const { violationMs } = this.#outage;
-    const missing = this.#missing();
-    if (!this.#isUp && missing.length > 0)
+    const missingKinds = this.#missingKinds();
+    if (!this.#isUp && missingKinds.length > 0)
       return {
         requests: 0,
         failed: 0,
         isWell: true,
-        skipped: `this cluster has no ${missing.join(' and no ')}`,
+        skipped: `this cluster has no ${missingKinds.join(' and no ')}`,
       };
     return {
       requests: this.#requestCount,

@@ -122,11 +122,11 @@ class IngressReconciler {
   }
 
   #reportSecrets(front: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
-    const missing = new Set<string>();
+    const missingSecretKeys = new Set<string>();
     for (const ingress of ingresses) {
       for (const name of front.missingSecrets(ingress)) {
         const key = `${ingress.metadata.uid}/${name}`;
-        missing.add(key);
+        missingSecretKeys.add(key);
         if (this.#reportedSecrets.has(key)) continue;
         const message = `Secret "${name}" of type kubernetes.io/tls not found; using the default certificate`;
         this.#context.events.record(ingress, {
@@ -137,7 +137,7 @@ class IngressReconciler {
         });
       }
     }
-    this.#reportedSecrets = missing;
+    this.#reportedSecrets = missingSecretKeys;
   }
 
   /** Ingresses work without their NodePorts, so a port that is taken is only reported. */

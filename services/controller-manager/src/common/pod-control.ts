@@ -145,7 +145,7 @@ export async function slowStart<T>(
     batch = Math.min(2 * batch, inFlightMax);
     if (firstFailure === undefined) continue;
     const definiteFailures = failures.filter((failure) => !mayHaveHappened(failure)).length;
-    for (let missing = definiteFailures + totalCount - done; missing > 0; missing -= 1) onNotCreated();
+    for (let notCreatedCount = definiteFailures + totalCount - done; notCreatedCount > 0; notCreatedCount -= 1) onNotCreated();
     return firstFailure;
   }
   return undefined;

@@ -33,8 +33,8 @@ export async function collectTrace(
   const recorded = await recordedSpans(clients, traceId, visitor);
   if (recorded !== undefined && recorded.spans.length > 0)
     return { ...recorded, ...joinTrace(recorded.spans), silent: [] };
-  const { values, missing } = await clients.query(clients.names, 'debug.spans', { traceId });
-  const silent = missing.map(({ name }) => name);
+  const { values, missing: missingComponents } = await clients.query(clients.names, 'debug.spans', { traceId });
+  const silent = missingComponents.map(({ name }) => name);
   const componentSpans = values.flatMap(({ value }) => (Array.isArray(value) ? value.filter(isSpan) : []));
   const byId = new Map(componentSpans.map((span) => [span.spanId, span]));
   const spans = [...byId.values()].sort((a, b) => a.startMs - b.startMs);

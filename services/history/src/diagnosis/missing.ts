@@ -16,13 +16,13 @@ export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
  * Explains an object that does not exist: it was deleted, or `source`, the object that refers to it, was
  * edited to use a wrong name.
  */
-export async function diagnoseMissing(evidence: Evidence, missing: Ref, source?: Ref): Promise<Finding> {
-  const references = source === undefined ? [] : [referenceTo(source, missing.name)];
+export async function diagnoseMissing(evidence: Evidence, missingRef: Ref, source?: Ref): Promise<Finding> {
+  const references = source === undefined ? [] : [referenceTo(source, missingRef.name)];
   return finding(
     'broken',
-    missing,
+    missingRef,
     'does not exist',
-    await blame(evidence, deletionOf(missing), ...references),
+    await blame(evidence, deletionOf(missingRef), ...references),
   );
 }
 

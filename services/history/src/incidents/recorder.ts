@@ -97,7 +97,7 @@ export async function recordIncidents(
         const id = query.fields.id === 'last' ? lastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
         const incident = id === undefined ? undefined : await archive.read(archive.resolve(id));
         if (incident === undefined)
-          throw new WireError('notFound', [missingText(id, allIncidents), ...freshnessWarnings(freshness)].join('. '));
+          throw new WireError('notFound', [notFoundMessage(id, allIncidents), ...freshnessWarnings(freshness)].join('. '));
         const period = { sinceMs: incident.startMs, untilMs: incident.lastMs + 60_000 };
         return {
           ...incident,
@@ -149,7 +149,7 @@ function isDownIn({ down, open }: IncidentSummary, component: string): boolean {
   return down?.includes(component) ?? open.includes(`${component} is down`);
 }
 
-function missingText(id: number | undefined, allIncidents: readonly IncidentSummary[]): string {
+function notFoundMessage(id: number | undefined, allIncidents: readonly IncidentSummary[]): string {
   if (allIncidents.length === 0) return 'there has been no incident';
   const wasUsed = id !== undefined && id > 0 && allIncidents.some((other) => other.id > id);
   return `there is no incident ${id}${wasUsed ? ': it has expired' : ''}`;

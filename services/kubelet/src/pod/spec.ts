@@ -107,10 +107,10 @@ function subPathOf(
 ): string {
   // Reject unset variables. With an empty value, a subPathExpr such as `logs/$(POD_NAME)` would mount `logs`,
   // which holds the files of other pods.
-  const missing = variablesIn(subPathExpr).filter(
+  const missingVariables = variablesIn(subPathExpr).filter(
     (variable) => !Object.hasOwn(envs, variable) || envs[variable] === '',
   );
-  if (missing.length > 0) throw new ConfigError(`missing value for ${missing.join(', ')}`);
+  if (missingVariables.length > 0) throw new ConfigError(`missing value for ${missingVariables.join(', ')}`);
   const relativePath = subPathExpr === '' ? subPath : expandVariables(subPathExpr, envs);
   if (relativePath.startsWith('/') || relativePath.split('/').includes('..'))
     throw new ConfigError(`subPath "${relativePath}" of volume "${name}" points outside the volume`);

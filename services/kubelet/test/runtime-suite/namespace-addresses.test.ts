@@ -3,7 +3,7 @@
 import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import { MasqueradeReconciler } from '../../src/node/masquerade.js';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
 import { world } from '../cluster.js';
@@ -14,7 +14,7 @@ import { runScript } from './run-script.js';
 const listNetworkScript = `ip -o addr show scope global; ip route show table all; nft list ruleset
   iptables -S 2>/dev/null; iptables -t nat -S 2>/dev/null; :`;
 
-const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
+const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
 if (problem !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
 else {
   t.test('stopping an old cluster does not affect a new one with the same addresses', async (t) => {

@@ -17,13 +17,13 @@ import { gzipSync } from 'node:zlib';
 import { ImageStore, loadImages, openCache } from '@kubelab/registry';
 import { digestOf } from '@kubelab/registry/mock';
 import t, { type Test } from 'tap';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
 import { TestNode, script, TestPod, world } from './harness.js';
 import { tarArchive } from './tar-archive.js';
 
-const missing = await missingForNamespaces(world);
+const missingPrerequisites = await findNamespaceRuntimeProblems(world);
 const baseLayer = tarArchive([
   { name: 'large', text: 'x'.repeat(1_100_000) },
   { name: 'data/owned', text: 'a', pax: { uid: '70', 'SCHILY.xattr.user.a': 'b' } },
@@ -78,7 +78,7 @@ function test(
   cacheParent = tmpdir(),
 ): void {
   t.test(name, async (t) => {
-    if (missing.length > 0) t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
+    if (missingPrerequisites.length > 0) t.pass(t.name, { skip: `needs ${missingPrerequisites.join('; ')}` });
     else await body(t, await setUp(t, cacheParent));
   });
 }

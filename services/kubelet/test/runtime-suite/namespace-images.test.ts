@@ -16,7 +16,7 @@ import { gzipSync } from 'node:zlib';
 import { ImageStore } from '@kubelab/registry';
 import { digestOf, MockRegistry } from '@kubelab/registry/mock';
 import t from 'tap';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
 import { world } from './harness.js';
@@ -26,7 +26,7 @@ const diskNeverFull = async () => false;
 const layer = (...members: readonly TarMember[]) => gzipSync(tarArchive(members));
 
 t.test('all nodes of a machine share images', async (t) => {
-  const missing = await missingForNamespaces(world);
+  const missing = await findNamespaceRuntimeProblems(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-shared-'));
   const registry = await MockRegistry.start();

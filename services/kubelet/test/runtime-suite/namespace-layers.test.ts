@@ -18,7 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import t, { type Test } from 'tap';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
 import { applyLayer, MissingIdsError, tarFailure } from '../../src/runtime/namespace/image/layer.adapter.js';
 import { linkTree } from '../../src/runtime/namespace/image/link-tree.adapter.js';
@@ -30,7 +30,7 @@ import {
 import { world } from './harness.js';
 import { type TarMember, tarArchive } from './tar-archive.js';
 
-const missing = await missingForNamespaces(world);
+const missingPrerequisites = await findNamespaceRuntimeProblems(world);
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-layers-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 /** A host directory that unpacking an image must never modify. */
@@ -66,7 +66,7 @@ async function unpack(
 
 function testWithNamespaces(name: string, run: (t: Test) => Promise<void>): void {
   t.test(name, async (t) => {
-    if (missing.length > 0) t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
+    if (missingPrerequisites.length > 0) t.pass(t.name, { skip: `needs ${missingPrerequisites.join('; ')}` });
     else await run(t);
   });
 }

@@ -15,7 +15,7 @@ import type { World } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { Cgroups, unlimited } from '../../src/runtime/namespace/cgroups/cgroup.adapter.js';
 import { findOciRuntimes } from '../../src/runtime/namespace/host/oci-runtimes.js';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import {
   attachPod,
   removePodNetwork,
@@ -70,7 +70,7 @@ async function createNetworkNamespace(t: Test): Promise<number> {
 const noResources = { processes: [], links: [], mounts: [], groups: [] };
 
 t.test('the namespace runtime: images, networking, mount safety, restarts and cleanup', async (t) => {
-  const missing = await missingForNamespaces(world);
+  const missing = await findNamespaceRuntimeProblems(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const node = await TestNode.start('namespace', 'built-in');
   t.teardown(() => node.destroy());

@@ -10,7 +10,7 @@ import type { Namespace, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/
 import { type FilterTable, filterTable, diffTables } from '@kubelab/kube-proxy';
 import { allowed, filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import {
   attachPod,
@@ -177,7 +177,7 @@ async function probe(child: ChildProcess, probes: readonly Probe[]): Promise<rea
 const nft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
 
 t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
-  const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
+  const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
   if (problem !== undefined)
     return void t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
   const children: ChildProcess[] = [];

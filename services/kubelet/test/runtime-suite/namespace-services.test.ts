@@ -8,7 +8,7 @@ import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { missingPrograms } from '@kubelab/world/needs';
 import t, { type Test } from 'tap';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { packetFilterProblem } from '../../src/runtime/namespace/network/packet-filter.js';
 import { removePodNetwork, setUpPodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
 import { world } from '../cluster.js';
@@ -43,13 +43,13 @@ async function expectResponses(
   responses: readonly string[],
   options?: Partial<ProbeRequest>,
 ): Promise<string> {
-  const missing = new Set(responses);
-  for (let attempt = 0; missing.size > 0 && attempt < 200; attempt += 1) {
+  const missingResponses = new Set(responses);
+  for (let attempt = 0; missingResponses.size > 0 && attempt < 200; attempt += 1) {
     const response = await from.request(to, options);
     if (!responses.includes(response)) return response;
-    missing.delete(response);
+    missingResponses.delete(response);
   }
-  return missing.size === 0 ? 'all' : `never ${[...missing].join(', ')}`;
+  return missingResponses.size === 0 ? 'all' : `never ${[...missingResponses].join(', ')}`;
 }
 
 /** The test addresses for one IP family. */
@@ -390,7 +390,7 @@ async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
   t.equal(await host.request('10.95.0.1:80'), `${ipC} 198.18.0.1`, "a policy allows the node's address");
 }
 
-const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
+const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
 if (problem !== undefined) t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
 else {
   t.teardown(killHosts);

@@ -3,7 +3,7 @@ import type { OciRuntimeName } from '@kubelab/topology';
 import { messageOf } from '@kubelab/world/helpers';
 import type { Test } from 'tap';
 import { findOciRuntimes } from '../../src/runtime/namespace/host/oci-runtimes.js';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import type { Behaviour } from './behaviour.js';
 import { centralLogs } from './behaviours/central-logs.js';
 import { confinement } from './behaviours/confinement.js';
@@ -79,7 +79,7 @@ export async function runSuite(
  */
 export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise<void> {
   const isInstalled = (await findOciRuntimes(world)).some(({ name }) => name === ociRuntime);
-  const missing = [...(await missingForNamespaces(world)), ...(isInstalled ? [] : [ociRuntime])];
+  const missing = [...(await findNamespaceRuntimeProblems(world)), ...(isInstalled ? [] : [ociRuntime])];
   if (missing.length === 0) return runSuite(t, 'namespace', ociRuntime);
   t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
 }

@@ -227,9 +227,9 @@ t.test('a privileged container gets a writable sysfs only where the node can mou
 });
 
 t.test('missingCapabilities ignores ALL, unknown names and dropped capabilities', async (t) => {
-  const missing = (add: string[], drop: string[] = []) =>
+  const findMissing = (add: string[], drop: string[] = []) =>
     missingCapabilities(contextOf({ capabilities: { add, drop } }).securityContext, ['CAP_CHOWN']);
-  t.strictSame(missing(['ipc_lock', 'CHOWN', 'NO_SUCH_THING'], ['ALL']), ['IPC_LOCK']);
-  t.strictSame(missing(['ALL']), []);
-  t.strictSame(missing(['SYS_NICE'], ['SYS_NICE']), []);
+  t.strictSame(findMissing(['ipc_lock', 'CHOWN', 'NO_SUCH_THING'], ['ALL']), ['IPC_LOCK']);
+  t.strictSame(findMissing(['ALL']), []);
+  t.strictSame(findMissing(['SYS_NICE'], ['SYS_NICE']), []);
 });

@@ -5,7 +5,7 @@ import t, { type Test } from 'tap';
 import { stopAllPods } from '../../src/cleanup.js';
 import { readMachine } from '../../src/machine/machine.adapter.js';
 import type { ContainerRuntime, ContainerStatus } from '../../src/runtime/cri.js';
-import { missingForNamespaces } from '../../src/runtime/namespace/host/preflight.js';
+import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { openRuntime } from '../../src/runtime/open.js';
 import { recordedProcess } from '../../src/runtime/recorded.js';
 import {
@@ -110,7 +110,7 @@ async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void>
 }
 
 t.test('a namespace runtime node runs pods with the handler `process` as host processes', async (t) => {
-  const missing = await missingForNamespaces(world);
+  const missing = await findNamespaceRuntimeProblems(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = freshDirectory();
   const api = apiWith('process', 'namespace');

@@ -43,8 +43,8 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
           filter: (node) => {
             const drivers = listers.csiNodes.get(node.name)?.spec.drivers ?? [];
             const limits = new Map(drivers.map((driver) => [driver.name, driver.allocatable?.count]));
-            const missing = required.find(({ driver }) => !limits.has(driver));
-            if (missing !== undefined) return missing.status;
+            const missingDriver = required.find(({ driver }) => !limits.has(driver));
+            if (missingDriver !== undefined) return missingDriver.status;
             if (podVolumes.every(({ driver }) => limits.get(driver) === undefined)) return undefined;
             const used = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
             const attached = new Map<string, Set<string>>();

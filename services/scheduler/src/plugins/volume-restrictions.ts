@@ -44,11 +44,11 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
     preFilter: (info, snapshot) => {
       const disks = disksOf(info);
       if (info.claimKeys.length === 0 && disks.length === 0) return undefined;
-      const missing = claimNames(info.pod).find(
+      const missingPvc = claimNames(info.pod).find(
         (claim) => !claim.ephemeral && listers.claims.get(`${info.namespace}/${claim.name}`) === undefined,
       );
-      if (missing !== undefined)
-        return { refused: unresolvable(name, `persistentvolumeclaim "${missing.name}" not found`) };
+      if (missingPvc !== undefined)
+        return { refused: unresolvable(name, `persistentvolumeclaim "${missingPvc.name}" not found`) };
       const exclusive = new Set(
         info.claimKeys.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
       );

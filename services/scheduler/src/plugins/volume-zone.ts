@@ -34,9 +34,9 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
       const pvcs = claimsOf(pod, listers);
       if (typeof pvcs === 'string') return { refused: unresolvable(name, pvcs) };
       const volumeNames = pvcs.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');
-      const missing = volumeNames.find((volume) => listers.volumes.get(volume) === undefined);
-      if (missing !== undefined)
-        return { refused: unresolvable(name, `persistentvolume "${missing}" not found`) };
+      const missingVolume = volumeNames.find((volume) => listers.volumes.get(volume) === undefined);
+      if (missingVolume !== undefined)
+        return { refused: unresolvable(name, `persistentvolume "${missingVolume}" not found`) };
       const zones = volumeNames
         .map((volume) => listers.volumes.get(volume))
         .flatMap((volume) => (volume === undefined ? [] : zonesOf(volume)));

@@ -38,8 +38,8 @@ function serveFolder(
   listen(task, port, {
     http: (request) => {
       const content = requestedFile(task, root, request);
-      const missing = withoutQuery(request) === '/' ? 403 : 404;
-      const page = content === undefined ? errorPage(missing) : { status: 200, body: content };
+      const missingStatus = withoutQuery(request) === '/' ? 403 : 404;
+      const page = content === undefined ? errorPage(missingStatus) : { status: 200, body: content };
       return logged(task, request, { ...page, headers: { Server: name, 'Content-Type': 'text/html' } });
     },
   });

@@ -119,10 +119,10 @@ const netstat: Program = (task, args) => {
 const packageManager: Program = (task, args) => {
   const [verb = '', ...names] = args.filter((word) => !word.startsWith('-'));
   if (verb === 'update') return printLines(task, ['A simulated image has no package lists to update.']);
-  const missing = names.find((name) => !toolPackages.test(name) && findProgram(task, name) === undefined);
-  if (missing !== undefined || !['install', 'add'].includes(verb))
+  const missingPackage = names.find((name) => !toolPackages.test(name) && findProgram(task, name) === undefined);
+  if (missingPackage !== undefined || !['install', 'add'].includes(verb))
     throw new ProgramError(
-      `a simulated image cannot ${verb} ${missing ?? 'packages'}; 'help shell' lists its programs`,
+      `a simulated image cannot ${verb} ${missingPackage ?? 'packages'}; 'help shell' lists its programs`,
     );
   return printLines(
     task,

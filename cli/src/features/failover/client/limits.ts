@@ -9,7 +9,7 @@ interface Measure {
   readonly read: (metrics: ClientMetrics) => number | null;
   readonly format: (value: number) => string;
   /** The explanation shown when `read` returns null. */
-  readonly missing?: string;
+  readonly missingReason?: string;
 }
 
 export const percentText = (rate: number): string => `${Number((rate * 100).toPrecision(3))}%`;
@@ -20,31 +20,31 @@ const measures: Readonly<Record<LimitName, Measure>> = {
     label: 'error rate',
     read: ({ errorRate }) => errorRate,
     format: percentText,
-    missing: 'the client reported no operation after the fault',
+    missingReason: 'the client reported no operation after the fault',
   },
   latency: {
     label: 'p99 latency',
     read: ({ latencyP99Ms }) => latencyP99Ms,
     format: humanDuration,
-    missing: "the client printed no 'kubelab ok' line with ms=NUMBER",
+    missingReason: "the client printed no 'kubelab ok' line with ms=NUMBER",
   },
   recovery: {
     label: 'time to recover',
     read: ({ recoveryMs }) => recoveryMs,
     format: humanDuration,
-    missing: 'the client did not recover',
+    missingReason: 'the client did not recover',
   },
   lostWrites: {
     label: 'lost client writes',
     read: ({ lostWrites }) => lostWrites,
     format: String,
-    missing: "this needs 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
+    missingReason: "this needs 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
   },
   duplicates: {
     label: 'duplicate values',
     read: ({ duplicateValues }) => duplicateValues,
     format: String,
-    missing: "this needs 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
+    missingReason: "this needs 'kubelab ok write=VALUE' lines, and a complete 'kubelab read' at the end",
   },
 };
 
@@ -56,11 +56,11 @@ export function limitsFor(metrics: ClientMetrics | null, limits: Limits): Limits
 /** Describes each limit that the metrics do not meet. */
 export function unmetLimits(metrics: ClientMetrics, limits: Limits): string[] {
   return limitNames.flatMap((name) => {
-    const { label, read, format, missing } = measures[name];
+    const { label, read, format, missingReason } = measures[name];
     const limit = limits[name];
     const value = read(metrics);
     if (limit === undefined) return [];
-    if (value === null) return `${label}: unknown; ${missing}`;
+    if (value === null) return `${label}: unknown; ${missingReason}`;
     return value > limit ? `${label}: ${format(value)}, above the limit of ${format(limit)}` : [];
   });
 }

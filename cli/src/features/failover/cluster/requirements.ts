@@ -89,15 +89,15 @@ export async function requireMachine(
 
 async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]): Promise<void> {
   const has = async (program: string) => (await findProgram(world, program)) !== undefined;
-  const missing: string[] = [];
+  const missingPrograms: string[] = [];
   const packages: string[] = [];
   const packageByProgram = { ...neededPackages, ...(nftUsers.length > 0 && { nft: 'nftables' }) };
   for (const [program, name] of Object.entries(packageByProgram)) {
     if (await has(program)) continue;
-    missing.push(`${program} (for ${program === 'nft' ? nftUsers.join(', ') : 'containers'})`);
+    missingPrograms.push(`${program} (for ${program === 'nft' ? nftUsers.join(', ') : 'containers'})`);
     packages.push(name);
   }
-  if (missing.length === 0) return;
+  if (missingPrograms.length === 0) return;
   // Also suggests the optional uidmap and slirp4netns, so that the user does not have to install packages
   // twice.
   if (uid !== 0 && !(await has('newuidmap'))) packages.push('uidmap');
@@ -108,7 +108,7 @@ async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]
   const advice = installer
     ? `Run: ${uid === 0 ? '' : 'sudo '}${installer.command} ${packageList}`
     : `Install your system's equivalent of these Debian packages: ${packageList}`;
-  throw new UsageError(`missing programs: ${missing.join(', ')}. ${advice}`);
+  throw new UsageError(`missing programs: ${missingPrograms.join(', ')}. ${advice}`);
 }
 
 function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {

@@ -136,7 +136,7 @@ export class ClusterSetup {
         );
       });
     }
-    const { classes, missing, shared } = planStorage(test, existing, !containers);
+    const { classes, missingClasses, shared } = planStorage(test, existing, !containers);
     for (const storageClass of classes) {
       const { name } = storageClass.metadata;
       this.#replaced.set(
@@ -148,9 +148,9 @@ export class ClusterSetup {
     }
     for (const name of containers ? shared : [])
       warn(`In Compose, pods that share a PVC of StorageClass ${name} have to run on the same node.`);
-    if (missing.length === 0) return;
-    const mapping = missing.map((name) => `${name}: disk`).join(', ');
-    this.#missingClasses = `The cluster has no StorageClass ${missing.join(', ')}. Use --strict, or add 'storage: { classes: { ${mapping} } }' to the scenario.`;
+    if (missingClasses.length === 0) return;
+    const mapping = missingClasses.map((name) => `${name}: disk`).join(', ');
+    this.#missingClasses = `The cluster has no StorageClass ${missingClasses.join(', ')}. Use --strict, or add 'storage: { classes: { ${mapping} } }' to the scenario.`;
     warn(this.#missingClasses);
   }
 

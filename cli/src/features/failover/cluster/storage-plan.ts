@@ -26,7 +26,7 @@ export interface StoragePlan {
    */
   readonly classes: readonly StorageClass[];
   /** Classes that PVCs refer to, but that neither the manifests nor the cluster define. */
-  readonly missing: readonly string[];
+  readonly missingClasses: readonly string[];
   /** Classes used by ReadWriteMany or ReadOnlyMany PVCs, which kubelab's single-node disks cannot serve. */
   readonly shared: readonly string[];
 }
@@ -56,7 +56,7 @@ export function planStorage(
     // An operator may create PVCs.
     ...(objects.some((object) => builtInKind(object) === undefined) ? [defaultName] : []),
   ]);
-  const missing: string[] = [];
+  const missingClasses: string[] = [];
   const shared: string[] = [];
   for (const name of classNames) {
     if (name === '' || typeByClass.has(name) || hasStaticVolume(name, allObjects)) continue;
@@ -64,7 +64,7 @@ export function planStorage(
     const definition = defined.find(hasThisName);
     const exists = existing.filter(isStorageClass).some(hasThisName);
     if (!isStrict) {
-      if (definition === undefined && !exists && name !== defaultClass) missing.push(name);
+      if (definition === undefined && !exists && name !== defaultClass) missingClasses.push(name);
       continue;
     }
     // `standard` is node-local in kubelab, but a disk in the clouds that use this name.
@@ -81,7 +81,7 @@ export function planStorage(
       ...buildStorageClass(name, type, name === defaultName),
       ...(nodesShareFiles && shared.includes(name) && { parameters: { shared: 'true' } }),
     })),
-    missing,
+    missingClasses,
     shared,
   };
 }

@@ -111,8 +111,8 @@ export class FaultPhase {
     };
     const findObstacle = async (): Promise<string | undefined> => {
       const ready = this.#faultedNodes.length === 0 ? [] : await readyNodes(session);
-      const missing = this.#faultedNodes.find((name) => !ready.some(({ metadata }) => metadata.name === name));
-      const incomplete = missing ? `${missing} is not Ready` : await applicationObstacle(session);
+      const notReadyNode = this.#faultedNodes.find((name) => !ready.some(({ metadata }) => metadata.name === name));
+      const incomplete = notReadyNode ? `${notReadyNode} is not Ready` : await applicationObstacle(session);
       readySinceMs = incomplete === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
       const currentObstacle = readySinceMs === undefined ? incomplete : await this.#client.healthObstacle(readySinceMs);
       if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))

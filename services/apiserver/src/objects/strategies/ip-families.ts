@@ -27,7 +27,7 @@ export function completeFamilies(spec: ServiceSpec, { oldSpec, families }: Famil
   const requestedFamilies = spec.ipFamilies ?? [];
   // A headless Service without a selector may have any family, because users write its endpoints.
   if (!allowsAnyFamily) {
-    errors.push(...missingFamilies(spec, families));
+    errors.push(...unconfiguredFamilyErrors(spec, families));
     if (errors.length > 0) return errors;
   }
   const primaryFamily = requestedFamilies[0] ?? families[0] ?? 'IPv4';
@@ -103,7 +103,7 @@ function inferFamilies(spec: ServiceSpec, families: readonly IpFamily[]): FieldE
   );
 }
 
-function missingFamilies(spec: ServiceSpec, families: readonly string[]): FieldError[] {
+function unconfiguredFamilyErrors(spec: ServiceSpec, families: readonly string[]): FieldError[] {
   const errors: FieldError[] = [];
   if (spec.ipFamilyPolicy === 'RequireDualStack' && families.length < 2) {
     const text = 'this cluster is not configured for dual-stack services';

@@ -30,7 +30,7 @@ export function claimKeysOf(pod: Pod): string[] {
  */
 export async function provideClaims(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
-  const missing = (pod.spec?.resourceClaims ?? []).filter((entry) => {
+  const entriesWithoutClaim = (pod.spec?.resourceClaims ?? []).filter((entry) => {
     const source = resourceClaimSource(pod, entry);
     if (source === undefined) return true;
     // Nothing is created for an entry that names its claim directly, or that needs no claim.
@@ -38,7 +38,7 @@ export async function provideClaims(context: ControllerContext, pod: Pod, callCo
     const claim = claims.get(`${pod.metadata.namespace}/${source.resourceClaimName}`);
     return claim === undefined || !isOwnedBy(claim, pod);
   });
-  if (missing.length > 0) return createClaims(context, pod, missing, callContext);
+  if (entriesWithoutClaim.length > 0) return createClaims(context, pod, entriesWithoutClaim, callContext);
   if (!pod.spec?.nodeName) return;
   for (const key of claimKeysOf(pod)) {
     const claim = claims.get(key);

@@ -43,11 +43,11 @@ export function planPods(
   const desiredCount = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeeded));
   const remove = surplus(job, active, desiredCount).slice(0, burstMax);
   const busy = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
-  const missing = Math.min(desiredCount - busy.length, burstMax);
-  if (missing <= 0 || remove.length > 0) return { remove };
+  const missingCount = Math.min(desiredCount - busy.length, burstMax);
+  if (missingCount <= 0 || remove.length > 0) return { remove };
   if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { againInMs: backoffEndMs - nowMs };
-  if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missing }, () => newPod(job)) };
-  const indexes = pendingIndexes(job, counted, busy, missing);
+  if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => newPod(job)) };
+  const indexes = pendingIndexes(job, counted, busy, missingCount);
   const waitMs = (index: number) => indexBackoffEndMs(counted.retried.get(index)) - nowMs;
   const due = indexes.filter((index) => waitMs(index) <= 0);
   if (due.length === 0 && indexes.length > 0) return { againInMs: Math.min(...indexes.map(waitMs)) };

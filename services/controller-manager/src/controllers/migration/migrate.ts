@@ -18,7 +18,7 @@ import { customKind } from '../../custom-kinds.js';
 import { migrationKind } from '../../kinds.js';
 
 /** How long to wait for a missing resource. A CRD may be applied together with its migration. */
-const missingMsMax = 60_000;
+const resourceWaitMsMax = 60_000;
 const retryMs = 2_000;
 
 interface Stage {
@@ -49,7 +49,7 @@ export async function migrate(
     : knownKinds.find((candidate) => qualifiedResource(candidate) === name);
   if (kind === undefined) {
     const ageMs = world.clock.nowMs() - Date.parse(migration.metadata.creationTimestamp ?? '');
-    if (ageMs < missingMsMax) return { requeueAfterMs: retryMs };
+    if (ageMs < resourceWaitMsMax) return { requeueAfterMs: retryMs };
     await updateMigrationStatus(
       context,
       migration,

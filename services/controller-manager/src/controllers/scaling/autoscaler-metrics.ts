@@ -122,8 +122,8 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
     const metricName = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
     return { replicas, status: toMetricStatus({ averageValue: averageText }), metricName };
   }
-  const missing = missingRequest(input.pods, source.name, container);
-  if (missing !== undefined) return missing;
+  const missingRequestError = missingRequest(input.pods, source.name, container);
+  if (missingRequestError !== undefined) return missingRequestError;
   const requestMilliOf = (pod: Pod): number => milli(requestOf(pod, source.name, container));
   const percentOf = (total: number, pods: readonly Pod[]) =>
     Math.floor((total * 100) / sum(pods.map(requestMilliOf)));
@@ -148,7 +148,7 @@ function sourceOf({ type, resource, containerResource, pods }: MetricSpec) {
 interface PodGroups {
   readonly measured: readonly Pod[];
   readonly unready: readonly Pod[];
-  readonly missing: readonly Pod[];
+  readonly podsWithoutMetrics: readonly Pod[];
 }
 
 /**
@@ -162,16 +162,16 @@ function groupPods(
 ): PodGroups {
   const measured: Pod[] = [];
   const unready: Pod[] = [];
-  const missing: Pod[] = [];
+  const podsWithoutMetrics: Pod[] = [];
   for (const pod of pods) {
     const { name, deletionTimestamp } = pod.metadata;
     if (deletionTimestamp !== undefined || pod.status?.phase === 'Failed') continue;
     if (pod.status?.phase === 'Pending') unready.push(pod);
-    else if (usageOf(name) === undefined) missing.push(pod);
+    else if (usageOf(name) === undefined) podsWithoutMetrics.push(pod);
     else if (resource === 'cpu' && isWarmingUp(pod, usage.get(name), nowMs)) unready.push(pod);
     else measured.push(pod);
   }
-  return { measured, unready, missing };
+  return { measured, unready, podsWithoutMetrics };
 }
 
 function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): boolean {
@@ -241,14 +241,14 @@ interface Load {
  */
 function replicasFor(
   { currentReplicas, tolerance }: ScalingInput,
-  { measured, missing, unready }: PodGroups,
+  { measured, podsWithoutMetrics, unready }: PodGroups,
   { used, ratioOf, busy }: Load,
 ): number {
   const ratio = ratioOf(used, measured);
-  const countedPods = [...measured, ...(ratio === 1 ? [] : missing), ...(ratio > 1 ? unready : [])];
+  const countedPods = [...measured, ...(ratio === 1 ? [] : podsWithoutMetrics), ...(ratio > 1 ? unready : [])];
   if (countedPods.length === measured.length)
     return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measured.length);
-  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(missing.map(busy)) : used, countedPods);
+  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(podsWithoutMetrics.map(busy)) : used, countedPods);
   if (
     isWithinTolerance(conservativeRatio, tolerance) ||
     (ratio < 1 && conservativeRatio > 1) ||

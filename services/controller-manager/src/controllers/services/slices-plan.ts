@@ -47,19 +47,19 @@ export function planSlices(
   const sorted = [...existing].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   for (const slice of sorted) if (!desiredGroups.has(groupKey(slice))) remove.push(slice);
   for (const [key, group] of desiredGroups) {
-    const missing = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
+    const unplacedByKey = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
     const states = sorted
       .filter((slice) => groupKey(slice) === key)
       .map((slice) => {
         const oldEndpoints = slice.endpoints ?? [];
         const endpoints = oldEndpoints.flatMap((endpoint) => {
-          const desiredEndpoint = missing.get(endpointKey(endpoint));
-          missing.delete(endpointKey(endpoint));
+          const desiredEndpoint = unplacedByKey.get(endpointKey(endpoint));
+          unplacedByKey.delete(endpointKey(endpoint));
           return desiredEndpoint === undefined ? [] : [desiredEndpoint];
         });
         return { slice, endpoints, changed: !isLabelled(slice) || !deepEqual(oldEndpoints, endpoints) };
       });
-    const unplacedEndpoints = [...missing.values()];
+    const unplacedEndpoints = [...unplacedByKey.values()];
     for (const state of states.filter(({ changed }) => changed))
       state.endpoints.push(...unplacedEndpoints.splice(0, Math.max(0, endpointsMax - state.endpoints.length)));
     const sliceWithRoom = states

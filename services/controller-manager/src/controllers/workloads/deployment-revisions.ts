@@ -71,20 +71,20 @@ export function missingAnnotations(
   oldSets: readonly ReplicaSet[],
 ): Record<string, string> {
   const currentAnnotations = currentSet?.metadata.annotations ?? {};
-  const missing = Object.fromEntries(
+  const annotationsToAdd = Object.fromEntries(
     Object.entries(deployment.metadata.annotations ?? {}).filter(
       ([key, value]) => !notCopied.has(key) && (getField(currentAnnotations, key) ?? '') !== value,
     ),
   );
   const currentRevision = currentSet === undefined ? 0n : revisionOf(currentSet);
   const nextRevision = highestRevision(oldSets) + 1n;
-  if (currentRevision >= nextRevision || currentAnnotations[revisionAnnotation] === String(nextRevision)) return missing;
-  missing[revisionAnnotation] = String(nextRevision);
-  if (currentRevision === 0n) return missing;
+  if (currentRevision >= nextRevision || currentAnnotations[revisionAnnotation] === String(nextRevision)) return annotationsToAdd;
+  annotationsToAdd[revisionAnnotation] = String(nextRevision);
+  if (currentRevision === 0n) return annotationsToAdd;
   const history = currentAnnotations[historyAnnotation] ? `${currentAnnotations[historyAnnotation]},${currentRevision}` : String(currentRevision);
   const excess = history.length - historyLengthMax;
-  missing[historyAnnotation] = excess > 0 ? history.slice(history.indexOf(',', excess - 1) + 1) : history;
-  return missing;
+  annotationsToAdd[historyAnnotation] = excess > 0 ? history.slice(history.indexOf(',', excess - 1) + 1) : history;
+  return annotationsToAdd;
 }
 
 /**

@@ -25,10 +25,10 @@ export function ClusterBanner() {
   // Reading the signal redraws the banner whenever an etcd member reports its state.
   void raftChanges.value;
   const members = memberStates.value;
-  const { state, voters, needed, missing } = quorumAt(raftHistory, raftNowMs(), members);
+  const { state, voters, needed, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
   const absent = members
     .filter(
-      (member) => missing.includes(member.name) && (member.state === 'down' || member.state === 'silent'),
+      (member) => missingVoters.includes(member.name) && (member.state === 'down' || member.state === 'silent'),
     )
     .map((member) => `${member.name} is ${member.state === 'down' ? 'down' : 'not responding'}`);
   if (state === 'unknown' && absent.length > 0 && absent.length === voters)

@@ -14,7 +14,7 @@ export interface Quorum {
   readonly needed: number;
   readonly learners: number;
   /** The voters without a current report. */
-  readonly missing: readonly string[];
+  readonly missingVoters: readonly string[];
 }
 
 /** Adds the members that have never reported: those that are configured, or that others list as voters. */
@@ -47,13 +47,13 @@ export function quorumAt(history: RaftHistory, atMs: number, configured: readonl
   const statuses = members.flatMap(({ status }) => status ?? []);
   const voters = votersOf(members);
   const needed = Math.floor(voters.length / 2) + 1;
-  const missing = voters.filter((voter) => !statuses.some(({ name }) => name === voter));
+  const missingVoters = voters.filter((voter) => !statuses.some(({ name }) => name === voter));
   const down = configured.filter(({ name, state }) => state === 'down' && voters.includes(name));
   const learners = statuses.filter(({ role }) => role === 'learner').length;
-  const counts = { voters: voters.length, needed, learners, missing };
+  const counts = { voters: voters.length, needed, learners, missingVoters };
   if (down.length > 0 && voters.length - down.length < needed) return { state: 'lost', ...counts };
-  const hasMajority = voters.length - missing.length >= needed;
-  const isAwaited = configured.some(({ name, state }) => state === 'running' && missing.includes(name));
+  const hasMajority = voters.length - missingVoters.length >= needed;
+  const isAwaited = configured.some(({ name, state }) => state === 'running' && missingVoters.includes(name));
   if (statuses.length === 0 || (isAwaited && !hasMajority)) return { state: 'unknown', ...counts };
   if (statuses.some(({ leader }) => leader !== ''))
     return { state: hasMajority ? 'held' : 'unknown', ...counts };
@@ -64,8 +64,8 @@ export function quorumAt(history: RaftHistory, atMs: number, configured: readonl
 }
 
 /** `quorum lost: 1 of 3 voters responding, 2 needed` */
-export function quorumText({ state, voters, needed, learners, missing }: Quorum): string {
+export function quorumText({ state, voters, needed, learners, missingVoters }: Quorum): string {
   const verdict = state === 'lost' || state === 'unknown' ? `quorum ${state}: ` : '';
-  const responding = `${voters - missing.length} of ${counted(voters, 'voter')} responding`;
+  const responding = `${voters - missingVoters.length} of ${counted(voters, 'voter')} responding`;
   return `${verdict}${responding}, ${needed} needed${learners === 0 ? '' : `, ${counted(learners, 'learner')}`}`;
 }

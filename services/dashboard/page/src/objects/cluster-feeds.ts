@@ -120,26 +120,26 @@ export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefi
 export interface NodeUsage {
   readonly byNode: ReadonlyMap<string, Amounts>;
   /** Why there are no metrics, or ''. */
-  readonly missing: string;
+  readonly unavailableReason: string;
 }
 
 /** Returns the current resource use of nodes, from metrics.k8s.io. */
 export function useNodeMetrics(): NodeUsage {
-  const [use, setUse] = useState<NodeUsage>({ byNode: new Map(), missing: '' });
+  const [use, setUse] = useState<NodeUsage>({ byNode: new Map(), unavailableReason: '' });
   useEffect(() => {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
         const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, unmounted.signal);
         const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, amountsOf(usage)]));
-        setUse({ byNode, missing: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
+        setUse({ byNode, unavailableReason: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof Error)) throw error;
         const isAbsent = error instanceof ApiError && error.code === 404;
         setUse((previousUsage) => ({
           ...previousUsage,
-          missing: isAbsent ? 'The metrics.k8s.io API is not available.' : error.message,
+          unavailableReason: isAbsent ? 'The metrics.k8s.io API is not available.' : error.message,
         }));
       }
     };

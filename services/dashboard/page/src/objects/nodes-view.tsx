@@ -63,7 +63,7 @@ function NodeGrid(props: {
   readonly searchText: string;
 }) {
   const { nodes, pods, searchText } = props;
-  const { byNode, missing } = useNodeMetrics();
+  const { byNode, unavailableReason } = useNodeMetrics();
   const versions = `${nodes.version.value} ${pods.version.value}`;
   const loads = useMemo(
     () =>
@@ -95,7 +95,7 @@ function NodeGrid(props: {
       <FeedBanner state={state} />
       <p class="o-count" role="status">
         {loads.filter(({ node }) => node.ready).length} of {loads.length} nodes are ready
-        {missing === '' ? '' : `. Usage is not shown: ${missing}`}
+        {unavailableReason === '' ? '' : `. Usage is not shown: ${unavailableReason}`}
         {loads.length > cardsMax ? `. The first ${cardsMax} are shown; search for others by name` : ''}
       </p>
       <ul class="o-nodes">

@@ -52,12 +52,12 @@ interface Headline {
 /** Returns the title and the opening sentence of an incident report. */
 export function headlineOf({ graph, totalFailures }: Assessment): Headline {
   const { title, failure } = describeRoot(graph);
-  const missing = totalFailures
+  const missingKinds = totalFailures
     .map(({ componentKind }) => componentKind)
     .filter((kind) => kind !== 'etcd-raft');
   const consequences = [
     ...(graph.has('raft.majorityLost') ? ['etcd lost its quorum'] : []),
-    ...[...new Set(missing)].map((kind) => `no ${kind} was left`),
+    ...[...new Set(missingKinds)].map((kind) => `no ${kind} was left`),
   ];
   const isObvious = consequences.length === 0 || graph.has('cluster.ended');
   return withFailedRestarts(graph, {

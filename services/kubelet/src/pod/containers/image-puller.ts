@@ -251,12 +251,12 @@ async function pullSecrets({ pod, secret, event }: ImagePullerDependencies): Pro
   const secretNames = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
   const secretContents: (PullSecretData | undefined)[] = [];
   for (const name of secretNames) secretContents.push(await secret(name));
-  const missing = secretNames.filter((_, index) => secretContents[index] === undefined);
-  if (missing.length > 0)
+  const missingNames = secretNames.filter((_, index) => secretContents[index] === undefined);
+  if (missingNames.length > 0)
     event(
       'Warning',
       'FailedToRetrieveImagePullSecret',
-      `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`,
+      `Unable to retrieve some image pull secrets (${missingNames.join(', ')}); attempting to pull the image may not succeed.`,
     );
   return secretContents.filter((data) => data !== undefined);
 }

@@ -115,10 +115,10 @@ export class StaticPods {
           if (!isNotFound(error)) throw error;
         });
     }
-    const missing = [...this.#staticPods].filter(([key]) => pods.get(key) === undefined);
-    if (missing.length === 0) return;
+    const podsWithoutMirror = [...this.#staticPods].filter(([key]) => pods.get(key) === undefined);
+    if (podsWithoutMirror.length === 0) return;
     const node = await client.for<Node>(nodeKind).get(undefined, nodeName);
-    for (const [, pod] of missing)
+    for (const [, pod] of podsWithoutMirror)
       await api.create(mirrorOf(pod, node)).catch((error: unknown) => this.#handleMirrorError(pod, error));
   }
 

@@ -269,8 +269,8 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   async PullImage(image: string, _auth?: unknown, _handler?: string, podUid = ''): Promise<Image> {
-    const missing = this.#sandboxes.get(podUid)?.sandbox.annotations[missingImagesAnnotation];
-    if (missing?.split(' ').includes(image) === true)
+    const missingImages = this.#sandboxes.get(podUid)?.sandbox.annotations[missingImagesAnnotation];
+    if (missingImages?.split(' ').includes(image) === true)
       throw new RuntimeError(
         `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`,
       );

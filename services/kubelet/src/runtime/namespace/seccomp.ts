@@ -54,12 +54,12 @@ export async function seccompProfileOf(
   if (name === undefined)
     return seccompDefault === true ? defaultProfile(launcher.architecture, capabilities) : undefined;
   const path = `${profilesDirectory}/${name}`;
-  const missing = 'no such file or directory';
-  if (name.split('/').includes('..')) throw loadError(path, missing);
+  const notFoundMessage = 'no such file or directory';
+  if (name.split('/').includes('..')) throw loadError(path, notFoundMessage);
   const bytes = await readUserBytes(world.disk, path).catch((error: unknown) => {
     if (error instanceof UserFileError) throw loadError(path, error.reason, error);
     if (!(error instanceof DiskError)) throw error;
-    throw loadError(path, error.code === 'notFound' ? missing : error.message, error);
+    throw loadError(path, error.code === 'notFound' ? notFoundMessage : error.message, error);
   });
   return parseProfile(path, bytes);
 }

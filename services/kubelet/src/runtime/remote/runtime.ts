@@ -116,10 +116,10 @@ export class RemoteRuntime implements ContainerRuntime {
   }> {
     const { status, runtimeHandlers } = await this.#call(criMethods.status, {});
     this.#cgroupParent = await cgroupParentOf(this.#channel, callTimeoutMs).catch(rethrowAsRuntimeError);
-    const missing = (status?.conditions ?? []).filter(
+    const failedConditions = (status?.conditions ?? []).filter(
       ({ type, status }) => !status && requiredConditions.has(type),
     );
-    const problem = missing.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
+    const problem = failedConditions.map(({ type, message }) => `${type}: ${message}`).join('; ') || undefined;
     return { problem, handlers: runtimeHandlers };
   }
 

@@ -305,8 +305,8 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.deepEqual([out, err, await session.exited], ['hello green\n', 'bad\n', 7]);
       assert.equal(await pod.exec('ls', '/data'), 'here\n');
       assert.match(await pod.exec('env'), /^dotted\.name=kept$/m);
-      const missing = pod.talk(['nothing-of-this-name']).then(({ exited }) => exited);
-      await assert.rejects(missing, /executable file not found in \$PATH/);
+      const missingProgramExec = pod.talk(['nothing-of-this-name']).then(({ exited }) => exited);
+      await assert.rejects(missingProgramExec, /executable file not found in \$PATH/);
     },
   },
   {

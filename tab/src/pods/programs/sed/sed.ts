@@ -23,11 +23,11 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
   }
   const commands = parseSed(scripts.join('\n'), { isExtended: options.has('E') });
   const { files } = task.system;
-  const missing = options.positionals.filter(
+  const missingFiles = options.positionals.filter(
     (name) => name !== '-' && files.read(pathOf(task, name)) === undefined,
   );
-  for (const name of missing) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
-  const fileNames = options.positionals.length === 0 ? ['-'] : options.positionals.filter((name) => !missing.includes(name));
+  for (const name of missingFiles) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
+  const fileNames = options.positionals.length === 0 ? ['-'] : options.positionals.filter((name) => !missingFiles.includes(name));
   const edit = (inputs: readonly string[], write: (text: string) => void) =>
     new Editor({ commands, lines: readLines(task, inputs), write, isQuiet: options.has('n') }).run();
   if (options.has('i')) {
@@ -44,7 +44,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
   } else {
     await edit(fileNames, task.stdout);
   }
-  return missing.length > 0 ? missingFileCode : 0;
+  return missingFiles.length > 0 ? missingFileCode : 0;
 }
 
 async function* readLines(task: Task, fileNames: readonly string[]): AsyncGenerator<Line> {

@@ -113,7 +113,7 @@ function Header(props: {
               : `leader: ${leader}`}
           </span>
           <span
-            class={`badge number raft-quorum ${quorum.state === 'lost' ? 'badge-bad' : quorum.missing.length > 0 ? 'badge-warn' : ''}`}
+            class={`badge number raft-quorum ${quorum.state === 'lost' ? 'badge-bad' : quorum.missingVoters.length > 0 ? 'badge-warn' : ''}`}
           >
             {quorumText(quorum)}
           </span>

@@ -20,7 +20,7 @@ export interface TreeNode {
   readonly object: Owned;
   readonly children: readonly TreeNode[];
   /** True for a referenced owner that was not found. */
-  readonly missing: boolean;
+  readonly isMissing: boolean;
   /** Whether this is the object whose tree is shown. */
   readonly isSubject: boolean;
 }
@@ -45,7 +45,7 @@ export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNo
     }
   const withDependents = (object: Owned, visitedUids: ReadonlySet<string>): TreeNode => ({
     object,
-    missing: false,
+    isMissing: false,
     isSubject: object.uid === subject.uid,
     children:
       visitedUids.size >= depthMax
@@ -62,7 +62,7 @@ export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNo
       if (visitedUids.has(owner.uid)) return [node];
       const ownerObject = byUid.get(owner.uid);
       const object = ownerObject ?? { ...owner, namespace: node.object.namespace, owners: [] };
-      const parent: TreeNode = { object, missing: ownerObject === undefined, isSubject: false, children: [node] };
+      const parent: TreeNode = { object, isMissing: ownerObject === undefined, isSubject: false, children: [node] };
       return withOwners(parent, new Set([...visitedUids, owner.uid]));
     });
   };

@@ -74,21 +74,21 @@ function omitted(resources: readonly string[], reason: string): string[] {
 }
 
 function Branch({ node }: { readonly node: TreeNode }) {
-  const { object, children, missing, isSubject } = node;
+  const { object, children, isMissing, isSubject } = node;
   const kind = kindOfReference(kinds.value ?? [], object);
   const summary = 'summary' in object ? String(object.summary) : '';
   return (
     <li>
       <span class={`o-leaf${isSubject ? ' o-subject' : ''}`} aria-current={isSubject ? 'true' : undefined}>
         <span class="muted">{object.kind}</span>
-        {missing || kind === undefined ? (
+        {isMissing || kind === undefined ? (
           <span>{object.name}</span>
         ) : (
           <a href={objectLink(kind, kind.namespaced ? object.namespace : '', object.name, 'tree')}>
             {object.name}
           </a>
         )}
-        {missing ? <span class="badge badge-bad">missing</span> : null}
+        {isMissing ? <span class="badge badge-bad">missing</span> : null}
         {summary === '' ? null : <span class="o-faint">{summary}</span>}
       </span>
       {children.length === 0 ? null : (

@@ -63,7 +63,7 @@ export async function refusesPivotRoot(world: World): Promise<boolean> {
  * Returns the requirements of the namespace runtime that this machine does not meet, each with a solution.
  * For root, the checks assume the machine's network. For other users, they assume a user namespace.
  */
-export async function missingForNamespaces(world: World): Promise<string[]> {
+export async function findNamespaceRuntimeProblems(world: World): Promise<string[]> {
   const programs = await missingPrograms(world);
   return programs.length > 0 ? programs : unmetRequirements(world, ['this-user']);
 }

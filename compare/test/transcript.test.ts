@@ -64,9 +64,9 @@ t.test(
   async (t) => {
     const described = (...rows: string[]) => new Mask().output(rows.join('\n'));
     const cpu = 'Container   cpu       -    2    2      2    2';
-    const memory = 'Container   memory    1Mi  -    1Mi    -    -';
-    t.strictSame(described(memory, cpu), described(cpu, memory));
-    t.strictNotSame(described(memory, cpu), described(cpu.replace('2', '3'), memory));
+    const memoryRow = 'Container   memory    1Mi  -    1Mi    -    -';
+    t.strictSame(described(memoryRow, cpu), described(cpu, memoryRow));
+    t.strictNotSame(described(memoryRow, cpu), described(cpu.replace('2', '3'), memoryRow));
   },
 );
 

@@ -170,7 +170,7 @@ export function sizeRows(count: number): readonly Row[] {
     rounds: noisyRounds,
     measure: async (cluster) => ({ value: await measureRestartMs(cluster) }),
   };
-  const memory: Row = {
+  const memoryRow: Row = {
     name: `memory of a member with ${countLabel} keys`,
     unit: 'MiB',
     goal: 1,
@@ -190,7 +190,7 @@ export function sizeRows(count: number): readonly Row[] {
     rounds: 1,
     measure: (cluster) => puts.measure(cluster, { seconds: longPutSeconds }),
   };
-  return [restart, memory, snapshot, put];
+  return [restart, memoryRow, snapshot, put];
 }
 
 /** Waits until the cluster accepts a write: then it has recovered its data and elected a leader. */

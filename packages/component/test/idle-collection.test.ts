@@ -8,17 +8,17 @@ const mebibyte = 2 ** 20;
  * that it still needs.
  */
 function fakeProcess() {
-  const memory = { live: 20 * mebibyte, garbage: 10 * mebibyte, buffers: 0, cpuMs: 0, collections: 0 };
+  const usage = { live: 20 * mebibyte, garbage: 10 * mebibyte, buffers: 0, cpuMs: 0, collections: 0 };
   const check = idleCollector(
     async () => {
-      memory.collections += 1;
-      memory.garbage = 0;
-      memory.buffers = 0;
+      usage.collections += 1;
+      usage.garbage = 0;
+      usage.buffers = 0;
     },
     () => ({
-      bytes: memory.live + memory.garbage + memory.buffers,
-      bufferBytes: memory.buffers,
-      cpuMs: memory.cpuMs,
+      bytes: usage.live + usage.garbage + usage.buffers,
+      bufferBytes: usage.buffers,
+      cpuMs: usage.cpuMs,
     }),
   );
   /**
@@ -26,27 +26,27 @@ function fakeProcess() {
    * triggered. `work` is the CPU time and garbage added before each check.
    */
   const checks = async (count: number, work = { cpuMs: 0, garbage: 0 }) => {
-    const collectionsBefore = memory.collections;
+    const collectionsBefore = usage.collections;
     for (let index = 0; index < count; index += 1) {
-      memory.cpuMs += work.cpuMs;
-      memory.garbage += work.garbage;
+      usage.cpuMs += work.cpuMs;
+      usage.garbage += work.garbage;
       await check();
     }
-    return memory.collections - collectionsBefore;
+    return usage.collections - collectionsBefore;
   };
-  return { memory, checks };
+  return { usage, checks };
 }
 
 t.test('garbage is collected after a burst', async (t) => {
-  const { memory, checks } = fakeProcess();
+  const { usage, checks } = fakeProcess();
   t.equal(await checks(1), 0, 'no collection during the start');
   t.equal(await checks(1), 1, 'the garbage from startup is collected');
   t.equal(await checks(5), 0, 'once');
-  memory.garbage += mebibyte;
+  usage.garbage += mebibyte;
   t.equal(await checks(10), 0, '1 MiB of growth triggers no collection');
   t.equal(await checks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }), 0, 'a burst');
   t.equal(await checks(1), 1, 'one collection after the burst');
-  memory.buffers += 10 * mebibyte;
+  usage.buffers += 10 * mebibyte;
   t.equal(await checks(1), 1, 'large buffer growth triggers a collection at the next check');
 });
 
@@ -57,11 +57,11 @@ t.test('the garbage of small, steady work is collected once a minute', async (t)
 });
 
 t.test('memory that is released without any growth is collected within four minutes', async (t) => {
-  const { memory, checks } = fakeProcess();
-  memory.live += 100 * mebibyte;
+  const { usage, checks } = fakeProcess();
+  usage.live += 100 * mebibyte;
   await checks(2);
-  memory.live -= 100 * mebibyte;
-  memory.garbage += 100 * mebibyte;
+  usage.live -= 100 * mebibyte;
+  usage.garbage += 100 * mebibyte;
   t.equal(await checks(16), 1);
   t.equal(await checks(160), 10);
 });

@@ -68,7 +68,7 @@ export const closeFrom = (plan: Plan, firstDescriptor: number) => plan.attempt('
  * (mount_namespaces(7)).
  */
 export function restrictMount(plan: Plan, path: string, flags: number): void {
-  const statfs = plan.memory(new Uint8Array(120));
+  const statfs = plan.allocate(new Uint8Array(120));
   plan.call(`statfs ${path}`, 'statfs', path, statfs);
   // `f_flags` is at offset 80. Its ST_* bits for these four flags equal the MS_* bits of mount(2).
   const retained = plan.compute(
@@ -125,7 +125,7 @@ export function pivotRoot(plan: Plan): void {
  */
 export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const bytesMax = 2_048;
-  const buffer = plan.memory(new Uint8Array(bytesMax));
+  const buffer = plan.allocate(new Uint8Array(bytesMax));
   const proc = open(plan, '/proc', O.PATH);
   const folder = plan.call('find the process', 'openat', proc, plan.decimal(pid).text, O.PATH | O.CLOEXEC);
   const stat = plan.call('find the process', 'openat', folder, 'stat', O.CLOEXEC);

@@ -74,7 +74,7 @@ export class Plan {
   }
 
   /** Adds memory with this content, and returns its address. */
-  memory(content: Uint8Array): number {
+  allocate(content: Uint8Array): number {
     const address = base + this.#dataBytes;
     const padded = new Uint8Array(Math.ceil(content.length / 8) * 8);
     padded.set(content);
@@ -86,7 +86,7 @@ export class Plan {
   /** Adds a structure of 64-bit fields, and returns its address. */
   allocateWords(...fields: readonly (number | string)[]): number {
     const values = fields.map((field) => (typeof field === 'string' ? this.#allocateString(field) : field));
-    return this.memory(new Uint8Array(BigInt64Array.from(values, BigInt).buffer));
+    return this.allocate(new Uint8Array(BigInt64Array.from(values, BigInt).buffer));
   }
 
   variable(initial: number | string = 0): Variable {
@@ -237,6 +237,6 @@ export class Plan {
     // The text is not shown, because it may be a secret.
     if (text.includes('\0'))
       throw new InvalidBundleError('an argument, a variable or a path contains a zero byte');
-    return this.memory(Buffer.from(`${text}\0`));
+    return this.allocate(Buffer.from(`${text}\0`));
   }
 }

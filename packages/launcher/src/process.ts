@@ -37,7 +37,7 @@ export function becomeProcess(
   // no_new_privs, the filter is set last, so that the profile need not allow the setup calls.
   if (seccomp !== undefined && !noNewPrivileges) setSeccompFilter(plan, seccomp);
   plan.call('keep capabilities', 'prctl', PR.SET_KEEPCAPS, 1);
-  const groups = plan.memory(new Uint8Array(Uint32Array.from(user.additionalGids).buffer));
+  const groups = plan.allocate(new Uint8Array(Uint32Array.from(user.additionalGids).buffer));
   const setgroupsResult = plan.attempt('setgroups', user.additionalGids.length, groups);
   // A user namespace with a single id forbids setgroups.
   if (user.additionalGids.length > 0) plan.check('setgroups', setgroupsResult);
@@ -70,7 +70,7 @@ export function setCapabilities(
     maskWord(sets.permitted, firstBit),
     0,
   ]);
-  const address = plan.memory(new Uint8Array(Uint32Array.from(data).buffer));
+  const address = plan.allocate(new Uint8Array(Uint32Array.from(data).buffer));
   plan.call('set capabilities', 'capset', plan.allocateWords(version3), address);
 }
 
@@ -83,7 +83,7 @@ function setSeccompFilter(plan: Plan, profile: SeccompProfile): void {
     flags |= flag;
   }
   const filter = compileProfile(profile, architectures[plan.architecture]);
-  const program = plan.allocateWords(filter.length / 8, plan.memory(filter));
+  const program = plan.allocateWords(filter.length / 8, plan.allocate(filter));
   plan.call('set the seccomp filter', 'seccomp', setModeFilter, flags, program);
 }
 

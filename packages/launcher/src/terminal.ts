@@ -14,7 +14,7 @@ const copyBytes = 4_096;
 const addressBytes = 2 + monitorFiles.console.length;
 
 const unixSocket = (plan: Plan) => plan.call('socket', 'socket', 1, 1 | O.CLOEXEC);
-const socketAddress = (plan: Plan) => plan.memory(Buffer.from(`\x01\0${monitorFiles.console}`));
+const socketAddress = (plan: Plan) => plan.allocate(Buffer.from(`\x01\0${monitorFiles.console}`));
 
 /**
  * Returns a `struct msghdr` that carries the terminal's path and one descriptor (SCM_RIGHTS), and the
@@ -66,7 +66,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   // Do not block: the runtime has exited, so it has either connected already or never will.
   plan.attempt('fcntl', listener, setFlags, O.NONBLOCK);
   const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
-  const iovec = plan.allocateWords(plan.memory(new Uint8Array(copyBytes)), copyBytes);
+  const iovec = plan.allocateWords(plan.allocate(new Uint8Array(copyBytes)), copyBytes);
   plan.set({ address: message.header + 16 }, iovec);
   plan.call('receive the terminal', 'recvmsg', socket, message.header);
   const master = plan.compute('and', message.descriptor, 0xffffffff);
@@ -77,7 +77,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, fifoMode);
   const sizes = open(plan, monitorFiles.resize, O.RDWR);
 
-  const buffer = plan.memory(new Uint8Array(copyBytes));
+  const buffer = plan.allocate(new Uint8Array(copyBytes));
   const copy = (from: Value, to: Value, leave: () => void) => {
     const bytes = plan.attempt('read', from, buffer, copyBytes);
     plan.when(

@@ -68,11 +68,11 @@ const actionSubresources = ['binding', 'eviction', 'token'];
  * request.
  */
 export function createHandler(dependencies: HandlerDependencies): ApiHandler {
-  const memory = new BodyMemory();
+  const bodyMemory = new BodyMemory();
   return async (received) => {
     const state = begin(dependencies, received);
     const { info } = state;
-    const share = memory.share();
+    const share = bodyMemory.share();
     let call = received;
     try {
       // 1. Determine the user and the priority level.

@@ -86,15 +86,15 @@ t.test('memory limits count the private memory of a container', async (t) => {
   // Allocates memory by storing a large string in a shell variable.
   const allocateScript = (megabytes: number) =>
     `x=$(head -c ${megabytes}000000 /dev/zero | tr '\\0' a); echo grown; sleep 60`;
-  const memory = (amount: string) => ({ resources: { limits: { memory: amount } } });
+  const withMemoryLimit = (amount: string) => ({ resources: { limits: { memory: amount } } });
   const never = { restartPolicy: 'Never' };
-  api.putPod(shellPod('greedy', allocateScript(16), never, memory('10Mi')));
-  api.putPod(shellPod('modest', allocateScript(2), never, memory('10Mi')));
+  api.putPod(shellPod('greedy', allocateScript(16), never, withMemoryLimit('10Mi')));
+  api.putPod(shellPod('modest', allocateScript(2), never, withMemoryLimit('10Mi')));
   api.putPod(shellPod('free', allocateScript(16), never));
   // Like a server with preforked workers: each worker inherits the string, but the memory pages are shared.
   const workers = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
   api.putPod(
-    shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), never, memory('100Mi')),
+    shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), never, withMemoryLimit('100Mi')),
   );
   const runningStateGetter = (name: string) => () => main(api.pod(name))?.state?.running;
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, runningStateGetter(name));

@@ -39,8 +39,8 @@ export function relayRequest(messages: Uint8Array, namespacePath: string): Uint8
 /** Returns the relay's program, as a plan of system calls for the launcher executable. */
 export function relayPlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
-  const header = plan.memory(new Uint8Array(headerBytes));
-  const buffer = plan.memory(new Uint8Array(bufferBytes));
+  const header = plan.allocate(new Uint8Array(headerBytes));
+  const buffer = plan.allocate(new Uint8Array(bufferBytes));
   const endMessage = plan.allocateWords(endBytes + relayEndType * 2 ** 32, 0, 0);
   const requestBytes = { address: header };
   const status = { address: endMessage + 16 };

@@ -174,20 +174,20 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const etcd = await startEtcd();
   const real = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });
-  const memory = openMemoryStore(world);
+  const memoryStore = openMemoryStore(world);
   t.teardown(async () => {
-    await Promise.all([real.close(), memory.close()]);
+    await Promise.all([real.close(), memoryStore.close()]);
     await etcd.stop();
   });
-  for (const store of [real, memory]) await store.leaseGrant({ id: lease, ttl: 600 });
+  for (const store of [real, memoryStore]) await store.leaseGrant({ id: lease, ttl: 600 });
   for (const seed of seeds) {
-    const initialRevision = (await memory.status()).header.revision;
+    const initialRevision = (await memoryStore.status()).header.revision;
     const prefix = `/${seed}/`;
     const generator = new RequestGenerator(createSimulation({ seed }).random, prefix);
     const runOnBoth = (operation: (store: Store) => Promise<unknown>) =>
-      Promise.all([outcome(operation(memory)), outcome(operation(real))]);
+      Promise.all([outcome(operation(memoryStore)), outcome(operation(real))]);
     for (let step = 0; step < stepsPerSeed; step += 1) {
-      generator.revision = (await memory.status()).header.revision;
+      generator.revision = (await memoryStore.status()).header.revision;
       const request = generator.yes(4) ? generator.rangeRequest() : generator.txn();
       const [memoryResult, etcdResult] = await runOnBoth((store) =>
         'compare' in request ? store.txn(request) : store.range(request),
@@ -200,32 +200,32 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       // Old versions of etcd report no progress to watches with filters, so the last event must
       // be one that passes the filter.
       const key = toBytes(`${prefix}z`);
-      for (const store of [real, memory]) {
+      for (const store of [real, memoryStore]) {
         await store.txn({ compare: [], success: [{ type: 'put', key, value: key }], failure: [] });
         if (filters[0] !== 'noPut') continue;
         await store.txn({ compare: [], success: [{ type: 'deleteRange', key }], failure: [] });
       }
-      const through = (await memory.status()).header.revision;
+      const through = (await memoryStore.status()).header.revision;
       const range = { key: toBytes(prefix), rangeEnd: prefixEnd(toBytes(prefix)) };
       const request = { ...range, startRevision: initialRevision + 1, prevKv: true, filters };
       const [memoryResult, etcdResult] = await runOnBoth((store) => eventsOf(store, request, through));
       t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
     }
-    const through = (await memory.status()).header.revision;
+    const through = (await memoryStore.status()).header.revision;
     for (const revision of [through - 20, through - 30, through - 20, through + 100]) {
       const [memoryResult, etcdResult] = await runOnBoth((store) => store.compact(revision));
       t.equal(memoryResult, etcdResult, `seed ${seed}: compaction`);
     }
     const attached = async (store: Store) =>
       (await store.leaseTimeToLive(lease, { keys: true })).keys.map(String).sort();
-    t.strictSame(await attached(memory), await attached(real), `seed ${seed}: keys of the lease`);
+    t.strictSame(await attached(memoryStore), await attached(real), `seed ${seed}: keys of the lease`);
   }
   const revokeAndList = async (store: Store) => {
     await store.leaseRevoke(lease);
     return store.range({ key: toBytes('/'), rangeEnd: prefixEnd(toBytes('/')) });
   };
   t.equal(
-    await outcome(revokeAndList(memory)),
+    await outcome(revokeAndList(memoryStore)),
     await outcome(revokeAndList(real)),
     'the state after a revocation',
   );

@@ -81,10 +81,10 @@ function openStore(backend: Backend, openAgain: () => TestStore, remove: () => v
   };
 }
 
-const memory: BackendKind = {
+const memoryKind: BackendKind = {
   name: 'memory',
   isDurable: false,
-  open: () => openStore(new MemoryBackend(), memory.open, () => undefined),
+  open: () => openStore(new MemoryBackend(), memoryKind.open, () => undefined),
 };
 
 export function openLmdb(directory: string, remove: () => void): TestStore {
@@ -106,7 +106,7 @@ const lmdb: BackendKind = {
   },
 };
 
-export const kinds: readonly BackendKind[] = [memory, lmdb];
+export const kinds: readonly BackendKind[] = [memoryKind, lmdb];
 
 export function txnRequest(...success: readonly Operation[]): TxnRequest {
   return { compare: [], success, failure: [] };

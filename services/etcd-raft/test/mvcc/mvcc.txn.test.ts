@@ -3,8 +3,8 @@ import t from 'tap';
 import { validateTxn } from '../../src/mvcc/txn.js';
 import { bytes, everything, kinds, put, remove, txnRequest, text } from './mvcc-stores.js';
 
-const [memory] = kinds;
-if (memory === undefined) throw new Error('there is no backend in memory');
+const [memoryBackend] = kinds;
+if (memoryBackend === undefined) throw new Error('there is no backend in memory');
 
 const nested = (...success: readonly Operation[]): Operation => ({ type: 'txn', ...txnRequest(...success) });
 const withFailureBranch = (...failure: readonly Operation[]): TxnRequest => ({
@@ -58,7 +58,7 @@ t.test("invalid arguments get etcd's error messages", async (t) => {
 });
 
 t.test('refused requests change nothing, not even the revision', async (t) => {
-  const { store, leases, dispose } = memory.open();
+  const { store, leases, dispose } = memoryBackend.open();
   // The third argument is a lease id. Only leases 1 to 9 exist in the test store.
   store.txn(txnRequest(put('a', '1', 3n)), undefined);
   const invalidTxns: readonly (readonly [TxnRequest, string])[] = [
@@ -83,7 +83,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
 });
 
 t.test('nested comparisons see the state before the transaction; reads see its writes', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   const exists = { key: bytes('a'), target: 'version', result: 'greater', number: 0 } as const;
   const result = store.txn(
     txnRequest(
@@ -104,7 +104,7 @@ t.test('nested comparisons see the state before the transaction; reads see its w
 });
 
 t.test('one transaction can delete all keys and put them again, in one revision', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   store.txn(txnRequest(put('a', '1'), put('b', '1')), undefined);
   const result = store.txn(txnRequest(remove('\0', '\0'), put('b', '2')), undefined);
   t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });

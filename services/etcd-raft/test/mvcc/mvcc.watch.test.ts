@@ -10,8 +10,8 @@ import { bytes, everything, kinds, nextTurn, put, remove, txnRequest, text } fro
 
 fc.configureGlobal({ seed: 1 });
 
-const [memory] = kinds;
-if (memory === undefined) throw new Error('there is no backend in memory');
+const [memoryBackend] = kinds;
+if (memoryBackend === undefined) throw new Error('there is no backend in memory');
 
 type Response = Parameters<WatchSink['deliver']>[0];
 
@@ -139,7 +139,7 @@ function storeStep(store: MvccStore, model: Model, action: Step, index: number):
 
 t.test('each watch gets its events once and in order, however its reader pauses and resumes', async (t) => {
   const property = fc.asyncProperty(fc.array(watchStep, { minLength: 20, maxLength: 80 }), async (steps) => {
-    const { store, dispose } = memory.open();
+    const { store, dispose } = memoryBackend.open();
     const model = new Model();
     const watches: TestWatch[] = [];
     for (const [index, action] of steps.entries()) {
@@ -228,7 +228,7 @@ for (const kind of kinds)
   });
 
 t.test('watches with identical filters share response objects', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   const readers = [new Reader(), new Reader()];
   for (const reader of readers) store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b') }, reader);
   const prevKvReader = new Reader();
@@ -243,7 +243,7 @@ t.test('watches with identical filters share response objects', async (t) => {
 });
 
 t.test('a large revision is sent in fragments if allowed, and resumes between them', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   const whole = new Reader();
   const fragmentReader = new Reader();
   store.hub.watch(everything, whole);
@@ -275,7 +275,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
 });
 
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   for (let i = 1; i <= 9; i += 1)
     store.txn(txnRequest(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
   store.compact(6);
@@ -293,7 +293,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
 });
 
 t.test('a paused watch whose history is compacted is cancelled, and skips no events', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);
   reader.room = 0;
@@ -312,7 +312,7 @@ t.test('a paused watch whose history is compacted is cancelled, and skips no eve
 t.test(
   'progress is sent on request once the watch has caught up, and to idle watches at each tick',
   async (t) => {
-    const { store, dispose } = memory.open();
+    const { store, dispose } = memoryBackend.open();
     const [requesting, idle, busy] = [new Reader(), new Reader(), new Reader()];
     const watch = store.hub.watch({ key: bytes('a') }, requesting);
     store.hub.watch({ key: bytes('b'), progressNotify: true }, idle);
@@ -346,7 +346,7 @@ t.test(
 );
 
 t.test('a watch from a future revision gets no earlier events', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
   const { header } = store.hub.watch({ ...everything, startRevision: 4 }, reader);
   t.equal(header.revision, 1);
@@ -361,7 +361,7 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
 });
 
 t.test('cancelled watches get no further events; closing the store cancels all watches', async (t) => {
-  const { store, dispose } = memory.open();
+  const { store, dispose } = memoryBackend.open();
   const [gone, active] = [new Reader(), new Reader()];
   store.hub.watch(everything, gone).cancel();
   store.hub.watch(everything, active);
@@ -373,8 +373,8 @@ t.test('cancelled watches get no further events; closing the store cancels all w
 });
 
 t.test('watches continue after a restored snapshot', async (t) => {
-  const ahead = memory.open();
-  const { store, dispose } = memory.open();
+  const ahead = memoryBackend.open();
+  const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);
   for (const replica of [ahead.store, store]) {

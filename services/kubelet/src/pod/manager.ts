@@ -22,7 +22,7 @@ import { linuxSandbox } from './containers/linux-config.js';
 import { roundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
 import { notEnforcedReason } from './containers/unsupported.js';
-import { isTerminal, type MountedVolumes, type PodMemory, reportedContainers } from './memory.js';
+import { isTerminal, type MountedVolumes, type PodSyncState, reportedContainers } from './memory.js';
 import { planPod } from './plan.js';
 import { followTrace } from './pod-spans.js';
 import type { PodDns } from './sources/dns.js';
@@ -84,7 +84,7 @@ export interface PodManagerOptions
  */
 export class PodManager {
   readonly #options: PodManagerOptions;
-  readonly #memory = new Map<string, PodMemory>();
+  readonly #podStates = new Map<string, PodSyncState>();
   readonly #tokens: ServiceAccountTokens;
   readonly #objectCache: ObjectCache;
   readonly #allocations: Allocations;
@@ -110,7 +110,7 @@ export class PodManager {
       pendingOperations: this.#operations,
       stopper: this.#stopper,
       reporter: this.#reporter,
-      sources: (pod, memory, sandbox) => this.#sources(pod, memory, sandbox),
+      sources: (pod, podState, sandbox) => this.#sources(pod, podState, sandbox),
     });
   }
 
@@ -133,46 +133,46 @@ export class PodManager {
       if (sandbox.uid !== pod?.metadata.uid) await this.#removeSandbox(sandbox);
     await csi?.tearDown(key, pod?.metadata.uid);
     if (pod?.metadata.uid === undefined) return undefined;
-    const memory = this.#memoryOf(pod);
-    followTrace(memory, context.trace, pod, this.#options.world.clock.monotonicMs());
+    const podState = this.#stateOf(pod);
+    followTrace(podState, context.trace, pod, this.#options.world.clock.monotonicMs());
     const sandbox = sandboxes.find(({ uid }) => uid === pod.metadata.uid);
-    if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, memory, sandbox);
-    if (isTerminal(pod, memory)) {
+    if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, podState, sandbox);
+    if (isTerminal(pod, podState)) {
       this.#allocations.release(pod.metadata.uid);
-      if (sandbox !== undefined && memory.mounted !== undefined && memory.failure === undefined)
-        await this.#finishContainers({ pod, memory, sandbox, volumes: memory.mounted.directories });
-      memory.mounted = undefined;
+      if (sandbox !== undefined && podState.mounted !== undefined && podState.failure === undefined)
+        await this.#finishContainers({ pod, podState, sandbox, volumes: podState.mounted.directories });
+      podState.mounted = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
       if (hasDisk(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
       await csi?.tearDown(key);
       return undefined;
     }
     const leftMs = activeMsLeft(pod, this.#options.world.clock.nowMs());
-    if (sandbox === undefined) await this.#admission.admit(pod, memory);
-    if (memory.failure?.graceMs !== undefined)
-      return this.#fail(pod, memory, sandbox, Math.min(memory.failure.graceMs, graceMsOf(pod)));
-    if (leftMs <= 0 && sandbox !== undefined) return this.#expire(pod, memory, sandbox);
-    const syncResult = await this.#syncPod(this.#allocations.take(pod), memory, sandbox);
+    if (sandbox === undefined) await this.#admission.admit(pod, podState);
+    if (podState.failure?.graceMs !== undefined)
+      return this.#fail(pod, podState, sandbox, Math.min(podState.failure.graceMs, graceMsOf(pod)));
+    if (leftMs <= 0 && sandbox !== undefined) return this.#expire(pod, podState, sandbox);
+    const syncResult = await this.#syncPod(this.#allocations.take(pod), podState, sandbox);
     if (leftMs === Number.POSITIVE_INFINITY) return syncResult;
     return { requeueAfterMs: Math.max(1, Math.min(leftMs, syncResult?.requeueAfterMs ?? leftMs)) };
   }
 
   /** Whether a change of the pod needs a reconciliation. */
   concerns(pod: Pod, oldPod: Pod | undefined): boolean {
-    return !isOwnWrite(pod, oldPod, this.#memory.get(pod.metadata.uid ?? '')?.writtenVersion);
+    return !isOwnWrite(pod, oldPod, this.#podStates.get(pod.metadata.uid ?? '')?.writtenVersion);
   }
 
   /** Returns why a container is not running, for clients that request its log. */
   waitingOf(uid: string, container: string): string | undefined {
-    return this.#memory.get(uid)?.containers.get(container)?.waiting?.reason;
+    return this.#podStates.get(uid)?.containers.get(container)?.waiting?.reason;
   }
 
   /** Handles the expiry of activeDeadlineSeconds: stops all containers and fails the pod. */
-  async #expire(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<undefined> {
+  async #expire(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<undefined> {
     const message = 'Pod was active on the node longer than the specified deadline';
-    if (memory.failure === undefined) this.#event(pod, 'Normal', 'DeadlineExceeded', message);
-    memory.failure = { reason: 'DeadlineExceeded', message };
-    return this.#fail(pod, memory, sandbox, graceMsOf(pod));
+    if (podState.failure === undefined) this.#event(pod, 'Normal', 'DeadlineExceeded', message);
+    podState.failure = { reason: 'DeadlineExceeded', message };
+    return this.#fail(pod, podState, sandbox, graceMsOf(pod));
   }
 
   /**
@@ -191,35 +191,35 @@ export class PodManager {
     this.#markFailed(pod, { reason: 'Terminated', message: shutdownMessages.terminated, graceMs });
   }
 
-  #markFailed(pod: Pod, failure: NonNullable<PodMemory['failure']>): void {
-    const memory = this.#memoryOf(pod);
-    if (memory.failure !== undefined) return;
-    memory.failure = failure;
+  #markFailed(pod: Pod, failure: NonNullable<PodSyncState['failure']>): void {
+    const podState = this.#stateOf(pod);
+    if (podState.failure !== undefined) return;
+    podState.failure = failure;
     if (failure.reason === 'Evicted') this.#event(pod, 'Warning', 'Evicted', failure.message);
     this.#options.queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`);
   }
 
   async #fail(
     pod: Pod,
-    memory: PodMemory,
+    podState: PodSyncState,
     sandbox: PodSandbox | undefined,
     graceMs: number,
   ): Promise<undefined> {
     if (sandbox !== undefined) await this.#stopper.stopAll(pod, sandbox, graceMs);
-    await this.#reporter.report(pod, memory, sandbox);
+    await this.#reporter.report(pod, podState, sandbox);
     return undefined;
   }
 
-  #memoryOf(pod: Pod): PodMemory {
+  #stateOf(pod: Pod): PodSyncState {
     const { uid = '' } = pod.metadata;
-    const existingState = this.#memory.get(uid);
+    const existingState = this.#podStates.get(uid);
     if (existingState !== undefined) return existingState;
     const knownSinceMs = this.#options.world.clock.monotonicMs();
     const restartsProbes = hasFeature(this.#options.world, 'ChangeContainerStatusOnKubeletRestart');
     const containers = restartsProbes ? new Map() : reportedContainers(pod);
-    const memory: PodMemory = { knownSinceMs, containers, messages: new Map() };
-    this.#memory.set(uid, memory);
-    return memory;
+    const podState: PodSyncState = { knownSinceMs, containers, messages: new Map() };
+    this.#podStates.set(uid, podState);
+    return podState;
   }
 
   async #removeSandbox(sandbox: PodSandbox): Promise<void> {
@@ -239,14 +239,14 @@ export class PodManager {
     this.#tokens.forget(uid);
     this.#options.certificates?.forget(uid);
     this.#allocations.release(uid);
-    this.#memory.get(uid)?.slowWrite?.cancel.abort();
-    this.#memory.delete(uid);
+    this.#podStates.get(uid)?.slowWrite?.cancel.abort();
+    this.#podStates.delete(uid);
   }
 
-  #sources(pod: Pod, memory: PodMemory, sandbox: PodSandbox): EnvSources {
+  #sources(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): EnvSources {
     const { world, readSimulatedVolume: readVolumeFile = readVolumeText } = this.#options;
-    memory.sources ??= new LastKnownSources(world.timers);
-    const { knownSinceMs, mounted, sources: lastKnown } = memory;
+    podState.sources ??= new LastKnownSources(world.timers);
+    const { knownSinceMs, mounted, sources: lastKnown } = podState;
     const volumeText = async (volume: string, path: string) => {
       const directory = mounted?.directories.get(volume);
       return directory === undefined ? undefined : readVolumeFile(directory, path);
@@ -264,7 +264,7 @@ export class PodManager {
    */
   async #syncPod(
     pod: Pod,
-    memory: PodMemory,
+    podState: PodSyncState,
     existingSandbox: PodSandbox | undefined,
   ): Promise<{ requeueAfterMs: number } | undefined> {
     const { runtime } = this.#options;
@@ -274,14 +274,14 @@ export class PodManager {
       prefetchVolumeSources(withUsedVolumes(pod), {
         objects: this.#objectCache,
         tokens: this.#tokens,
-        ...memory,
+        ...podState,
       });
     try {
       const hostNetwork = pod.spec?.hostNetwork === true;
       const { annotations = {} } = pod.metadata;
-      memory.dns ??= await this.#dnsOf(pod);
-      const linux = linuxSandbox(pod, memory.dns);
-      const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objectCache, memory.knownSinceMs);
+      podState.dns ??= await this.#dnsOf(pod);
+      const linux = linuxSandbox(pod, podState.dns);
+      const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objectCache, podState.knownSinceMs);
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
       const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
       sandbox = await this.#operations.run(() => runtime.RunPodSandbox(config));
@@ -292,15 +292,15 @@ export class PodManager {
     }
     let volumes: MountedVolumes;
     try {
-      volumes = await this.#operations.run(() => this.#ensureMounted(withUsedVolumes(pod), memory, sandbox));
+      volumes = await this.#operations.run(() => this.#ensureMounted(withUsedVolumes(pod), podState, sandbox));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       if (!(error instanceof VolumePending)) this.#event(pod, 'Warning', 'FailedMount', error.message);
-      await this.#reporter.report(pod, memory, sandbox);
+      await this.#reporter.report(pod, podState, sandbox);
       return { requeueAfterMs: unmetRetryMs };
     }
-    const waitMs = await this.#syncContainers({ pod, memory, sandbox, volumes: volumes.directories });
-    const reportMs = await this.#reporter.reportWithoutBlocking(pod, memory, sandbox);
+    const waitMs = await this.#syncContainers({ pod, podState, sandbox, volumes: volumes.directories });
+    const reportMs = await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
     const refreshMs = Math.max(0, volumes.dueMs - this.#options.world.clock.monotonicMs());
     const requeueAfterMs = Math.min(waitMs, refreshMs, reportMs);
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
@@ -314,10 +314,10 @@ export class PodManager {
 
   /** Performs the plan for the pod's containers. Returns the delay until the next check. */
   async #syncContainers(prepared: PreparedPod): Promise<number> {
-    const { pod, memory, sandbox } = prepared;
+    const { pod, podState, sandbox } = prepared;
     const runs = await this.#enterRound(prepared);
     let waitMs = Number.POSITIVE_INFINITY;
-    for (const action of planPod(pod, viewsOf(pod, memory, runs), sandbox.attempt))
+    for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
       if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
       else waitMs = Math.min(waitMs, await this.#containers.perform(prepared, action));
     return waitMs;
@@ -325,9 +325,9 @@ export class PodManager {
 
   /** Handles exits between the last plan and the status write that made the pod terminal. */
   async #finishContainers(prepared: PreparedPod): Promise<void> {
-    const { pod, memory, sandbox } = prepared;
+    const { pod, podState, sandbox } = prepared;
     const runs = await listRuns(this.#options.runtime, sandbox);
-    for (const action of planPod(pod, viewsOf(pod, memory, runs), sandbox.attempt))
+    for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
       if (action.do === 'finish') await this.#containers.perform(prepared, action);
   }
 
@@ -335,30 +335,30 @@ export class PodManager {
    * Kills all containers if a RestartAllContainers rule has matched (see restart-all.ts). Returns the
    * resulting container statuses.
    */
-  async #enterRound({ pod, memory, sandbox }: PreparedPod): Promise<Runs> {
+  async #enterRound({ pod, podState, sandbox }: PreparedPod): Promise<Runs> {
     const runs = await listRuns(this.#options.runtime, sandbox);
-    const { roundNumber, outdated, isNew } = roundOf(pod, memory, runs);
-    const isAnnounced = memory.round === roundNumber;
-    memory.round = roundNumber;
+    const { roundNumber, outdated, isNew } = roundOf(pod, podState, runs);
+    const isAnnounced = podState.round === roundNumber;
+    podState.round = roundNumber;
     if (!isNew) return runs;
     for (const run of outdated.filter(({ state }) => state === 'CONTAINER_RUNNING')) {
       this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name} to restart all containers`);
       await this.#stopper.stop(pod, run, sandbox, 0);
     }
-    if (!isAnnounced) await this.#reporter.reportWithoutBlocking(pod, memory, sandbox);
+    if (!isAnnounced) await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
     return listRuns(this.#options.runtime, sandbox);
   }
 
-  async #ensureMounted(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<MountedVolumes> {
+  async #ensureMounted(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<MountedVolumes> {
     const { world, localVolumeDirectory, csi, simulatedVolumes } = this.#options;
     const { labels, annotations } = pod.metadata;
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
-    const previousMounts = memory.mounted;
+    const previousMounts = podState.mounted;
     const isCurrent = previousMounts?.inputs === inputs && world.clock.monotonicMs() < previousMounts.dueMs;
     // A pod that was killed because its disk was detached must not start again without the disk.
     if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return previousMounts;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
-    const sources = this.#sources(pod, memory, sandbox);
+    const sources = this.#sources(pod, podState, sandbox);
     const warn = (message: string) => {
       if (previousMounts === undefined) this.#event(pod, 'Warning', notEnforcedReason, message);
     };
@@ -369,8 +369,8 @@ export class PodManager {
     // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
     const renewMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, renewMs);
-    memory.mounted = { directories, dueMs, inputs };
-    return memory.mounted;
+    podState.mounted = { directories, dueMs, inputs };
+    return podState.mounted;
   }
 
   /**
@@ -378,7 +378,7 @@ export class PodManager {
    * just started has no record of their mounts.
    */
   async #isInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
-    for (const { mounted } of this.#memory.values())
+    for (const { mounted } of this.#podStates.values())
       if ([...(mounted?.directories.values() ?? [])].includes(path)) return true;
     const runs = await this.#options.runtime.ListContainers(sandbox.id);
     return runs.some(({ state }) => state === 'CONTAINER_RUNNING');
@@ -388,7 +388,7 @@ export class PodManager {
    * Stops the containers (SIGTERM, grace period, SIGKILL), reports the last
    * status, then deletes the Pod object.
    */
-  async #terminate(pod: Pod, memory: PodMemory, sandbox: PodSandbox | undefined): Promise<undefined> {
+  async #terminate(pod: Pod, podState: PodSyncState, sandbox: PodSandbox | undefined): Promise<undefined> {
     const { runtime, client } = this.#options;
     const { namespace, name, uid } = pod.metadata;
     if (sandbox !== undefined) {
@@ -396,10 +396,10 @@ export class PodManager {
         (run) => run.state === 'CONTAINER_RUNNING',
       );
       for (const run of runningContainers)
-        if (memory.ending !== true) this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
-      memory.ending = true;
+        if (podState.ending !== true) this.#event(pod, 'Normal', 'Killing', `Stopping container ${run.name}`);
+      podState.ending = true;
       await this.#stopper.stopAll(pod, sandbox);
-      await this.#reporter.report(pod, memory, sandbox);
+      await this.#reporter.report(pod, podState, sandbox);
     }
     await this.#options.csi?.tearDown(`${namespace}/${name}`);
     try {
@@ -408,7 +408,7 @@ export class PodManager {
         .delete(
           { namespace, name },
           { gracePeriodSeconds: 0, preconditions: { uid } },
-          { trace: memory.trace },
+          { trace: podState.trace },
         );
     } catch (error) {
       if (!isNotFound(error)) throw error;
@@ -423,7 +423,7 @@ export class PodManager {
     const containerField = containerFields.find((key) => pod.spec?.[key]?.some(({ name }) => name === container?.name));
     const fieldPath =
       container === undefined ? {} : { fieldPath: `spec.${containerField ?? 'containers'}{${container.name}}` };
-    const { trace } = this.#memory.get(pod.metadata.uid ?? '') ?? {};
+    const { trace } = this.#podStates.get(pod.metadata.uid ?? '') ?? {};
     this.#options.events.record(pod, { type, reason, message, trace, ...fieldPath });
   }
 }

@@ -8,11 +8,11 @@ import type { LastKnownSources } from './sources/last-known.js';
 import { containersOf, isStaticPod } from './spec.js';
 
 /** State that the kubelet keeps about a pod between reconciliations. It is lost when the kubelet restarts. */
-export interface PodMemory extends PodTrace {
+export interface PodSyncState extends PodTrace {
   /** Monotonic time when the kubelet first saw the pod. */
   readonly knownSinceMs: number;
   mounted?: MountedVolumes | undefined;
-  readonly containers: Map<string, ContainerMemory>;
+  readonly containers: Map<string, ContainerSyncState>;
   /** Termination messages of exited runs, by container id. */
   readonly messages: Map<string, string>;
   sources?: LastKnownSources;
@@ -68,7 +68,7 @@ export interface RunningPull {
 }
 
 /** In-memory state of one container. A run is one execution of the container, from its start to its exit. */
-export interface ContainerMemory {
+export interface ContainerSyncState {
   waiting?: { readonly reason: string; readonly message?: string } | undefined;
   /** The latest failed pull. The next attempt waits for its back-off, however often the pod is reconciled. */
   pullFailed?: { readonly atMs: number; readonly message: string };
@@ -106,18 +106,18 @@ export interface ContainerMemory {
  * Whether the pod has terminated permanently. Exception: a static pod that terminated because its node shut
  * down runs again when the kubelet restarts.
  */
-export function isTerminal({ status, metadata }: Pod, memory: PodMemory): boolean {
+export function isTerminal({ status, metadata }: Pod, podState: PodSyncState): boolean {
   const { phase, reason } = status ?? {};
   if (phase !== 'Succeeded' && phase !== 'Failed') return false;
-  return !(isStaticPod({ metadata }) && reason === 'Terminated' && memory.failure === undefined);
+  return !(isStaticPod({ metadata }) && reason === 'Terminated' && podState.failure === undefined);
 }
 
 /** Restores probe results from the pod's status, so that ready pods stay ready across a kubelet restart. */
-export function reportedContainers(pod: Pod): Map<string, ContainerMemory> {
+export function reportedContainers(pod: Pod): Map<string, ContainerSyncState> {
   const { initContainerStatuses = [], containerStatuses = [], conditions = [] } = pod.status ?? {};
   // A pod whose node was lost has to pass its readiness probes again.
   const isPodReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
-  const states = new Map<string, ContainerMemory>();
+  const states = new Map<string, ContainerSyncState>();
   for (const { name, started, ready, containerID = '' } of [...initContainerStatuses, ...containerStatuses]) {
     const container = containersOf(pod).find((candidate) => candidate.name === name);
     if (container === undefined || started !== true) continue;

@@ -21,14 +21,14 @@ export interface PodTrace {
  * Chooses the trace for a reconciliation. Uses the trace of the triggering event if there is one. Otherwise
  * keeps the previous trace until the pod is ready or the trace expires.
  */
-export function followTrace(memory: PodTrace, trace: Traceparent | undefined, pod: Pod, nowMs: number): void {
+export function followTrace(podTrace: PodTrace, trace: Traceparent | undefined, pod: Pod, nowMs: number): void {
   if (trace !== undefined) {
-    memory.trace = trace;
-    memory.traceUntilMs = nowMs + traceLifetimeMs;
+    podTrace.trace = trace;
+    podTrace.traceUntilMs = nowMs + traceLifetimeMs;
     return;
   }
   const isReady = pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');
-  if (isReady === true || nowMs >= (memory.traceUntilMs ?? 0)) memory.trace = undefined;
+  if (isReady === true || nowMs >= (podTrace.traceUntilMs ?? 0)) podTrace.trace = undefined;
 }
 
 /**

@@ -15,7 +15,7 @@ export function statsSummary(snapshot: StatsSnapshot): object {
     ...(cpuNanoCores === undefined ? {} : { usageNanoCores: cpuNanoCores }),
     usageCoreNanoSeconds: cpuNanoSeconds,
   });
-  const memory = ({ memoryBytes }: Usage) => ({
+  const memoryStatsOf = ({ memoryBytes }: Usage) => ({
     time,
     usageBytes: memoryBytes,
     workingSetBytes: memoryBytes,
@@ -23,7 +23,7 @@ export function statsSummary(snapshot: StatsSnapshot): object {
   });
   const statsOf = (use: Usage, pressure: Pressure = {}) => ({
     cpu: { ...cpu(use), ...(pressure.cpu && { psi: pressure.cpu }) },
-    memory: { ...memory(use), ...(pressure.memory && { psi: pressure.memory }) },
+    memory: { ...memoryStatsOf(use), ...(pressure.memory && { psi: pressure.memory }) },
     ...(pressure.io && { io: { time, psi: pressure.io } }),
   });
   const nodeStats = statsOf(
@@ -68,17 +68,17 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
   const node = [{ labels: {}, use: nodeUsage(snapshot) }];
   const cpu = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
     labeledUsages.map(({ labels, use }) => ({ labels, value: toSeconds(use.cpuNanoSeconds) }));
-  const memory = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
+  const memorySamplesOf = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
     labeledUsages.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
   const startTimeSamples = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
   return [
     ...family('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpu(containers)),
-    ...family('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memory(containers)),
+    ...family('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memorySamplesOf(containers)),
     ...family('container_start_time_seconds', 'gauge', 'When a container started.', startTimeSamples),
     ...family('node_cpu_usage_seconds_total', 'counter', 'CPU time of the node.', cpu(node)),
-    ...family('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memory(node)),
+    ...family('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memorySamplesOf(node)),
     ...family('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpu(pods)),
-    ...family('pod_memory_working_set_bytes', 'gauge', 'Memory of a pod.', memory(pods)),
+    ...family('pod_memory_working_set_bytes', 'gauge', 'Memory of a pod.', memorySamplesOf(pods)),
     ...family('resource_scrape_error', 'gauge', '1 when the figures could not be measured.', [
       { labels: {}, value: 0 },
     ]),

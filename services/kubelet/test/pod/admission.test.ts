@@ -3,7 +3,7 @@ import { Client } from '@kubelab/client';
 import t from 'tap';
 import { Admission } from '../../src/pod/admission/admission.js';
 import { Allocations } from '../../src/pod/admission/resize.js';
-import type { PodMemory } from '../../src/pod/memory.js';
+import type { PodSyncState } from '../../src/pod/memory.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
 /** Tests kubelet admission, which rejects pods that are assigned to a node that cannot run them. */
@@ -129,7 +129,7 @@ t.test('admission counts the host ports of pods that started before a kubelet re
     allocatable: allocatable,
     events: { record: () => {} },
   });
-  const memory: PodMemory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
-  await admission.admit(createPod('new'), memory);
-  t.equal(memory.failure?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
+  const podState: PodSyncState = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
+  await admission.admit(createPod('new'), podState);
+  t.equal(podState.failure?.reason, 'NodePorts', 'a pod from before the restart keeps its host port');
 });

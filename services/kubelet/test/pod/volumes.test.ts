@@ -205,7 +205,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
   const { sources, mount } = await setUp(t);
   sources.objects.set('configmap/ca', { 'ca.crt': toBytes('CA') });
   const limit = { containerName: 'main', resource: 'limits.cpu', divisor: '1m' };
-  const memory = { containerName: 'main', resource: 'limits.memory', divisor: '1Gi' };
+  const memoryLimitRef = { containerName: 'main', resource: 'limits.memory', divisor: '1Gi' };
   const projected = {
     sources: [
       { configMap: { name: 'ca' } },
@@ -215,7 +215,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
           items: [
             { path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } },
             { path: 'cpu', resourceFieldRef: limit },
-            { path: 'memory', resourceFieldRef: memory },
+            { path: 'memory', resourceFieldRef: memoryLimitRef },
           ],
         },
       },

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import type { Client, EventRecorder } from '@kubelab/client';
 import type { ContainerRuntime } from '../../runtime/cri.js';
-import type { PodMemory } from '../memory.js';
+import type { PodSyncState } from '../memory.js';
 import type { Allocatable } from '../sources/env.js';
 import { isStaticPod } from '../spec.js';
 import { shutdownMessages } from '../status/shutdown-messages.js';
@@ -50,14 +50,14 @@ export class Admission {
    * Allocates the resources of a pod that has no sandbox yet, or rejects the pod by marking it as failed.
    * Idempotent.
    */
-  async admit(pod: Pod, memory: PodMemory): Promise<void> {
-    if (memory.failure !== undefined) return;
+  async admit(pod: Pod, podState: PodSyncState): Promise<void> {
+    if (podState.failure !== undefined) return;
     const problem = await this.#tryAllocate(pod);
     // The pod may have been evicted in the meantime.
-    if (problem === undefined || memory.failure !== undefined) return;
+    if (problem === undefined || podState.failure !== undefined) return;
     const { reason, message } = problem;
-    this.#dependencies.events.record(pod, { type: 'Warning', reason, message, trace: memory.trace });
-    memory.failure = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
+    this.#dependencies.events.record(pod, { type: 'Warning', reason, message, trace: podState.trace });
+    podState.failure = { reason, message: `Pod was rejected: ${message}`, graceMs: 0 };
   }
 
   async #tryAllocate(pod: Pod): Promise<Rejection | undefined> {

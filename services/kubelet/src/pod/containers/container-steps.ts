@@ -3,7 +3,7 @@ import { keyOf, podSubject } from '@kubelab/client';
 import { type StepCause, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
 import type { Clock } from '@kubelab/world';
 import type { ContainerStatus } from '../../runtime/cri.js';
-import type { ContainerMemory, PodMemory } from '../memory.js';
+import type { ContainerSyncState, PodSyncState } from '../memory.js';
 
 /** After this long without a crash, the back-off is reset and the next crash begins a new incident. */
 const crashLoopWindowMs = 600_000;
@@ -15,10 +15,10 @@ const reasons: Readonly<Record<string, string>> = {
 
 interface Target {
   readonly pod: Pod;
-  readonly memory: PodMemory;
+  readonly podState: PodSyncState;
   readonly container: Container;
   /** The kubelet's in-memory state for this container. */
-  readonly own: ContainerMemory;
+  readonly own: ContainerSyncState;
 }
 
 /**
@@ -60,7 +60,7 @@ export class ContainerSteps {
    * Records a container exit, at most once per run. `isFinal` means that the container will not be restarted.
    */
   ended(target: Target, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
-    const { pod, container, own, memory } = target;
+    const { pod, container, own, podState } = target;
     const tracer = this.#tracer;
     const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);
     if (tracer === undefined || isExpected || own.crashedRun === run.id) return;
@@ -69,8 +69,8 @@ export class ContainerSteps {
     const span = tracer.adopt('container exited', 'internal', trace, undefined);
     span?.set('k8s.object', keyOf(pod));
     span?.end();
-    memory.trace = trace;
-    memory.traceUntilMs = this.#clock.monotonicMs() + crashLoopWindowMs;
+    podState.trace = trace;
+    podState.traceUntilMs = this.#clock.monotonicMs() + crashLoopWindowMs;
     const reason = `${reasons[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
     // A fault may have skewed the kubelet's clock, but not the tracer's, so use a relative time.
     const agoMs = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
@@ -90,7 +90,7 @@ export class ContainerSteps {
 
   /** Records a container start. `previousRun` is the container's previous run. */
   started(target: Target, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
-    const { pod, container, own, memory } = target;
+    const { pod, container, own, podState } = target;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
     const { backOffMs } = own;
     own.backOffMs = undefined;
@@ -101,7 +101,7 @@ export class ContainerSteps {
     const restartCause: StepCause = own.hasCrashLoop
       ? { kind: 'container.crashed', subject }
       : { kind: 'component.started', subject: nodeSubject, withinMs: 60_000 };
-    memory.lastStart = { kind, subject };
+    podState.lastStart = { kind, subject };
     this.#tracer?.recordStep({
       kind,
       subject,
@@ -109,7 +109,7 @@ export class ContainerSteps {
       causes: [previousRun === undefined ? { kind: 'pod.bound', subject } : restartCause],
       wait: backOffMs === undefined ? undefined : backOffWait(backOffMs),
       timeMs: own.startMs,
-      trace: memory.trace,
+      trace: podState.trace,
     });
   }
 }
@@ -117,35 +117,35 @@ export class ContainerSteps {
 /** Records a change of the condition Ready that the kubelet has written at `timeMs`. */
 export function recordReadiness(
   { tracer, clock }: { readonly tracer: Tracer | undefined; readonly clock: Clock },
-  { pod, memory }: Pick<Target, 'pod' | 'memory'>,
+  { pod, podState }: Pick<Target, 'pod' | 'podState'>,
   status: PodStatus,
   timeMs: number | undefined,
 ): void {
   // The informer may not have the kubelet's own last write yet.
-  const isStale = Number(pod.metadata.resourceVersion) < Number(memory.writtenVersion);
-  const wasReady = isStale ? memory.wroteReady === true : isReady(pod.status);
-  memory.wroteReady = isReady(status);
+  const isStale = Number(pod.metadata.resourceVersion) < Number(podState.writtenVersion);
+  const wasReady = isStale ? podState.wroteReady === true : isReady(pod.status);
+  podState.wroteReady = isReady(status);
   // After a quick restart the pod is ready without having been reported as unready.
-  const isReadyAfterStart = memory.wroteReady && memory.lastStart !== undefined;
-  if (wasReady === memory.wroteReady && !isReadyAfterStart) return;
+  const isReadyAfterStart = podState.wroteReady && podState.lastStart !== undefined;
+  if (wasReady === podState.wroteReady && !isReadyAfterStart) return;
   const subject = podSubject(pod);
-  const commonFields = { subject, timeMs, trace: memory.trace };
-  if (!memory.wroteReady) {
+  const commonFields = { subject, timeMs, trace: podState.trace };
+  if (!podState.wroteReady) {
     const causes = [{ kind: 'container.crashed', subject, withinMs: 10_000 } as const];
     const text = `reports that pod ${keyOf(pod)} is not ready`;
-    const probePassedMs = tracer && probeLastPassedAtMs(memory, { tracer, clock });
+    const probePassedMs = tracer && probeLastPassedAtMs(podState, { tracer, clock });
     tracer?.recordStep({ kind: 'pod.notReady', ...commonFields, text, causes, probePassedMs, endsHere: true });
     return;
   }
-  const causes = [memory.lastStart ?? ({ kind: 'pod.notReady', subject } as const)];
-  const wait = memory.lastStart === undefined ? undefined : probeWait(pod);
-  memory.lastStart = undefined;
+  const causes = [podState.lastStart ?? ({ kind: 'pod.notReady', subject } as const)];
+  const wait = podState.lastStart === undefined ? undefined : probeWait(pod);
+  podState.lastStart = undefined;
   tracer?.recordStep({ kind: 'pod.ready', ...commonFields, text: `reports that pod ${keyOf(pod)} is ready`, causes, wait });
 }
 
 /** Returns when a readiness probe that is failing now last passed, by the tracer's clock. */
 function probeLastPassedAtMs(
-  { containers }: PodMemory,
+  { containers }: PodSyncState,
   { tracer, clock }: { readonly tracer: Tracer; readonly clock: Clock },
 ): number | undefined {
   const times = [...containers.values()].flatMap(({ run }) => {

@@ -19,7 +19,7 @@ import {
   terminationPathAnnotation,
 } from '../../runtime/cri.js';
 import { actuatedFromStatus, resizeStepInPod } from '../admission/resize.js';
-import type { ContainerMemory, PodMemory } from '../memory.js';
+import type { ContainerSyncState, PodSyncState } from '../memory.js';
 import type { PodAction } from '../plan.js';
 import { podSpan } from '../pod-spans.js';
 import { ConfigError, containerEnv, type EnvSources, expandVariables } from '../sources/env.js';
@@ -53,7 +53,7 @@ export interface ContainerManagerDependencies {
   readonly pendingOperations: PendingOperations;
   readonly stopper: PodStopper;
   readonly reporter: StatusReporter;
-  readonly sources: (pod: Pod, memory: PodMemory, sandbox: PodSandbox) => EnvSources;
+  readonly sources: (pod: Pod, podState: PodSyncState, sandbox: PodSandbox) => EnvSources;
   readonly event: PodStopperDependencies['event'];
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
 }
@@ -61,7 +61,7 @@ export interface ContainerManagerDependencies {
 /** A pod whose containers can start, because its sandbox and its volumes exist. */
 export interface PreparedPod {
   readonly pod: Pod;
-  readonly memory: PodMemory;
+  readonly podState: PodSyncState;
   readonly sandbox: PodSandbox;
   /** The folder of each volume, by the volume's name. */
   readonly volumes: ReadonlyMap<string, string>;
@@ -70,7 +70,7 @@ export interface PreparedPod {
 interface Target extends PreparedPod {
   readonly container: Container;
   /** The kubelet's in-memory state for this container. */
-  readonly own: ContainerMemory;
+  readonly own: ContainerSyncState;
 }
 
 type ContainerAction = Exclude<PodAction, { readonly do: 'complete' }>;
@@ -88,14 +88,14 @@ export class ContainerManager {
   /** Performs an action of the pod's plan. Returns the delay until the next check. */
   async perform(prepared: PreparedPod, action: ContainerAction): Promise<number> {
     const { container } = action;
-    const { memory } = prepared;
-    const own = memory.containers.get(container.name) ?? {};
-    memory.containers.set(container.name, own);
+    const { podState } = prepared;
+    const own = podState.containers.get(container.name) ?? {};
+    podState.containers.set(container.name, own);
     const target = { ...prepared, container, own };
     switch (action.do) {
       case 'remove':
         await this.#dependencies.pendingOperations.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
-        memory.messages.delete(action.run.id);
+        podState.messages.delete(action.run.id);
         return Number.POSITIVE_INFINITY;
       case 'finish':
         if (prepared.pod.spec?.containers.includes(container))
@@ -159,7 +159,7 @@ export class ContainerManager {
    */
   async #applyResize(target: Target, run: ContainerStatus): Promise<boolean> {
     const { runtime, reporter, stopper } = this.#dependencies;
-    const { pod, container, own, memory, sandbox } = target;
+    const { pod, container, own, podState, sandbox } = target;
     own.actuated ??= actuatedFromStatus(pod, container);
     own.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
     const step = resizeStepInPod(pod, container, { container: own.actuated, pod: own.actuatedOfPod });
@@ -167,7 +167,7 @@ export class ContainerManager {
     if (step === 'none') return true;
     if (step === 'restart') {
       this.#event(target, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
-      await reporter.report(pod, memory, sandbox);
+      await reporter.report(pod, podState, sandbox);
       await stopper.stop(pod, run, sandbox, graceMsOf(pod));
       return false;
     }
@@ -190,7 +190,7 @@ export class ContainerManager {
     const event = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
       this.#event(target, ...args);
     const imageKey = `${sandbox.uid}/${container.name}/image`;
-    const secret = (name: string) => this.#dependencies.sources(pod, target.memory, sandbox).secret(name);
+    const secret = (name: string) => this.#dependencies.sources(pod, target.podState, sandbox).secret(name);
     const pullRetryMs = await ensureImages(
       { ...this.#dependencies, event, pod, secret, runtimeHandler: sandbox.runtimeHandler },
       container,
@@ -239,8 +239,8 @@ export class ContainerManager {
   }
 
   async #config(target: Target, attempt: number): Promise<ContainerConfig> {
-    const { pod, container, memory, sandbox } = target;
-    const envs = await containerEnv(pod, container, this.#dependencies.sources(pod, memory, sandbox));
+    const { pod, container, podState, sandbox } = target;
+    const envs = await containerEnv(pod, container, this.#dependencies.sources(pod, podState, sandbox));
     const expand = (texts: readonly string[] | undefined) =>
       (texts ?? []).map((text) => expandVariables(text, envs));
     const savedBackoffMs = this.#dependencies.backoff.heldMs(`${sandbox.uid}/${container.name}`);
@@ -256,7 +256,7 @@ export class ContainerManager {
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
         [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
-        ...(memory.round ? { [roundAnnotation]: String(memory.round) } : {}),
+        ...(podState.round ? { [roundAnnotation]: String(podState.round) } : {}),
         ...(savedBackoffMs === undefined ? {} : { [backoffAnnotation]: String(savedBackoffMs) }),
       },
       stdin: container.stdin === true,
@@ -361,8 +361,8 @@ export class ContainerManager {
     return 0;
   }
 
-  #span(name: string, { pod, container, memory }: Target): Span | undefined {
-    return podSpan(this.#dependencies.tracer, name, pod, container.name, memory.trace);
+  #span(name: string, { pod, container, podState }: Target): Span | undefined {
+    return podSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
   }
 
   #event({ pod, container }: Target, type: 'Normal' | 'Warning', reason: string, message: string): void {

@@ -11,7 +11,7 @@ import type { World } from '@kubelab/world';
 import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
 import type { Image } from '../../runtime/process/images.js';
 import { credentialsHash } from '../../runtime/pull-records.js';
-import type { ContainerMemory, RunningPull } from '../memory.js';
+import type { ContainerSyncState, RunningPull } from '../memory.js';
 import type { EnvSources } from '../sources/env.js';
 import type { Backoff } from './backoff.js';
 import { notEnforcedReason } from './unsupported.js';
@@ -49,22 +49,22 @@ export interface ImagePullerDependencies {
 
 /**
  * Ensures that the image is present, following imagePullPolicy. Returns undefined on success. Otherwise
- * stores the reason in `containerMemory` and returns the time until the next attempt. Reasons and messages
+ * stores the reason in `containerState` and returns the time until the next attempt. Reasons and messages
  * are those of Kubernetes' kubelet.
  */
 export async function ensureImage(
   dependencies: ImagePullerDependencies,
   container: { readonly image?: string | undefined; readonly imagePullPolicy?: string | undefined },
-  containerMemory: ContainerMemory,
+  containerState: ContainerSyncState,
   backoffKey: string,
 ): Promise<number | undefined> {
   const { backoff, world, event } = dependencies;
   const { image = '', imagePullPolicy: policy = 'IfNotPresent' } = container;
-  if (containerMemory.pull?.image === image)
-    return waitForPull(dependencies, containerMemory.pull, containerMemory, backoffKey);
-  const reference = checkName(dependencies, image, containerMemory);
+  if (containerState.pull?.image === image)
+    return waitForPull(dependencies, containerState.pull, containerState, backoffKey);
+  const reference = checkName(dependencies, image, containerState);
   if (reference === undefined) return neverPullRetryMs;
-  const presence = await presenceOf(dependencies, image, containerMemory, policy);
+  const presence = await presenceOf(dependencies, image, containerState, policy);
   if (presence === 'unpacking') return 1;
   if (presence === 'damaged') return unmetRetryMs * 5;
   if (presence === 'present' && policy !== 'Always') {
@@ -77,46 +77,46 @@ export async function ensureImage(
   }
   if (policy === 'Never') {
     const message = `Container image "${image}" is not present with pull policy of Never`;
-    if (containerMemory.waiting?.reason !== 'ErrImageNeverPull') {
+    if (containerState.waiting?.reason !== 'ErrImageNeverPull') {
       event('Warning', 'ErrImageNeverPull', message);
       event('Warning', 'Failed', 'Error: ErrImageNeverPull');
     }
-    containerMemory.waiting = { reason: 'ErrImageNeverPull', message };
+    containerState.waiting = { reason: 'ErrImageNeverPull', message };
     return neverPullRetryMs;
   }
-  const failedAtMs = containerMemory.pullFailed?.atMs ?? 0;
+  const failedAtMs = containerState.pullFailed?.atMs ?? 0;
   const leftMs = backoff.remainingMs(backoffKey, failedAtMs, world.clock.nowMs());
-  if (leftMs > 0 && containerMemory.pullFailed !== undefined) {
+  if (leftMs > 0 && containerState.pullFailed !== undefined) {
     const message = `Back-off pulling image "${image}"`;
-    if (containerMemory.waiting?.reason !== 'ImagePullBackOff') {
+    if (containerState.waiting?.reason !== 'ImagePullBackOff') {
       event('Normal', 'BackOff', message);
       event('Warning', 'Failed', 'Error: ImagePullBackOff');
     }
-    const why = `${message}: ErrImagePull: ${containerMemory.pullFailed.message}`;
-    containerMemory.waiting = { reason: 'ImagePullBackOff', message: why };
+    const why = `${message}: ErrImagePull: ${containerState.pullFailed.message}`;
+    containerState.waiting = { reason: 'ImagePullBackOff', message: why };
     return leftMs;
   }
-  containerMemory.pull = await startPull(dependencies, image, reference);
-  return waitForPull(dependencies, containerMemory.pull, containerMemory, backoffKey);
+  containerState.pull = await startPull(dependencies, image, reference);
+  return waitForPull(dependencies, containerState.pull, containerState, backoffKey);
 }
 
 /** Like ensureImage(), for the container's image volumes and then for its own image. */
 export async function ensureImages(
   dependencies: ImagePullerDependencies,
   container: Container,
-  containerMemory: ContainerMemory,
+  containerState: ContainerSyncState,
   backoffKey: string,
 ): Promise<number | undefined> {
   for (const { name, image } of dependencies.pod.spec?.volumes ?? []) {
-    if (image === undefined || containerMemory.pulledVolumes?.includes(name)) continue;
+    if (image === undefined || containerState.pulledVolumes?.includes(name)) continue;
     if (!container.volumeMounts?.some((mount) => mount.name === name)) continue;
     const volumeImage = { image: image.reference, imagePullPolicy: image.pullPolicy };
-    const retryMs = await ensureImage(dependencies, volumeImage, containerMemory, `${backoffKey}/${name}`);
+    const retryMs = await ensureImage(dependencies, volumeImage, containerState, `${backoffKey}/${name}`);
     if (retryMs !== undefined) return retryMs;
-    containerMemory.pulledVolumes = [...(containerMemory.pulledVolumes ?? []), name];
+    containerState.pulledVolumes = [...(containerState.pulledVolumes ?? []), name];
   }
-  const retryMs = await ensureImage(dependencies, container, containerMemory, backoffKey);
-  if (retryMs === undefined) containerMemory.pulledVolumes = undefined;
+  const retryMs = await ensureImage(dependencies, container, containerState, backoffKey);
+  if (retryMs === undefined) containerState.pulledVolumes = undefined;
   return retryMs;
 }
 
@@ -124,7 +124,7 @@ export async function ensureImages(
 function checkName(
   { event }: ImagePullerDependencies,
   image: string,
-  containerMemory: ContainerMemory,
+  containerState: ContainerSyncState,
 ): ImageReference | undefined {
   try {
     return parseReference(image);
@@ -132,11 +132,11 @@ function checkName(
     if (!(error instanceof ImageNameError)) throw error;
     const why = `couldn't parse image name "${image}": ${error.message}`;
     const message = `Failed to apply default image tag "${image}": ${why}`;
-    if (containerMemory.waiting?.reason !== 'InvalidImageName') {
+    if (containerState.waiting?.reason !== 'InvalidImageName') {
       event('Warning', 'InspectFailed', message);
       event('Warning', 'Failed', 'Error: InvalidImageName');
     }
-    containerMemory.waiting = { reason: 'InvalidImageName', message };
+    containerState.waiting = { reason: 'InvalidImageName', message };
     return undefined;
   }
 }
@@ -148,12 +148,12 @@ function checkName(
 async function presenceOf(
   dependencies: ImagePullerDependencies,
   image: string,
-  containerMemory: ContainerMemory,
+  containerState: ContainerSyncState,
   policy: string,
 ): Promise<'present' | 'standIn' | 'absent' | 'damaged' | 'unpacking'> {
   const { event } = dependencies;
   try {
-    const imageStatus = await inspect(dependencies, image, containerMemory);
+    const imageStatus = await inspect(dependencies, image, containerState);
     if (imageStatus === 'unpacking') return imageStatus;
     if (imageStatus === undefined) return 'absent';
     if (policy !== 'Always' && !(await mayUseCachedImage(dependencies, image, imageStatus))) return 'absent';
@@ -161,11 +161,11 @@ async function presenceOf(
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     const message = `Failed to inspect image "${image}": ${error.message}`;
-    if (containerMemory.waiting?.message !== message) {
+    if (containerState.waiting?.message !== message) {
       event('Warning', 'InspectFailed', message);
       event('Warning', 'Failed', 'Error: ImageInspectError');
     }
-    containerMemory.waiting = { reason: 'ImageInspectError', message };
+    containerState.waiting = { reason: 'ImageInspectError', message };
     return 'damaged';
   }
 }
@@ -177,23 +177,23 @@ async function presenceOf(
 async function inspect(
   dependencies: ImagePullerDependencies,
   image: string,
-  containerMemory: ContainerMemory,
+  containerState: ContainerSyncState,
 ): Promise<Image | undefined | 'unpacking'> {
   const { world, runtime, runtimeHandler, event } = dependencies;
   const { result, waits } =
-    containerMemory.inspection?.image === image
-      ? containerMemory.inspection
+    containerState.inspection?.image === image
+      ? containerState.inspection
       : { result: runtime.ImageStatus(image, runtimeHandler), waits: 0 };
-  containerMemory.inspection = undefined;
+  containerState.inspection = undefined;
   const imageStatus = await new Promise<Image | undefined | 'unpacking'>((resolve, reject) => {
     const timer = world.timers.setTimeout(() => resolve('unpacking'), unpackWaitMs);
     result.then(resolve, reject).finally(() => timer.cancel());
   });
   if (imageStatus !== 'unpacking') return imageStatus;
-  containerMemory.inspection = { image, result, waits: waits + 1 };
+  containerState.inspection = { image, result, waits: waits + 1 };
   if (waits === silentUnpackWaits) {
     const message = `Unpacking image "${image}"`;
-    containerMemory.waiting = { reason: 'ContainerCreating', message };
+    containerState.waiting = { reason: 'ContainerCreating', message };
     event('Normal', 'Unpacking', message);
   }
   return imageStatus;
@@ -300,7 +300,7 @@ async function pullWithSecrets(
 async function waitForPull(
   dependencies: ImagePullerDependencies,
   pull: RunningPull,
-  containerMemory: ContainerMemory,
+  containerState: ContainerSyncState,
   backoffKey: string,
 ): Promise<number | undefined> {
   const { world, event, backoff } = dependencies;
@@ -310,12 +310,12 @@ async function waitForPull(
   await Promise.race([pull.ended, pause]);
   stopWaiting.abort();
   if (pull.outcome === undefined) {
-    await reportProgress(dependencies, pull, containerMemory);
+    await reportProgress(dependencies, pull, containerState);
     return 1;
   }
-  delete containerMemory.pull;
+  delete containerState.pull;
   if (!('error' in pull.outcome)) {
-    delete containerMemory.pullFailed;
+    delete containerState.pullFailed;
     reportPull(dependencies, image, pull.outcome.image, pull.outcome.endedMs - pull.startedMs);
     return undefined;
   }
@@ -323,8 +323,8 @@ async function waitForPull(
   if (!(error instanceof RuntimeError)) throw error;
   event('Warning', 'Failed', `Failed to pull image "${image}": ${error.message}`);
   event('Warning', 'Failed', 'Error: ErrImagePull');
-  containerMemory.waiting = { reason: 'ErrImagePull', message: error.message };
-  containerMemory.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
+  containerState.waiting = { reason: 'ErrImagePull', message: error.message };
+  containerState.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
   backoff.recordAttempt(backoffKey, world.clock.nowMs());
   return unmetRetryMs;
 }
@@ -350,7 +350,7 @@ function reportStandIn({ event }: ImagePullerDependencies, name: string, why: st
 async function reportProgress(
   { world, runtime, event }: ImagePullerDependencies,
   pull: RunningPull,
-  containerMemory: ContainerMemory,
+  containerState: ContainerSyncState,
 ): Promise<void> {
   const dueMs = progressAtMs[pull.progressEvents];
   if (dueMs === undefined || runtime.PullProgress === undefined) return;
@@ -361,7 +361,7 @@ async function reportProgress(
     progress === undefined
       ? `Unpacking image "${pull.image}"`
       : `Still pulling image "${pull.image}"${formatProgress(progress)}`;
-  containerMemory.waiting = { reason: 'ContainerCreating', message };
+  containerState.waiting = { reason: 'ContainerCreating', message };
   event('Normal', 'Pulling', message);
 }
 

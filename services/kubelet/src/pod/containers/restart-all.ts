@@ -1,6 +1,6 @@
 import { type Container, mayRestartAll, type Pod } from '@kubelab/api';
 import { type ContainerStatus, roundAnnotation } from '../../runtime/cri.js';
-import type { PodMemory } from '../memory.js';
+import type { PodSyncState } from '../memory.js';
 import type { Runs } from '../status/runs.js';
 import { restarts, ruleActionOf } from './restart-policy.js';
 
@@ -27,13 +27,13 @@ export function restartsAll(container: Container, { state, exitCode }: Container
 }
 
 /** Returns the pod's current round. Pure. */
-export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Round {
-  const isTerminating = pod.metadata.deletionTimestamp !== undefined || memory.failure !== undefined;
+export function roundOf(pod: Pod, podState: PodSyncState, runs: Runs | undefined): Round {
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined || podState.failure !== undefined;
   if (isTerminating || !mayRestartAll(pod)) return firstRound;
   const { initContainers = [], containers = [] } = pod.spec ?? {};
   const allContainers = [...initContainers, ...containers];
   const latest = allContainers.flatMap(({ name }) => runs?.get(name)?.[0] ?? []);
-  const latestRoundNumber = Math.max(memory.round ?? 0, ...latest.map(roundNumberOf));
+  const latestRoundNumber = Math.max(podState.round ?? 0, ...latest.map(roundNumberOf));
   const exitOf = ({ name }: Container) =>
     latest.find(
       (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === latestRoundNumber,

@@ -8,7 +8,7 @@ import { resizeStep } from '../admission/resize.js';
 import { apiWaitMs, completesInTime } from '../api-wait.js';
 import { recordReadiness } from '../containers/container-steps.js';
 import { roundOf } from '../containers/restart-all.js';
-import type { PodMemory, StatusWrite } from '../memory.js';
+import type { PodSyncState, StatusWrite } from '../memory.js';
 import { containersOf, isStaticPod } from '../spec.js';
 import { listRunsWithMessages, type Runs } from './runs.js';
 import { type ContainerView, type PodView, podStatus, statusPatch } from './status.js';
@@ -48,9 +48,9 @@ export class StatusReporter {
   }
 
   /** Resolves when the API has the current status. */
-  async report(pod: Pod, memory: PodMemory, sandbox: PodSandbox | undefined): Promise<void> {
-    await memory.slowWrite?.done;
-    await (await this.#startWrite(pod, memory, sandbox))?.done;
+  async report(pod: Pod, podState: PodSyncState, sandbox: PodSandbox | undefined): Promise<void> {
+    await podState.slowWrite?.done;
+    await (await this.#startWrite(pod, podState, sandbox))?.done;
   }
 
   /**
@@ -58,47 +58,47 @@ export class StatusReporter {
    * probes nor restarts. Returns the delay after which the caller must call again, so that a failed write is
    * retried.
    */
-  async reportWithoutBlocking(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<number> {
-    const wasWriting = memory.slowWrite !== undefined;
-    const write = await this.#startWrite(pod, memory, sandbox);
+  async reportWithoutBlocking(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): Promise<number> {
+    const wasWriting = podState.slowWrite !== undefined;
+    const write = await this.#startWrite(pod, podState, sandbox);
     if (write === undefined) return wasWriting ? apiWaitMs : Number.POSITIVE_INFINITY;
     if (await completesInTime(this.#dependencies.world.timers, write.done)) return Number.POSITIVE_INFINITY;
     const done = write.done
       .catch((error: unknown) => {
         // The write may have been executed, so the stored status is unknown.
-        memory.written = '';
+        podState.written = '';
         this.#dependencies.log.debug(
           { pod: pod.metadata.name, error },
           'the status write failed; will retry',
         );
       })
       .finally(() => {
-        memory.slowWrite = undefined;
+        podState.slowWrite = undefined;
       });
-    memory.slowWrite = { ...write, done };
+    podState.slowWrite = { ...write, done };
     return apiWaitMs;
   }
 
   /** Returns undefined if the status is unchanged, or if another write is running. */
   async #startWrite(
     pod: Pod,
-    memory: PodMemory,
+    podState: PodSyncState,
     sandbox: PodSandbox | undefined,
   ): Promise<StatusWrite | undefined> {
     const runs =
       sandbox === undefined
         ? undefined
-        : await listRunsWithMessages(this.#dependencies, pod, memory, sandbox);
+        : await listRunsWithMessages(this.#dependencies, pod, podState, sandbox);
     const { world, nodeIp, nodeIpv6 } = this.#dependencies;
     const status = podStatus(pod, {
-      containers: viewsOf(pod, memory, runs),
+      containers: viewsOf(pod, podState, runs),
       podIp: sandbox?.ip,
       hostIp: nodeIp,
       additionalPodIps: sandbox?.additionalIps ?? [],
       additionalHostIps: nodeIpv6 === undefined ? [] : [nodeIpv6],
       nowMs: world.clock.nowMs(),
-      ...(memory.failure === undefined ? {} : { failure: memory.failure }),
-      isRestartingAll: roundOf(pod, memory, runs).isNew,
+      ...(podState.failure === undefined ? {} : { failure: podState.failure }),
+      isRestartingAll: roundOf(pod, podState, runs).isNew,
       reportsPodResources: hasFeature(world, 'InPlacePodLevelResourcesVerticalScaling'),
       resizePending: this.#dependencies.resizePending(pod.metadata.uid ?? ''),
     });
@@ -106,21 +106,21 @@ export class StatusReporter {
     const conditionsWithoutTimes = status.conditions?.map(({ lastTransitionTime: _time, ...rest }) => rest);
     const statusJson = JSON.stringify({ ...status, conditions: conditionsWithoutTimes });
     const nowMs = world.clock.monotonicMs();
-    const { slowWrite } = memory;
+    const { slowWrite } = podState;
     if (slowWrite !== undefined) {
       if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedMs >= outdatedWriteMs) slowWrite.cancel.abort();
       return undefined;
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
-    const isNewMirror = pod.status?.podIP === undefined && memory.written !== undefined && isStaticPod(pod);
-    if (memory.written === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
+    const isNewMirror = pod.status?.podIP === undefined && podState.written !== undefined && isStaticPod(pod);
+    if (podState.written === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
     const write = { statusJson, startedMs: nowMs, cancel: new AbortController() };
-    return { ...write, done: this.#write(pod, memory, status, write) };
+    return { ...write, done: this.#write(pod, podState, status, write) };
   }
 
   async #write(
     pod: Pod,
-    memory: PodMemory,
+    podState: PodSyncState,
     status: PodStatus,
     { statusJson, cancel }: Omit<StatusWrite, 'done'>,
   ): Promise<void> {
@@ -133,10 +133,10 @@ export class StatusReporter {
       const timeMs = tracer?.nowMs();
       const updated = await client
         .for<Pod>(podKind)
-        .patch(target, 'strategic', patch, { trace: memory.trace, signal: cancel.signal, ...limit });
-      recordReadiness({ tracer, clock: world.clock }, { pod, memory }, status, timeMs);
-      memory.written = statusJson;
-      memory.writtenVersion = updated.metadata.resourceVersion;
+        .patch(target, 'strategic', patch, { trace: podState.trace, signal: cancel.signal, ...limit });
+      recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, timeMs);
+      podState.written = statusJson;
+      podState.writtenVersion = updated.metadata.resourceVersion;
     } catch (error) {
       if (!isNotFound(error)) throw error; // The pod was deleted; the informer will report it.
     }
@@ -144,11 +144,11 @@ export class StatusReporter {
 }
 
 /** Combines the runs of a pod's containers with the results of their probes and resizes. */
-export function viewsOf(pod: Pod, memory: PodMemory, runs?: Runs): Map<string, ContainerView> {
-  const { outdated } = roundOf(pod, memory, runs);
+export function viewsOf(pod: Pod, podState: PodSyncState, runs?: Runs): Map<string, ContainerView> {
+  const { outdated } = roundOf(pod, podState, runs);
   return new Map(
     containersOf(pod).map((container) => {
-      const view = viewOf(container, memory, runs?.get(container.name) ?? []);
+      const view = viewOf(container, podState, runs?.get(container.name) ?? []);
       const isOutdated = outdated.some(({ name }) => name === container.name);
       return [
         container.name,
@@ -158,21 +158,21 @@ export function viewsOf(pod: Pod, memory: PodMemory, runs?: Runs): Map<string, C
   );
 }
 
-function viewOf(container: Container, memory: PodMemory, runs: readonly ContainerStatus[]): ContainerView {
-  const containerMemory = memory.containers.get(container.name);
+function viewOf(container: Container, podState: PodSyncState, runs: readonly ContainerStatus[]): ContainerView {
+  const containerState = podState.containers.get(container.name);
   const verdict = (kind: ProbeKind, probe: object | undefined) =>
     probe === undefined ||
-    (containerMemory?.run?.id === runs[0]?.id &&
-      containerMemory?.run?.counters.get(kind)?.counter.verdict === true);
+    (containerState?.run?.id === runs[0]?.id &&
+      containerState?.run?.counters.get(kind)?.counter.verdict === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
   const started = isRunning && verdict('startup', container.startupProbe);
-  const differs = resizeStep(container, containerMemory?.actuated ?? container.resources ?? {}) !== 'none';
+  const differs = resizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
   return {
     runs,
-    waiting: containerMemory?.waiting,
-    actuated: containerMemory?.actuated,
-    resizing: isRunning && (differs || containerMemory?.resizeError !== undefined),
-    resizeError: containerMemory?.resizeError,
+    waiting: containerState?.waiting,
+    actuated: containerState?.actuated,
+    resizing: isRunning && (differs || containerState?.resizeError !== undefined),
+    resizeError: containerState?.resizeError,
     started,
     ready: started && verdict('readiness', container.readinessProbe),
   };

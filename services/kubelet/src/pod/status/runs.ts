@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
-import type { PodMemory } from '../memory.js';
+import type { PodSyncState } from '../memory.js';
 import { containersOf } from '../spec.js';
 import { terminationLogOf, terminationMessage } from './termination-message.js';
 
@@ -26,7 +26,7 @@ export async function listRuns(
 export async function listRunsWithMessages(
   { runtime, world }: { readonly runtime: Pick<ContainerRuntime, 'ListContainers'>; readonly world: World },
   pod: Pod,
-  memory: PodMemory,
+  podState: PodSyncState,
   sandbox: PodSandbox,
 ): Promise<Runs> {
   const runs = await listRuns(runtime, sandbox);
@@ -34,8 +34,8 @@ export async function listRunsWithMessages(
     const withMessages = (runs.get(container.name) ?? []).map(async (run) => {
       if (run.state !== 'CONTAINER_EXITED') return run;
       const path = terminationLogOf(sandbox, container.name, run.attempt);
-      const message = memory.messages.get(run.id) ?? (await terminationMessage(world, container, run, path));
-      memory.messages.set(run.id, message);
+      const message = podState.messages.get(run.id) ?? (await terminationMessage(world, container, run, path));
+      podState.messages.set(run.id, message);
       return { ...run, message: [run.message, message].filter((text) => text !== '').join(': ') };
     });
     return [container.name, await Promise.all(withMessages)] as const;

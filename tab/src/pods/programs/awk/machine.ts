@@ -1,6 +1,6 @@
 import { checkLength, ProgramError, UnsupportedError } from '../../system/errors.js';
 import { applyFunction, applyOperator, substitute } from './functions.js';
-import { Memory, type Reference } from './memory.js';
+import { AwkMemory, type Reference } from './memory.js';
 import { type Expression, isTarget, type Statement, type Target, wholeRecord } from './syntax.js';
 import { compileRegex, inputValue, isTrue, splitText, toNumber, toText, type Value } from './values.js';
 
@@ -17,7 +17,7 @@ type ExpressionOf<Kind> = Extract<Expression, { kind: Kind }>;
 
 /** Executes the syntax tree of an awk program for the simulated shell. */
 export class Machine {
-  readonly memory = new Memory();
+  readonly memory = new AwkMemory();
   exitCode = 0;
   readonly #write: (text: string) => void;
   #stepCount = 0;

@@ -11,7 +11,7 @@ export interface Reference {
 }
 
 /** The variables, arrays and current record of one run of awk. */
-export class Memory {
+export class AwkMemory {
   readonly #variables = new Map<string, Value>(
     Object.entries({ FS: ' ', OFS: ' ', ORS: '\n', SUBSEP: '\x1c', NR: 0, FNR: 0, FILENAME: '' }),
   );

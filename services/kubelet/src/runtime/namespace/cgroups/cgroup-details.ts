@@ -25,7 +25,7 @@ export function cgroupDetails(version: 1 | 2, read: ReadCgroupFile): Promise<Con
 async function detailsOfV1(read: ReadCgroupFile): Promise<ContainerDetails> {
   const ticks = await readKeyValues(read, 'cpuacct.stat');
   const cpu = await readKeyValues(read, 'cpu.stat');
-  const memory = await readKeyValues(read, 'memory.stat');
+  const memoryStatOf = await readKeyValues(read, 'memory.stat');
   return {
     userSeconds: ticks('user', 100),
     systemSeconds: ticks('system', 100),
@@ -34,20 +34,20 @@ async function detailsOfV1(read: ReadCgroupFile): Promise<ContainerDetails> {
     throttledSeconds: cpu('throttled_time', 1e9),
     usageBytes: await readNumber(read, 'memory.usage_in_bytes'),
     maxUsageBytes: await readNumber(read, 'memory.max_usage_in_bytes'),
-    rssBytes: memory('total_rss'),
-    cacheBytes: memory('total_cache'),
-    mappedFileBytes: memory('total_mapped_file'),
-    swapBytes: memory('total_swap'),
+    rssBytes: memoryStatOf('total_rss'),
+    cacheBytes: memoryStatOf('total_cache'),
+    mappedFileBytes: memoryStatOf('total_mapped_file'),
+    swapBytes: memoryStatOf('total_swap'),
     limitHits: await readNumber(read, 'memory.failcnt'),
     oomKills: (await readKeyValues(read, 'memory.oom_control'))('oom_kill'),
-    pageFaults: memory('total_pgfault'),
-    majorPageFaults: memory('total_pgmajfault'),
+    pageFaults: memoryStatOf('total_pgfault'),
+    majorPageFaults: memoryStatOf('total_pgmajfault'),
   };
 }
 
 async function detailsOfV2(read: ReadCgroupFile): Promise<ContainerDetails> {
   const cpu = await readKeyValues(read, 'cpu.stat');
-  const memory = await readKeyValues(read, 'memory.stat');
+  const memoryStatOf = await readKeyValues(read, 'memory.stat');
   const events = await readKeyValues(read, 'memory.events');
   return {
     userSeconds: cpu('user_usec', 1e6),
@@ -57,14 +57,14 @@ async function detailsOfV2(read: ReadCgroupFile): Promise<ContainerDetails> {
     throttledSeconds: cpu('throttled_usec', 1e6),
     usageBytes: await readNumber(read, 'memory.current'),
     maxUsageBytes: await readNumber(read, 'memory.peak'),
-    rssBytes: memory('anon'),
-    cacheBytes: memory('file'),
-    mappedFileBytes: memory('file_mapped'),
+    rssBytes: memoryStatOf('anon'),
+    cacheBytes: memoryStatOf('file'),
+    mappedFileBytes: memoryStatOf('file_mapped'),
     swapBytes: await readNumber(read, 'memory.swap.current'),
     limitHits: events('max'),
     oomKills: events('oom_kill'),
-    pageFaults: memory('pgfault'),
-    majorPageFaults: memory('pgmajfault'),
+    pageFaults: memoryStatOf('pgfault'),
+    majorPageFaults: memoryStatOf('pgmajfault'),
   };
 }
 

@@ -317,9 +317,9 @@ async function writeLimitsV1(directory: string, limits: LinuxContainerResources)
   const { memoryLimitInBytes: memoryBytes, cpuQuota, cpuPeriod } = limits;
   // The limit with swap must never be lower than the limit without. To raise both,
   // write the limit with swap first.
-  const memory = `${directory}/memory.limit_in_bytes`;
-  const limitPaths = [memory, `${directory}/memory.memsw.limit_in_bytes`];
-  const currentLimit = (await exists(memory)) ? Number(await readFile(memory, 'utf8')) : 0;
+  const memoryLimitPath = `${directory}/memory.limit_in_bytes`;
+  const limitPaths = [memoryLimitPath, `${directory}/memory.memsw.limit_in_bytes`];
+  const currentLimit = (await exists(memoryLimitPath)) ? Number(await readFile(memoryLimitPath, 'utf8')) : 0;
   if (memoryBytes === 0 || memoryBytes > currentLimit) limitPaths.reverse();
   for (const file of limitPaths) await writeIfExists(file, memoryBytes === 0 ? -1 : memoryBytes);
   await writeIfExists(`${directory}/cpu.shares`, limits.cpuShares);

@@ -20,7 +20,7 @@ const directory = mkdtempSync(join(tmpdir(), 'kubelab-cli-images-'));
 const data = join(directory, 'data');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
-const write = (path: string, content: object | string) => {
+const writeFixture = (path: string, content: object | string) => {
   mkdirSync(dirname(join(directory, path)), { recursive: true });
   writeFileSync(join(directory, path), typeof content === 'string' ? content : JSON.stringify(content));
 };
@@ -47,7 +47,7 @@ t.test('the images command needs a cluster whose pods are containers', async (t)
     code: 1,
     text: /there is no cluster in\s\S+;\sstart one with 'npm start'/,
   });
-  write('data/cluster.json', { port: 6443, nodes: 1 });
+  writeFixture('data/cluster.json', { port: 6443, nodes: 1 });
   t.match(await kubelab('images'), { code: 1, text: /host processes.*--runtime namespace/ });
 });
 
@@ -59,7 +59,7 @@ t.test('show, move and empty the image cache', async (t) => {
     bytesMax: 10 * 2 ** 30,
   });
   extraEnv = { KUBELAB_IMAGE_CACHE: `${directory}/ci`, KUBELAB_IMAGE_CACHE_SIZE: '1Gi' };
-  write('ci/layers-1/downloaded/ab/size', String(3 * 2 ** 20));
+  writeFixture('ci/layers-1/downloaded/ab/size', String(3 * 2 ** 20));
   t.match((await kubelab('image', 'ls', '--cache')).text, /\/ci +3 MiB +0 MiB +3 MiB +1024 MiB\n$/);
   t.match(await kubelab('image', 'rm'), { code: 2, text: /missing required argument/ });
   t.match(await kubelab('image', 'rm', '--cache'), { code: 0, text: /Emptied/ });
@@ -71,11 +71,11 @@ t.test('show, move and empty the image cache', async (t) => {
 });
 
 t.test('load, list and remove an image', async (t) => {
-  write('data/cluster.json', { port: 6443, nodes: 1, runtime: 'namespace' });
+  writeFixture('data/cluster.json', { port: 6443, nodes: 1, runtime: 'namespace' });
   t.match(await kubelab('images'), { code: 0, text: /there are no images yet/ });
-  write('saved/config', '{}');
-  write('saved/layer.tar', 'x'.repeat(2_000_000));
-  write('saved/manifest.json', [{ Config: 'config', RepoTags: ['web:dev'], Layers: ['layer.tar'] }]);
+  writeFixture('saved/config', '{}');
+  writeFixture('saved/layer.tar', 'x'.repeat(2_000_000));
+  writeFixture('saved/manifest.json', [{ Config: 'config', RepoTags: ['web:dev'], Layers: ['layer.tar'] }]);
   t.match(await kubelab('image', 'load', join(directory, 'saved')), {
     code: 0,
     text: 'Loaded image: web:dev\n',
@@ -102,7 +102,7 @@ t.test('pull with the credentials of docker login', async (t) => {
   };
   const imageName = `${registry.host}/team/app:2`;
   t.match(await kubelab('image', 'pull', imageName), { code: 1, text: /pull access denied/ });
-  write('.docker/config.json', { auths: { [registry.host]: { auth } } });
+  writeFixture('.docker/config.json', { auths: { [registry.host]: { auth } } });
   t.match(await kubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}` });
   t.match(JSON.parse((await kubelab('images', '-o', 'json')).text), {
     images: [{ name: imageName, manifest: { mediaType: manifestType } }],
@@ -110,22 +110,22 @@ t.test('pull with the credentials of docker login', async (t) => {
   });
   const helper = `#!/bin/sh
 [ "$1 $(cat)" = "get ${registry.host}" ] && echo '{"Username": "me", "Secret": "secret"}'`;
-  write('bin/docker-credential-mine', helper);
+  writeFixture('bin/docker-credential-mine', helper);
   chmodSync(join(directory, 'bin/docker-credential-mine'), 0o755);
   for (const config of [
     { credsStore: 'mine' },
     { credsStore: 'absent', credHelpers: { [registry.host]: 'mine' } },
   ]) {
-    write('.docker/config.json', config);
+    writeFixture('.docker/config.json', config);
     t.strictSame(await kubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}\n` });
   }
-  write('.docker/config.json', { credsStore: 'absent' });
+  writeFixture('.docker/config.json', { credsStore: 'absent' });
   t.match(await kubelab('image', 'pull', imageName), {
     code: 1,
     text: /warning: docker-credential-absent, .* returned no credentials: .*ENOENT.*pull access denied/s,
   });
   t.match(await kubelab('image', 'pull', 'Web'), { code: 1, text: /must be lowercase/ });
-  write('.docker/config.json', `{"auths": {"r.io": {"auth": ${auth}"}}}`);
+  writeFixture('.docker/config.json', `{"auths": {"r.io": {"auth": ${auth}"}}}`);
   t.match(await kubelab('image', 'pull', imageName), {
     code: 1,
     text: `kubelab: ${directory}/.docker/config.json is not valid JSON; 'docker login' needs it, too\n`,
@@ -171,9 +171,9 @@ t.test('in a Compose cluster, the image commands go through a kubelet', async (t
   t.teardown(() => server.close());
   await setUp(server.address.port);
   const command = (...args: readonly string[]) => kubelab(`--data=${out}`, ...args);
-  write('large/config.json', '{}');
-  write('large/layer.tar', 'x'.repeat(20_000_000));
-  write('large/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1'], Layers: ['layer.tar'] }]);
+  writeFixture('large/config.json', '{}');
+  writeFixture('large/layer.tar', 'x'.repeat(20_000_000));
+  writeFixture('large/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1'], Layers: ['layer.tar'] }]);
   const [folder, archive] = [join(directory, 'large'), join(directory, 'large.tar')];
   execFileSync('tar', ['-cf', archive, '-C', folder, ...readdirSync(folder)]);
   t.strictSame(await command('image', 'load', folder), { code: 0, text: 'Loaded image: web:1\n' });

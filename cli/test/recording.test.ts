@@ -55,7 +55,7 @@ const entries: readonly RecordingEntry[] = [
   member(40, 'leader'),
 ];
 
-async function write(name: string): Promise<string> {
+async function writeRecording(name: string): Promise<string> {
   const path = join(directory, name);
   const file = await createRecordingFile(disk, path);
   const header = { startedAtMs, source: 'cluster' as const, components: [] };
@@ -70,7 +70,7 @@ async function write(name: string): Promise<string> {
 
 t.test('a recording can be saved and opened, compressed or not', async (t) => {
   for (const name of ['plain.ndjson', 'small.ndjson.gz']) {
-    const { header, entries: readEntries, truncated } = await readRecordingFile(disk, await write(name));
+    const { header, entries: readEntries, truncated } = await readRecordingFile(disk, await writeRecording(name));
     t.equal(header.startedAtMs, startedAtMs);
     t.strictSame(readEntries, JSON.parse(JSON.stringify(entries)), name);
     t.equal(truncated, false);
@@ -78,7 +78,7 @@ t.test('a recording can be saved and opened, compressed or not', async (t) => {
 });
 
 t.test('flushed output survives when the writer is killed', async (t) => {
-  const path = await write('whole.ndjson.gz');
+  const path = await writeRecording('whole.ndjson.gz');
   const cut = join(directory, 'cut.ndjson.gz');
   writeFileSync(cut, readFileSync(path).subarray(0, statSync(path).size - 40));
   const { entries: readEntries } = await readRecordingFile(disk, cut);
@@ -87,7 +87,7 @@ t.test('flushed output survives when the writer is killed', async (t) => {
 
 t.test('for an invalid recording, the error includes the line number', async (t) => {
   const path = join(directory, 'wrong.ndjson');
-  writeFileSync(path, `${readFileSync(await write('right.ndjson'), 'utf8')}{"t":1}\n`);
+  writeFileSync(path, `${readFileSync(await writeRecording('right.ndjson'), 'utf8')}{"t":1}\n`);
   await t.rejects(readRecordingFile(disk, path), {
     message: /wrong\.ndjson is not a recording: line 8: besides t/,
   });
@@ -105,7 +105,7 @@ function replay(...args: readonly string[]) {
 }
 
 t.test('`trace replay` prints the recorded messages, notes and role changes', async (t) => {
-  const path = await write('replayed.ndjson.gz');
+  const path = await writeRecording('replayed.ndjson.gz');
   const fullReplay = replay(path, '--speed', 'max');
   t.equal(fullReplay.status, 0, fullReplay.stderr);
   t.strictSame(

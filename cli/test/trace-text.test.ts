@@ -114,19 +114,19 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
 });
 
 t.test("an object's history shows the time, author, change and cause of each revision", async (t) => {
-  const write = (id: number) => `00-${traceId}-${id.toString(16).padStart(16, '0')}-01`;
+  const traceparentOf = (id: number) => `00-${traceId}-${id.toString(16).padStart(16, '0')}-01`;
   const entry = (manager: string) => ({ manager, operation: 'Apply' as const, time: '2026-01-01T00:00:00Z' });
   const states: StoredState[] = [
     {
       revision: 7,
       version: 1,
-      trace: write(2),
+      trace: traceparentOf(2),
       object: { metadata: { name: 'web', managedFields: [entry('kubectl')] } },
     },
     {
       revision: 9,
       version: 2,
-      trace: write(8),
+      trace: traceparentOf(8),
       object: {
         metadata: { name: 'web', managedFields: [entry('kubectl'), entry('kubelet')] },
         status: { phase: 'Running' },

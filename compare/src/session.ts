@@ -39,7 +39,7 @@ export class RecordingSession implements Session {
   readonly namespace: string;
   readonly kubelet: Kubelet;
   readonly #context: SessionContext;
-  readonly #writes: WriteTracker;
+  readonly #writeTracker: WriteTracker;
   readonly #mask = new Mask();
   /** Values are masked at the end, when all hashes are known. */
   readonly #records: { readonly label: string; readonly masked: () => unknown }[] = [];
@@ -48,7 +48,7 @@ export class RecordingSession implements Session {
 
   constructor(context: SessionContext) {
     this.#context = context;
-    this.#writes = new WriteTracker(context.api);
+    this.#writeTracker = new WriteTracker(context.api);
     this.namespace = context.namespace;
     this.kubelet = context.kubelet;
     this.#stopListening = context.mirror.listen((object) => {
@@ -61,7 +61,7 @@ export class RecordingSession implements Session {
   /** Rereads the objects that the scenario wrote, and records how they have changed since. */
   async recordFinalState(): Promise<void> {
     await this.settle();
-    for (const [title, changes] of await this.#writes.rereadObjects())
+    for (const [title, changes] of await this.#writeTracker.rereadObjects())
       this.record(`at the end, ${title}`, changes);
   }
 
@@ -103,7 +103,7 @@ export class RecordingSession implements Session {
 
   async request(request: Request): Promise<ApiResult> {
     const { method = 'GET', path, label = `${method} ${path}`, select = (response) => response } = request;
-    const { answer, moved } = await this.#writes.send(request);
+    const { answer, moved } = await this.#writeTracker.send(request);
     if (isKubeObject(answer.body) && answer.body.metadata.generateName !== undefined)
       this.#mask.learn(answer.body);
     this.record(label, select(answer));

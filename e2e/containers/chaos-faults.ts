@@ -58,11 +58,11 @@ const commandTests = selectedFaults.map(
       if (needsHealing) t.match(await kubelab('chaos', 'heal', id), /healed/);
       await cluster.untilReady();
       await untilEchoRuns(cluster);
-      const write = async () => {
+      const tryWrite = async () => {
         await kubectl.result(['create', 'configmap', `after-${id}`]);
         return (await namesOf(kubectl, 'configmaps')).has(`after-${id}`);
       };
-      await until('a write goes through', write, { timeoutMs: waitTimeoutMs });
+      await until('a write goes through', tryWrite, { timeoutMs: waitTimeoutMs });
     },
   }),
 );

@@ -209,8 +209,8 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
     COMPOSE_PROJECT_NAME: 'kubelab-e2e-large',
     KUBELAB_NET: await freeNetwork(),
   };
-  const write = ['compose-file', '--nodes=3', '--members=5', 'large.yml'];
-  t.match(await run('./kubelab', write, { ...onlyDocker, env }), { code: 0 });
+  const composeFileArgs = ['compose-file', '--nodes=3', '--members=5', 'large.yml'];
+  t.match(await run('./kubelab', composeFileArgs, { ...onlyDocker, env }), { code: 0 });
   await mustRun('docker', ['compose', '--profile=tools', 'down', '--volumes'], { ...onlyDocker, env });
   const secondCluster = await composeCluster({
     project: 'kubelab-e2e-large',

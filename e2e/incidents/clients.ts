@@ -19,7 +19,7 @@ export interface Client extends ClientRecord {
 /** Starts clients that write to the API and request examples/echo.yaml, through the published ports. */
 export function startClients(cluster: ComposeCluster): Client[] {
   const { server, ...tls } = credentialsOf(cluster.kubeconfig);
-  const write = (agent: http.Agent, name: string) => {
+  const writeConfigMap = (agent: http.Agent, name: string) => {
     const url = `${server}/api/v1/namespaces/default/configmaps/${name}?fieldManager=client`;
     const headers = { 'content-type': 'application/apply-patch+yaml' };
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { time: `${Date.now()}` } };
@@ -39,7 +39,7 @@ export function startClients(cluster: ComposeCluster): Client[] {
     const keepAlive = connections === 'kept-alive';
     return [
       startClient({ target: 'api', connections }, new https.Agent({ keepAlive, ...tls }), (agent) =>
-        write(agent, connections),
+        writeConfigMap(agent, connections),
       ),
       startClient({ target: 'service/default/echo', connections }, new http.Agent({ keepAlive }), requestEcho),
     ];

@@ -44,7 +44,7 @@ export class ClusterUnderTest {
   readonly #cluster: TestCluster;
   readonly #world = createRealWorld({ host: 'test' });
   readonly #clients = new Map<string, WireClient>();
-  #writes = 0;
+  #writeCount = 0;
 
   constructor(cluster: TestCluster) {
     this.#cluster = cluster;
@@ -118,9 +118,9 @@ export class ClusterUnderTest {
   }
 
   /** Creates a ConfigMap and returns how long that took. Fails after three seconds. */
-  async write(): Promise<{ readonly name: string; readonly tookMs: number }> {
-    this.#writes += 1;
-    const name = `probe-${this.#writes}`;
+  async timeWrite(): Promise<{ readonly name: string; readonly tookMs: number }> {
+    this.#writeCount += 1;
+    const name = `probe-${this.#writeCount}`;
     const startedMs = performance.now();
     await this.#cluster.kubectl()('create', 'configmap', name, '--request-timeout=3s');
     return { name, tookMs: performance.now() - startedMs };

@@ -108,7 +108,7 @@ t.test('impossible faults are refused, and the cluster is healthy in the end', a
   // Nodes that could not renew their leases have lost their pods. On a busy machine, new pods take some time.
   const rollout = ['rollout', 'status', 'deployment/echo', '--timeout=20s'];
   await eventually('the pods are back', async () => (await cluster.kubectl().result(rollout)).code === 0);
-  t.ok((await subject.write()).tookMs > 0);
+  t.ok((await subject.timeWrite()).tookMs > 0);
   const faults: { state: string }[] = JSON.parse(await cluster.kubelab('chaos', 'list', '-o', 'json'));
   t.ok(faults.every(({ state }) => state === 'healed' || state === 'failed'));
 });

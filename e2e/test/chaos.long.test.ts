@@ -64,11 +64,11 @@ t.test('a new leader is elected when a partition isolates the leader', async () 
 t.test('link faults delay, throttle and drop messages, and can select a message kind', async (t) => {
   await injectAndHeal(
     ['link', 'apiserver', 'etcd-raft', '--delay', '700ms'],
-    async () => (await subject.write()).tookMs >= 700,
+    async () => (await subject.timeWrite()).tookMs >= 700,
   );
   await injectAndHeal(['link', 'leader', '*', '--drop', 'AppendEntries'], async () => {
     try {
-      return (await subject.write()).tookMs >= 3_000;
+      return (await subject.timeWrite()).tookMs >= 3_000;
     } catch {
       return true; // The write timed out after three seconds.
     }
@@ -94,17 +94,17 @@ t.test('link faults delay, throttle and drop messages, and can select a message 
 
 t.test('disk faults replace the leader or crash a member, and clock faults shift timestamps', async () => {
   await injectAndHeal(['disk', 'leader', '--fsync-delay', '4s'], async ([slow]) => {
-    await subject.write().catch(() => undefined);
+    await subject.timeWrite().catch(() => undefined);
     return (await subject.withRole('etcd-raft', 'leader')).name !== slow;
   });
   const pid = await pidOf('etcd-raft-0');
   await injectAndHeal(['disk', 'etcd-raft-0', '--full'], async () => {
-    await subject.write().catch(() => undefined);
+    await subject.timeWrite().catch(() => undefined);
     return ![pid, null].includes(await pidOf('etcd-raft-0'));
   });
   await cluster.untilReady();
   await injectAndHeal(['clock', 'apiserver', '--skew', '1h'], async () => {
-    const { name } = await subject.write();
+    const { name } = await subject.timeWrite();
     const outputFormat = 'jsonpath={.metadata.creationTimestamp}';
     const createdAt = await cluster.kubectl()('get', 'configmap', name, '-o', outputFormat);
     return Date.parse(createdAt) > Date.now() + 1_800_000;

@@ -18,7 +18,7 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-function write(name: string, text: string): string {
+function writeTempFile(name: string, text: string): string {
   const path = join(folder, name);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
@@ -72,7 +72,7 @@ t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', asyn
   const program = join(await fetchHelmAndKubectl(), 'helm/helm');
   const env = { KUBECONFIG: cluster.kubeconfig, HOME: folder };
   const helm = (...args: readonly string[]) => mustRun(program, args, { env, timeoutMs: 120_000 });
-  for (const [name, text] of Object.entries(chart)) write(`shop/${name}`, text);
+  for (const [name, text] of Object.entries(chart)) writeTempFile(`shop/${name}`, text);
   const chartDirectory = join(folder, 'shop');
   const kubectl = cluster.kubectl();
   const replicas = () => kubectl('get', 'deployment', 'shop', '-o=jsonpath={.status.readyReplicas}');
@@ -94,7 +94,7 @@ t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', asyn
 
 t.test('Kubernetes’ Python client lists, watches, runs commands, reads logs and applies', async (t) => {
   const python = await pythonWithKubernetes();
-  const program = write(
+  const program = writeTempFile(
     'client.py',
     `
 import json
@@ -164,7 +164,7 @@ t.test(
     }));
     const address = '127.0.0.1:19090';
     const prometheus = runInBackground(await fetchPrometheus(), [
-      `--config.file=${write('prometheus.yml', JSON.stringify({ scrape_configs: jobs }))}`,
+      `--config.file=${writeTempFile('prometheus.yml', JSON.stringify({ scrape_configs: jobs }))}`,
       `--storage.tsdb.path=${join(folder, 'series')}`,
       `--web.listen-address=${address}`,
     ]);

@@ -25,7 +25,7 @@ function fail(message) {
 /**
  * Writes a generated file. packages/api/test/versions.test.ts verifies the checksum in the file's first line.
  */
-function write(path, text) {
+function writeGenerated(path, text) {
   const sum = sha256(JSON.stringify(inputs) + text).slice(0, 16);
   writeFileSync(
     join(root, path),
@@ -91,8 +91,8 @@ ${table('goFields', [...schema].flatMap(unsetRow))}`,
 // \`GoName=jsonName\` after the zero value: ? null, " text, 0 number, ! false, + struct, - omitted.
 ${table('internalGoFields', goNames.internal)}`,
 };
-for (const [name, text] of Object.entries(generatedSources)) write(`packages/api/src/generated/${name}.ts`, text);
-write(
+for (const [name, text] of Object.entries(generatedSources)) writeGenerated(`packages/api/src/generated/${name}.ts`, text);
+writeGenerated(
   'services/apiserver/src/protobuf/generated/messages.ts',
   `// \`1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T\`
 ${table('messages', messagesOf(newest.sources, schema))}`,

@@ -123,7 +123,7 @@ export class DurableBackend implements Backend {
     this.#cleared = false;
     this.#added = [];
     this.#removed = [];
-    if (!this.#writing) void this.#write();
+    if (!this.#writing) void this.#writeBatches();
   }
 
   settled(): Promise<void> {
@@ -151,7 +151,7 @@ export class DurableBackend implements Backend {
     this.#memory.clear();
   }
 
-  async #write(): Promise<void> {
+  async #writeBatches(): Promise<void> {
     const { timers, random } = this.#world;
     this.#writing = true;
     while (this.#batches.length > 0) {

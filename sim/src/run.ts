@@ -267,7 +267,7 @@ class SimulationRun {
   async #checkRecovery(): Promise<Violation | undefined> {
     const untilMs = this.#simulation.nowMs + settleMs;
     const { store } = this.#store.client('last');
-    const revision = await this.#write(store, untilMs);
+    const revision = await this.#writeWithRetries(store, untilMs);
     const timeoutViolation = (property: string, what: string) =>
       new Violation(property, `${what} in ${settleMs / 1000} s after everything was mended`);
     if (this.#hasViolation()) return undefined;
@@ -307,13 +307,13 @@ class SimulationRun {
       return undefined;
     this.#store.note(`${name} crashes for good`);
     this.#store.crash(name);
-    const revision = await this.#write(store, this.#simulation.nowMs + settleMs);
+    const revision = await this.#writeWithRetries(store, this.#simulation.nowMs + settleMs);
     if (revision !== undefined || this.#hasViolation()) return undefined;
     const message = `no write went through in ${settleMs / 1000} s without ${name}, of ${members.join(', ')}`;
     return new Violation('availability', message);
   }
 
-  #write(store: Store, untilMs: number): Promise<number | undefined> {
+  #writeWithRetries(store: Store, untilMs: number): Promise<number | undefined> {
     const key = new TextEncoder().encode(`${prefix}register/last`);
     const put = { type: 'put' as const, key, value: key };
     return this.#retryUntil(untilMs, async () => {

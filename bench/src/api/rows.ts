@@ -267,7 +267,7 @@ async function fanOut(
   cluster: ApiCluster,
   name: string,
   watchers: number,
-  writes: number,
+  writeCount: number,
 ): Promise<ApiMeasurement> {
   const latencies: number[] = [];
   let sentMs = 0;
@@ -284,7 +284,7 @@ async function fanOut(
   }
   await sleep(500);
   const startedMs = performance.now();
-  for (let n = 0; n < writes; n += 1) {
+  for (let n = 0; n < writeCount; n += 1) {
     sentMs = performance.now();
     const labels = { fan: name };
     // Waits without polling, which would take a CPU away from the servers.

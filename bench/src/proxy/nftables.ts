@@ -110,19 +110,19 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
     ['server', serverIp, server],
   ] as const)
     await run('nsenter', [...onNode, 'sh', '-c', connectPod, 'sh', device, address, `${pid}`]);
-  const write = (name: string, text: string) => {
+  const writeConfig = (name: string, text: string) => {
     writeFileSync(join(directory, name), text);
     return join(directory, name);
   };
   const nginx = [
     'nginx',
     '-c',
-    write('nginx.conf', nginxConfig(directory, `${serverIp}:80`)),
+    writeConfig('nginx.conf', nginxConfig(directory, `${serverIp}:80`)),
     '-p',
     directory,
   ];
   const haproxyAddress = `${nodeIp}:${haproxyPort}`;
-  const haproxy = ['haproxy', '-f', write('haproxy.cfg', haproxyConfig(haproxyAddress, `${serverIp}:80`))];
+  const haproxy = ['haproxy', '-f', writeConfig('haproxy.cfg', haproxyConfig(haproxyAddress, `${serverIp}:80`))];
   children.push(spawn('nsenter', [`--net=/proc/${server}/ns/net`, ...nginx], { stdio: 'ignore' }));
   children.push(spawn('nsenter', [...onNode, ...haproxy], { stdio: 'ignore' }));
   await applyRules(onNode);

@@ -34,13 +34,13 @@ export async function startServers(root: string, directory: string): Promise<Ser
   const children = [
     spawnServer('nginx', [
       '-c',
-      write(directory, 'nginx.conf', nginxConfig(directory, `127.0.0.1:${nginxPort}`)),
+      writeConfig(directory, 'nginx.conf', nginxConfig(directory, `127.0.0.1:${nginxPort}`)),
       '-p',
       directory,
     ]),
     spawnServer('haproxy', [
       '-f',
-      write(directory, 'haproxy.cfg', haproxyConfig(`127.0.0.1:${haproxyPort}`, `127.0.0.1:${nginxPort}`)),
+      writeConfig(directory, 'haproxy.cfg', haproxyConfig(`127.0.0.1:${haproxyPort}`, `127.0.0.1:${nginxPort}`)),
     ]),
     spawnServer(
       process.execPath,
@@ -75,7 +75,7 @@ function spawnServer(command: string, args: readonly string[]): ChildProcess {
   return child;
 }
 
-function write(directory: string, name: string, text: string): string {
+function writeConfig(directory: string, name: string, text: string): string {
   const path = join(directory, name);
   writeFileSync(path, text);
   return path;

@@ -51,7 +51,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       `{spec: {size: ${pick('1', '7', 'null')}}}`,
       `{spec: {tags: [b, ${pick('a', 'b')}]}}`,
     );
-  const write = () => `MERGE ${target()} ${patch()}`;
+  const pickWriteStep = () => `MERGE ${target()} ${patch()}`;
   const property = () =>
     pick(
       `size, value: {type: integer, ${pick('', 'maximum: 3', 'default: 2', 'default: 9', 'x-kubernetes-validations: [{rule: self < 3}]')}}`,
@@ -83,8 +83,8 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
     ]),
     nextStep: () =>
       joinSteps([
-        pick(pickSchemaChange(), pickSchemaChange(), pickSchemaChange(), setStorageVersion(pick('v1', 'v2')), pick(write(), migrate)),
-        write(),
+        pick(pickSchemaChange(), pickSchemaChange(), pickSchemaChange(), setStorageVersion(pick('v1', 'v2')), pick(pickWriteStep(), migrate)),
+        pickWriteStep(),
         forBothObjects((name) => `GET $NS.io/v2/things/${name}`),
       ]),
     cleanupSteps: deleteCrd,
@@ -118,7 +118,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
     const object = `{${header('admissionregistration.k8s.io/v1', `${type}WebhookConfiguration`, name)}, webhooks: [${hooks}]}`;
     return pick(true, true, true, false) ? `APPLY ${path}?fieldManager=a quiet ${object}` : `DELETE ${path}`;
   };
-  const write = () => {
+  const pickWriteStep = () => {
     const labels = `labels: {answer: ${pick('allow', 'count', 'count', 'deny', 'misplaced', 'stranger', 'untyped')}}`;
     return pick(
       `POST v1/secrets?dryRun=All {metadata: {name: b, ${labels}}}`,
@@ -127,7 +127,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
   };
   return {
     setupSteps: 'POST v1/secrets {metadata: {name: a}}',
-    nextStep: () => joinSteps([configure(), 'settle', write(), write(), write()]),
+    nextStep: () => joinSteps([configure(), 'settle', pickWriteStep(), pickWriteStep(), pickWriteStep()]),
     respond: ({ object }) => {
       const { answer = '', calls = '0' } = object?.metadata.labels ?? {};
       const responses: Record<string, object> = {

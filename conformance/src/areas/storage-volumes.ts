@@ -298,14 +298,14 @@ const emptyDirs: readonly Behaviour[] = [
   ]),
   check('containers share an emptyDir', async (lab) => {
     const container = (name: string, command: string[]) => ({ name, image: busybox, command, volumeMounts });
-    const write = container('main', ['sh', '-c', 'echo hello > "$0"; sleep 3600', '/lab/file']);
+    const writerContainer = container('main', ['sh', '-c', 'echo hello > "$0"; sleep 3600', '/lab/file']);
     const readerContainer = container('reader', [
       'sh',
       '-c',
       'until test -s "$0"; do sleep 0.1; done; cat "$0"; sleep 3600',
       '/lab/file',
     ]);
-    await startPod(lab, { spec: { containers: [write, readerContainer], volumes: [{ name: 'lab', emptyDir: {} }] } });
+    await startPod(lab, { spec: { containers: [writerContainer, readerContainer], volumes: [{ name: 'lab', emptyDir: {} }] } });
     await lab.until('pods', 'pod', { status: { phase: 'Running' } });
     await lab.wait(async () => {
       const text = await logOf(lab, 'pod', { container: 'reader' });

@@ -99,11 +99,11 @@ export class ResettableCluster {
 
   /** Returns the objects that have changed, with null for those that are gone, and restores them. */
   async undo(): Promise<Record<string, KubeObject | null>> {
-    const writes = (await this.#currentRevision()) - this.#revision;
+    const writeCount = (await this.#currentRevision()) - this.#revision;
     const changes = new Map<string, KubeObject | null>();
     for (const kind of this.#kinds) {
       // Each write increases the revision, so there cannot be more changed objects than writes.
-      if (changes.size >= writes) break;
+      if (changes.size >= writeCount) break;
       const currentObjects = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
       for (const key of [...currentObjects.keys(), ...this.#baselineObjects.keys()].filter((other) =>
         other.startsWith(`${kind} `),
@@ -122,7 +122,7 @@ export class ResettableCluster {
       this.#baselineObjects.delete(key);
       if (object !== null) await this.#remove(object).catch(ignoreMissing);
     }
-    if (writes > 0) await this.#restoreInitialObjects();
+    if (writeCount > 0) await this.#restoreInitialObjects();
     return Object.fromEntries(changes);
   }
 

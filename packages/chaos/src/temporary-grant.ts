@@ -31,7 +31,7 @@ export type Grantor = Pick<ExerciseCaller, 'call' | 'patch'>;
 export async function grantTemporarily(grantor: Grantor, id: string): Promise<void> {
   const grant = await grantor.call(liveMethods.loan, { id });
   if (!isTemporaryGrant(grant)) return;
-  const result = await writeRole(grantor, grant).then(
+  const result = await applyRoleAndBinding(grantor, grant).then(
     () => ({}),
     (error: unknown) => ({ error: messageOf(error) }),
   );
@@ -42,7 +42,7 @@ function isTemporaryGrant(value: unknown): value is TemporaryGrant {
   return isRecord(value) && Array.isArray(value.objects);
 }
 
-async function writeRole({ patch }: Grantor, { namespace, objects }: TemporaryGrant): Promise<void> {
+async function applyRoleAndBinding({ patch }: Grantor, { namespace, objects }: TemporaryGrant): Promise<void> {
   const apiGroup = 'rbac.authorization.k8s.io';
   const apiVersion = `${apiGroup}/v1`;
   const scope = namespace ? `/namespaces/${encodeURIComponent(namespace)}` : '';

@@ -288,15 +288,15 @@ t.test(
   async (t) => {
     const history = simulateHistory(30_000, 10, 50);
     const operationOf = (entry: HistoryEntry<RegisterOperation>) => entry.operation;
-    const write = history.findIndex(
+    const writeIndex = history.findIndex(
       (entry, position) => position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== lost,
     );
-    const staleWrite = operationOf(history[write] ?? timed(0, 0, read('')));
+    const staleWrite = operationOf(history[writeIndex] ?? timed(0, 0, read('')));
     const victim = history.findIndex(
       (entry) =>
         operationOf(entry).type === 'read' &&
         operationOf(entry).key === staleWrite.key &&
-        entry.calledAtMs > (history[write]?.returnedAtMs ?? 0) + 200,
+        entry.calledAtMs > (history[writeIndex]?.returnedAtMs ?? 0) + 200,
     );
     const broken = history.map((entry, index) =>
       index === victim && staleWrite.type === 'write'

@@ -176,7 +176,7 @@ export class ImageStore {
   ): Promise<Descriptor> {
     const path = `${this.directory}/partial/content-${this.#world.random.id(12)}`;
     try {
-      return await this.#write({ path, algorithm }, (writer) => writer.append(chunks));
+      return await this.#writeBlob({ path, algorithm }, (writer) => writer.append(chunks));
     } catch (error) {
       await this.#world.disk.remove(path);
       throw error;
@@ -202,7 +202,7 @@ export class ImageStore {
     const path = this.#partialPath(digest);
     const partialBytes = await this.#partialBytes(digest);
     try {
-      await this.#write({ path, algorithm: digest.replace(/:.*/, '') }, async (writer) => {
+      await this.#writeBlob({ path, algorithm: digest.replace(/:.*/, '') }, async (writer) => {
         await writer.resumeAt(partialBytes > size ? 0 : partialBytes);
         await download(this.#world, writer, source);
       });
@@ -213,7 +213,7 @@ export class ImageStore {
   }
 
   /** Lets `fill` complete the file at `path`, then moves the file to the blobs folder. */
-  async #write(
+  async #writeBlob(
     { path, algorithm }: Readonly<Record<'path' | 'algorithm', string>>,
     fill: (writer: BlobWriter) => Promise<void>,
   ): Promise<Descriptor> {

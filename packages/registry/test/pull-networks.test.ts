@@ -63,7 +63,7 @@ async function behindProxy(t: Test, login?: string) {
   return { ...fixture, port, proxies: proxySettings({ HTTPS_PROXY: `127.0.0.1:${port}` }) };
 }
 
-function write(path: string, text: string): void {
+function writeTextFile(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
 }
@@ -81,8 +81,8 @@ for (const { title, folders, before = '' } of certificateCases)
     const [, copy = '', section = '', hostsTomlPath = '', advisedLine] =
       /certificate to (\S+), and write (?:at the top of|below (\S+) in) (\S+): (ca = ".*")/.exec(message) ??
       [];
-    write(resolve(directory, copy), authority.certPem);
-    write(resolve(directory, hostsTomlPath), before.replace(section, `${section}\n${advisedLine}`));
+    writeTextFile(resolve(directory, copy), authority.certPem);
+    writeTextFile(resolve(directory, hostsTomlPath), before.replace(section, `${section}\n${advisedLine}`));
     await t.resolves(pull('nginx', { proxies, ...folders }));
   });
 
@@ -111,7 +111,7 @@ t.test('the advice for a registry without TLS works, and leaves _default alone',
   hosts('_default', '');
   const [, hostsTomlPath = '', advisedLine = ''] = /top of (\S+): (.*)/.exec(await failureOf(pull(`${host}/app`))) ?? [];
   t.not(dirname(hostsTomlPath), join(directory, 'certs.d/_default'));
-  write(hostsTomlPath, advisedLine);
+  writeTextFile(hostsTomlPath, advisedLine);
   await t.resolves(pull(`${host}/app`));
 });
 

@@ -7,9 +7,9 @@ export const retryDelayMaxMs = 250;
 export const deadlineMsDefault = 10_000;
 
 /** A write that may have been executed is not retried. */
-export function mayRetry(error: StoreError, write: boolean): boolean {
+export function mayRetry(error: StoreError, isWrite: boolean): boolean {
   if (error.retryable) return true;
-  return (error.code === 'unavailable' || error.code === 'timeout') && !(write && error.mayHaveExecuted);
+  return (error.code === 'unavailable' || error.code === 'timeout') && !(isWrite && error.mayHaveExecuted);
 }
 
 /** Returns the error for a call whose deadline leaves no time for another attempt. */

@@ -19,7 +19,7 @@ const hosts = ['a', 'b', 'c'];
 const addressesOf = (hostNames: readonly string[]): readonly Address[] => hostNames.map((host) => ({ host, port }));
 const toBytes = (text: string) => Buffer.from(text);
 const put = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
-const write = { compare: [], success: [put], failure: [] };
+const writeRequest = { compare: [], success: [put], failure: [] };
 
 function tlsOf(commonName: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [] } };
@@ -163,9 +163,9 @@ t.test("a client dials the reported leader directly if the leader's name is its 
     const cluster = new Cluster(seed);
     await cluster.run(async () => {
       const store = cluster.client('client');
-      await store.txn(write);
+      await store.txn(writeRequest);
       t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
-      await Promise.all(Array.from({ length: 20 }, () => store.txn(write)));
+      await Promise.all(Array.from({ length: 20 }, () => store.txn(writeRequest)));
       t.strictSame(new Set(cluster.answered), new Set(['b']));
       t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
       await store.close();
@@ -178,7 +178,7 @@ t.test('if only the name of the leader is known, its address is found by asking 
     const cluster = new Cluster(seed, (host) => `member-${host}`);
     await cluster.run(async () => {
       const store = cluster.client('client');
-      t.ok((await timed(cluster, () => store.txn(write))) < 1_000);
+      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 1_000);
       t.equal(new Set(cluster.dialed).size, cluster.dialed.length, 'no member is dialled twice');
       t.strictSame(cluster.answered, ['b']);
       await store.close();
@@ -192,14 +192,14 @@ t.test('a member forwards requests until the client is connected to the leader',
     cluster.forwards = true;
     await cluster.run(async () => {
       const store = cluster.client('client');
-      await store.txn(write);
+      await store.txn(writeRequest);
       const [home = ''] = cluster.answered;
       // Connecting to the leader takes long, but no request waits for it.
       cluster.simulation.network.setFaults('client', 'b', { delayMs: home === 'b' ? 0 : 200 });
-      t.ok((await timed(cluster, () => store.txn(write))) < 100);
+      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 100);
       const { timers } = cluster.simulation.world('other');
       for (let n = 0; n < 20; n += 1) {
-        t.ok((await timed(cluster, () => store.txn(write))) < 500);
+        t.ok((await timed(cluster, () => store.txn(writeRequest))) < 500);
         await timers.sleep(100);
       }
       t.strictSame(new Set(cluster.answered), new Set([home, 'b']));
@@ -216,8 +216,8 @@ t.test('clients of an unreachable leader use members that forward to it', async 
     await cluster.run(async () => {
       cluster.block('b', 'client');
       const store = cluster.client('client');
-      t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
-      for (let n = 0; n < 10; n += 1) t.ok((await timed(cluster, () => store.txn(write))) < 100);
+      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
+      for (let n = 0; n < 10; n += 1) t.ok((await timed(cluster, () => store.txn(writeRequest))) < 100);
       t.notOk(cluster.answered.includes('b'));
       await store.close();
     });
@@ -236,7 +236,7 @@ t.test('when its member dies, a client uses another within two seconds, and watc
       if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
       const nextResponse = watch.next();
       t.ok((await timed(cluster, () => store.range(range))) < 2_000);
-      t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
+      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       await nextResponse;
       t.not(cluster.answered.at(-1), home);
       await store.close();
@@ -252,11 +252,11 @@ t.test('a client and its watch fail over when their member is removed from the a
     const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
     await watch.next();
     cluster.leader = 'a';
-    const inFlight = store.txn(write);
+    const inFlight = store.txn(writeRequest);
     addresses.set(addressesOf(['c']));
     await Promise.all([inFlight, watch.next()]);
     cluster.leader = 'c';
-    await store.txn(write);
+    await store.txn(writeRequest);
     t.strictSame(cluster.answered, ['a', 'a', 'c', 'c']);
     await store.close();
   });
@@ -271,9 +271,9 @@ t.test('a client fails over from an unresponsive member within two seconds', asy
       const [home = ''] = cluster.answered;
       if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
       cluster.block(home, 'client');
-      const lost = store.txn(write).catch((error: unknown) => error);
+      const lost = store.txn(writeRequest).catch((error: unknown) => error);
       t.ok((await timed(cluster, () => store.range(range))) < 2_000, 'a read is retried on another member');
-      t.ok((await timed(cluster, () => store.txn(write))) < 2_000, 'the next write goes elsewhere');
+      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
       const error = await lost;
       t.ok(
         error instanceof StoreError && error.mayHaveExecuted,
@@ -293,7 +293,7 @@ t.test('a member that is unreachable from the start delays a client by less than
       cluster.simulation.crash('b');
       const store = cluster.client('client');
       t.ok((await timed(cluster, () => store.range(range))) < 2_000);
-      t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
+      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       await store.close();
     });
   }
@@ -308,11 +308,11 @@ t.test('a client waits out a short election, but fails over if its member stays 
       cluster.simulation.schedule(700, () => {
         cluster.leader = cluster.dialed[0];
       });
-      await store.txn(write);
+      await store.txn(writeRequest);
       t.equal(cluster.dialed.length, 1);
       cluster.cutOff = cluster.dialed[0];
       cluster.leader = hosts.find((host) => host !== cluster.cutOff);
-      t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
+      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       t.equal(cluster.answered.at(-1), cluster.leader);
       await store.close();
     });
@@ -327,8 +327,8 @@ t.test('with all members down, calls fail at their deadline, and succeed after a
     const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
     await watch.next();
     for (const host of hosts) cluster.simulation.crash(host);
-    await t.rejects(store.txn(write, { deadlineMs: 3_000 }), { code: /timeout|unavailable/ });
-    await t.rejects(store.txn(write, { deadlineMs: 3_000 }), { code: 'timeout', mayHaveExecuted: false });
+    await t.rejects(store.txn(writeRequest, { deadlineMs: 3_000 }), { code: /timeout|unavailable/ });
+    await t.rejects(store.txn(writeRequest, { deadlineMs: 3_000 }), { code: 'timeout', mayHaveExecuted: false });
     const controller = new AbortController();
     const pending = store.range(range, { signal: controller.signal });
     controller.abort();
@@ -336,7 +336,7 @@ t.test('with all members down, calls fail at their deadline, and succeed after a
     const nextResponse = watch.next();
     await cluster.start('c');
     cluster.leader = 'c';
-    t.ok((await timed(cluster, () => store.txn(write))) < 5_000);
+    t.ok((await timed(cluster, () => store.txn(writeRequest))) < 5_000);
     await nextResponse;
     await store.close();
     await t.rejects(store.range(range), { code: 'unavailable' });

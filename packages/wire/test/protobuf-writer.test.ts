@@ -1,7 +1,7 @@
 import t from 'tap';
 import { ProtobufWriter } from '../src/protobuf/index.js';
 
-const writes: Readonly<Record<string, readonly [write: (writer: ProtobufWriter) => void, hex: string]>> = {
+const cases: Readonly<Record<string, readonly [write: (writer: ProtobufWriter) => void, hex: string]>> = {
   byte: [(writer) => writer.byte(0xa5), 'a5'],
   bytes: [(writer) => writer.bytes(Uint8Array.of(1, 2)), '0102'],
   text: [(writer) => writer.text('é'), 'c3a9'],
@@ -10,7 +10,7 @@ const writes: Readonly<Record<string, readonly [write: (writer: ProtobufWriter) 
   double: [(writer) => writer.double(1), '000000000000f03f'],
 };
 
-for (const [name, [write, hex]] of Object.entries(writes))
+for (const [name, [write, hex]] of Object.entries(cases))
   t.test(`${name} is written correctly, also if the buffer must grow for it`, async (t) => {
     const wrong: number[] = [];
     for (let filled = 0; filled <= 1_100; filled += 1) {

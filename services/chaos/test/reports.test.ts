@@ -74,10 +74,10 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.notOk(operations.wroteAfter(1_050));
   response(1_890, 1_900, 3, false);
   response(2_000, 2_010, 4, true);
-  const write = { type: 'write', key: 'k', value: 'v' } as const;
+  const writeOperation = { type: 'write', key: 'k', value: 'v' } as const;
   const readOperation = { type: 'read', key: 'k', found: undefined } as const;
   const lost = Number.POSITIVE_INFINITY;
-  recorder.registers.push({ client: 'c', operation: write, calledAtMs: 1_200, returnedAtMs: lost });
+  recorder.registers.push({ client: 'c', operation: writeOperation, calledAtMs: 1_200, returnedAtMs: lost });
   recorder.registers.push({ client: 'c', operation: readOperation, calledAtMs: 1_200, returnedAtMs: lost });
   operations.take(recorder);
   operations.take(recorder);

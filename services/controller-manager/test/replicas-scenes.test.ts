@@ -46,16 +46,16 @@ for (const [kind, controller, availableField] of [
   });
 
   t.test(`${kind}: refused creations and deletions are reported and retried`, async (t) => {
-    for (const [pods, write, reason] of [
+    for (const [pods, rejectedWrite, reason] of [
       [[], 'POST pods', /^FailedCreate/],
       [[makePod('web-0'), makePod('web-1')], 'DELETE pods', /^FailedDelete/],
     ] as const) {
       const eager = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
       const scene = createScene(eager).put(...pods);
-      scene.refusals.set(write, apiError('Forbidden', 'no'));
+      scene.refusals.set(rejectedWrite, apiError('Forbidden', 'no'));
       await scene.run();
       await scene.put({ ...eager, status: scene.status }).run();
-      t.ok((await scene.run(100)).some((target) => target.startsWith(write)));
+      t.ok((await scene.run(100)).some((target) => target.startsWith(rejectedWrite)));
       t.ok(scene.events.some((event) => reason.test(event)));
     }
   });

@@ -120,12 +120,12 @@ t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) 
 });
 
 t.test('an error caused by a stale cache records no Event', async (t) => {
-  for (const [pods, write, reason] of [
+  for (const [pods, rejectedMethod, reason] of [
     ['-', 'POST', 'AlreadyExists'],
     ['Failed', 'DELETE', 'NotFound'],
   ] as const) {
     const scene = sceneOf({}, pods);
-    scene.refusals.set(write, apiError(reason, 'stale'));
+    scene.refusals.set(rejectedMethod, apiError(reason, 'stale'));
     t.strictSame([(await scene.run()).length, scene.events], [1, []]);
   }
 });

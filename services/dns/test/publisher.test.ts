@@ -36,7 +36,7 @@ class FakeApi {
       const object = JSON.parse(new TextDecoder().decode(body));
       this.#version += 1;
       object.metadata.resourceVersion = String(this.#version);
-      if (path.startsWith(slicesPath)) this.write(object);
+      if (path.startsWith(slicesPath)) this.writeSlice(object);
       else this.service = object;
       return response(200, object);
     },
@@ -51,7 +51,7 @@ class FakeApi {
       void this.#handlers.push((slice) => changed?.(slice, undefined, undefined)),
   };
 
-  write(slice: EndpointSlice): void {
+  writeSlice(slice: EndpointSlice): void {
     this.slicesByName.set(slice.metadata.name, slice);
     for (const changed of this.#handlers) changed(slice);
   }
@@ -150,7 +150,7 @@ t.test('an unresponsive server is removed, but is not removed again after it add
   // The machine of dns-1 fails: the server is gone, and its slice stays ready.
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
-  if (slice !== undefined) api.write(slice);
+  if (slice !== undefined) api.writeSlice(slice);
   silent.add('dns-1');
   await advance(3_000);
   t.strictSame(api.ready(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
@@ -162,7 +162,7 @@ t.test('a removed peer is taken out of the endpoints, and a new peer is watched'
   const { api, servers, exitCallbacks, peersOfDns0 } = await startBoth();
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
-  if (slice !== undefined) api.write(slice);
+  if (slice !== undefined) api.writeSlice(slice);
   await advance(10);
   peersOfDns0.set({ 'dns-2': { host: 'dns-2', port: 1 } });
   await advance(10);

@@ -133,14 +133,14 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
   for (let seed = 1; seed <= 60; seed += 1) {
     const simulation = createSimulation({ seed });
     let acknowledged = 0;
-    const write = async () => {
+    const appendForever = async () => {
       const { wal } = await openWal(simulation.world('host'));
       for (let index = 1; ; index += 1) {
         await wal.append({ hardState, entries: [entry(index), entry(index + 1)].slice(0, 1) });
         acknowledged = index;
       }
     };
-    void write();
+    void appendForever();
     await simulation.run({ untilMs: 5 + (seed % 20) });
     simulation.crash('host');
     let recoveredCount = -1;

@@ -11,7 +11,7 @@ const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
  * Returns a spec edit of the Deployment or, if `ready` is given, a status update with that many ready
  * replicas. Revisions are a minute apart.
  */
-function write(revision: number, args: string, ready?: number): ChangeRecord {
+function createChange(revision: number, args: string, ready?: number): ChangeRecord {
   const object = {
     apiVersion: 'apps/v1',
     kind: web.kind,
@@ -44,15 +44,15 @@ async function blamed(...records: ChangeRecord[]): Promise<string[]> {
 }
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {
-  const past = [write(1, 'a'), write(2, 'a', 1), write(3, 'b')];
-  t.strictSame(await blamed(...past, write(4, 'b', 0)), ['spec.args: "a" -> "b"']);
+  const past = [createChange(1, 'a'), createChange(2, 'a', 1), createChange(3, 'b')];
+  t.strictSame(await blamed(...past, createChange(4, 'b', 0)), ['spec.args: "a" -> "b"']);
   t.strictSame(
-    await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)),
+    await blamed(...past, createChange(4, 'b', 1), createChange(5, 'b', 0)),
     [],
     'the Deployment was ready after the edit',
   );
-  t.strictSame(await blamed(...past, write(5, 'c')), [], 'the state before the last edit is lost');
-  t.strictSame(await blamed(...past, write(5, 'c', 0)), [], 'the last edit is lost');
+  t.strictSame(await blamed(...past, createChange(5, 'c')), [], 'the state before the last edit is lost');
+  t.strictSame(await blamed(...past, createChange(5, 'c', 0)), [], 'the last edit is lost');
 });
 
 t.test('values that may contain a password are redacted entirely', async (t) => {
@@ -64,5 +64,5 @@ t.test('values that may contain a password are redacted entirely', async (t) => 
     'password = x',
     'SECRET_KEY=x',
   ])
-    t.strictSame(await blamed(write(1, 'a'), write(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
+    t.strictSame(await blamed(createChange(1, 'a'), createChange(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
 });

@@ -31,7 +31,7 @@ async function setUp() {
     restart: () => run(startHistory()),
     startSource: (name: string) => run(startSource(name)),
     queryHistory: <T>(...args: Parameters<typeof queryHistory>) => run(queryHistory<T>(...args)),
-    write: (count: number, padding = '') => {
+    writeLogLines: (count: number, padding = '') => {
       for (const end = written + count; written < end; ) {
         written += 1;
         source.log.info({ number: written, padding }, 'line');
@@ -53,17 +53,17 @@ async function setUp() {
 const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 
 await t.test('each line is stored once, across a partition and a restart of history-0', async (t) => {
-  const { advanceSeconds, write, stored, block, history, run, restart, queryHistory } = await setUp();
-  write(500);
+  const { advanceSeconds, writeLogLines, stored, block, history, run, restart, queryHistory } = await setUp();
+  writeLogLines(500);
   await advanceSeconds(1);
   block(true);
-  write(500);
+  writeLogLines(500);
   await advanceSeconds(20);
   t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, ['scheduler-0']);
   block(false);
   await advanceSeconds(10);
   await run(history.running.stop());
-  write(500);
+  writeLogLines(500);
   await restart();
   await advanceSeconds(2);
   t.strictSame(await stored(), upTo(1_500));
@@ -71,11 +71,11 @@ await t.test('each line is stored once, across a partition and a restart of hist
 });
 
 await t.test('log lines that overflow a journal are counted as a gap, and no steps are lost', async (t) => {
-  const { advanceSeconds, write, stored, block, source, queryHistory } = await setUp();
+  const { advanceSeconds, writeLogLines, stored, block, source, queryHistory } = await setUp();
   block(true);
   await advanceSeconds(10);
   source.tracer.recordStep({ kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' });
-  write(3_000, 'x'.repeat(1_000));
+  writeLogLines(3_000, 'x'.repeat(1_000));
   block(false);
   await advanceSeconds(10);
   const lineNumbers = await stored();
@@ -87,9 +87,9 @@ await t.test('log lines that overflow a journal are counted as a gap, and no ste
 });
 
 await t.test('a full disk is reported; incidents are still served, and storing resumes', async (t) => {
-  const { simulation, advanceSeconds, write, stored, history, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, writeLogLines, stored, history, queryHistory } = await setUp();
   history.faults.disk = { full: true };
-  write(100);
+  writeLogLines(100);
   simulation.crash('dns-0');
   await advanceSeconds(20);
   t.match((await queryHistory<HistoryStatus>('status')).problem, /^no space is left for /);

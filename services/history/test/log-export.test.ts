@@ -99,7 +99,7 @@ t.test("the protobuf encoding equals that of protobuf.js with OpenTelemetry's de
 });
 
 t.test('lines are exported once an unavailable receiver recovers, even after a restart', async (t) => {
-  const { world, telemetry, folder, store, run, write } = await simulatedStore();
+  const { world, telemetry, folder, store, run, writeLines } = await simulatedStore();
   const received: string[] = [];
   let response: Reply = { problem: new Error('refused'), isRetryable: true };
   let requestCount = 0;
@@ -120,13 +120,13 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
     const { metrics } = silentTelemetry(world, 'history', 'history-0');
     const context = { world, telemetry: { ...telemetry, metrics }, folder, otel, stopping: stop.signal };
     const exporter = await run(startExport(context, store, () => post));
-    await write(originOf('web'), 1, texts);
+    await writeLines(originOf('web'), 1, texts);
     await run(world.timers.sleep(60_000));
     stop.abort();
     await run(exporter?.ended ?? Promise.reject(new Error('no export')));
     return metrics.text();
   };
-  await write(originOf('web'), 1, ['before the export was switched on']);
+  await writeLines(originOf('web'), 1, ['before the export was switched on']);
   const many = Array.from({ length: 5_000 }, (_, at) => String(at));
   await exportWith(many);
   t.ok(requestCount > 3 && requestCount < 12, `${requestCount} attempts with growing delays`);

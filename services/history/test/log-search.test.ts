@@ -31,11 +31,11 @@ t.test('component logs keep their original timestamps, and only operators can re
 });
 
 t.test('each field of a filter selects lines', async (t) => {
-  const { write, queryHistory, startMs } = await simulatedStore();
+  const { writeLines, queryHistory, startMs } = await simulatedStore();
   const owners = ['replicaset/web-1', 'deployment/web'];
-  await write(originOf('web-1-a', { owners, labels: { app: 'web' } }), 1, ['a', `trace_id=${traceId}`]);
-  await write(originOf('web-1-a', { owners, container: 'proxy', labels: { app: 'old' } }), 2, ['b']);
-  await write(originOf('db', { namespace: 'data' }), 3, ['c', `no trace ${traceId}`], 'node-2');
+  await writeLines(originOf('web-1-a', { owners, labels: { app: 'web' } }), 1, ['a', `trace_id=${traceId}`]);
+  await writeLines(originOf('web-1-a', { owners, container: 'proxy', labels: { app: 'old' } }), 2, ['b']);
+  await writeLines(originOf('db', { namespace: 'data' }), 3, ['c', `no trace ${traceId}`], 'node-2');
   const cases: [LogQuery, string[]][] = [
     [{ namespace: 'data', grep: '^c' }, ['c']],
     [{ pod: 'web-1-a', container: 'proxy' }, ['b']],
@@ -55,8 +55,8 @@ t.test('each field of a filter selects lines', async (t) => {
 });
 
 t.test("a search for a pod does not decode other pods' blocks, even if they mention the pod", async (t) => {
-  const { write, store, run } = await simulatedStore();
-  for (const pod of ['web-1', 'web', 'db']) await write(originOf(pod), 1, ['calls "web"']);
+  const { writeLines, store, run } = await simulatedStore();
+  for (const pod of ['web-1', 'web', 'db']) await writeLines(originOf(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
   const { maySelect } = await selectionOf({ fields: { pod: 'web' }, reader: readerWith(() => true), signal });
   const reads = store.parts.flatMap(({ log }) =>
@@ -91,13 +91,13 @@ t.test('invalid requests are refused', async (t) => {
 });
 
 t.test('paging backward returns all lines in time order, including lines that arrived late', async (t) => {
-  const { write, queryHistory } = await simulatedStore();
+  const { writeLines, queryHistory } = await simulatedStore();
   const padding = 'x'.repeat(300);
   const batches = numbered(40, 'batch').map((batch) => numbered(30, `${padding} ${batch}`));
   // Every two batches share a timestamp, and the pod exceeds each rate limit in turn, so its lines spread
   // over all parts of the store.
-  for (const [index, texts] of batches.entries()) await write(originOf('loud'), 10 + (index >> 1), texts);
-  await write(originOf('partitioned'), 5, ['late']);
+  for (const [index, texts] of batches.entries()) await writeLines(originOf('loud'), 10 + (index >> 1), texts);
+  await writeLines(originOf('partitioned'), 5, ['late']);
   const readLines: string[] = [];
   let before: string | undefined;
   do {
@@ -110,8 +110,8 @@ t.test('paging backward returns all lines in time order, including lines that ar
 });
 
 t.test('following the logs page by page returns each line exactly once', async (t) => {
-  const { write, queryHistory } = await simulatedStore();
-  await write(originOf('loud'), 1, ['earlier']);
+  const { writeLines, queryHistory } = await simulatedStore();
+  await writeLines(originOf('loud'), 1, ['earlier']);
   let { position } = await queryHistory({ limit: 0 });
   const batches = numbered(30, 'batch').map((batch) => numbered(30, `${'x'.repeat(300)} ${batch}`));
   const readLines: string[] = [];
@@ -122,8 +122,8 @@ t.test('following the logs page by page returns each line exactly once', async (
     return readLines.length < readLines.push(...textsOf(response));
   };
   for (const texts of batches) {
-    await write(originOf('loud'), 2, texts);
-    await write(originOf('other'), 2, ['other']);
+    await writeLines(originOf('loud'), 2, texts);
+    await writeLines(originOf('other'), 2, ['other']);
     await readMore();
   }
   while (await readMore());
@@ -131,9 +131,9 @@ t.test('following the logs page by page returns each line exactly once', async (
 });
 
 t.test('a response is limited to 4 MiB of JSON', async (t) => {
-  const { write, queryHistory } = await simulatedStore(256 * 2 ** 20);
+  const { writeLines, queryHistory } = await simulatedStore(256 * 2 ** 20);
   const { position } = await queryHistory();
-  await write(originOf('binary'), 1, numbered(100, '\x01'.repeat(10_000)));
+  await writeLines(originOf('binary'), 1, numbered(100, '\x01'.repeat(10_000)));
   const newest = await queryHistory();
   const oldestPage = await queryHistory({ after: position });
   // Each control character takes 6 bytes in JSON, so 69 of the 100 lines fit.
@@ -143,8 +143,8 @@ t.test('a response is limited to 4 MiB of JSON', async (t) => {
 });
 
 t.test('the histogram counts all matching lines, whatever the limit is', async (t) => {
-  const { write, queryHistory, startMs } = await simulatedStore();
-  for (const atMs of [0, 100, 199, 200, 400, 401]) await write(originOf('a'), atMs, ['hit', 'miss', 'hit']);
+  const { writeLines, queryHistory, startMs } = await simulatedStore();
+  for (const atMs of [0, 100, 199, 200, 400, 401]) await writeLines(originOf('a'), atMs, ['hit', 'miss', 'hit']);
   const response = await queryHistory({
     grep: 'hit',
     limit: 1,
@@ -156,11 +156,11 @@ t.test('the histogram counts all matching lines, whatever the limit is', async (
 });
 
 t.test('lines, histogram and gaps have only the pods whose logs the reader may get', async (t) => {
-  const { write, queryHistory, gaps, run, startMs } = await simulatedStore();
+  const { writeLines, queryHistory, gaps, run, startMs } = await simulatedStore();
   const { position } = await queryHistory();
   const origins = [originOf('mine'), originOf('theirs'), originOf('any', { namespace: 'team' })];
   for (const origin of origins) {
-    await write(origin, 1, [origin.pod]);
+    await writeLines(origin, 1, [origin.pod]);
     const lost = { source: origin.pod, lane: 'logs', count: 7, timeMs: startMs };
     const gap: LogGap = { origin: { node: 'node-1', ...origin }, ...lost };
     await run(gaps.add(gap));
@@ -193,13 +193,13 @@ t.test('lines, histogram and gaps have only the pods whose logs the reader may g
 });
 
 t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier lines', async (t) => {
-  const { write, queryHistory, store } = await simulatedStore();
-  await write(originOf('quiet'), 0, ['quiet']);
-  await write(originOf('flood'), 0, ['before the flood']);
+  const { writeLines, queryHistory, store } = await simulatedStore();
+  await writeLines(originOf('quiet'), 0, ['quiet']);
+  await writeLines(originOf('flood'), 0, ['before the flood']);
   const flood = numbered(100, 'x'.repeat(1_000));
   for (let step = 0; step < 200; step++) {
-    await write(originOf('flood'), step * 200, flood);
-    await write(originOf('busy'), step * 200, ['y'.repeat(1_000)]);
+    await writeLines(originOf('flood'), step * 200, flood);
+    await writeLines(originOf('busy'), step * 200, ['y'.repeat(1_000)]);
   }
   t.strictSame(textsOf(await queryHistory({ pod: 'quiet' })), ['quiet']);
   t.equal((await queryHistory({ pod: 'busy' })).lines.length, 200);
@@ -210,7 +210,7 @@ t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier l
     retained > 2_000 && retained < 3_000,
     `the flood fills only the space reserved for floods: ${retained} lines`,
   );
-  await write(originOf('flood'), 120_000, ['calm again']);
+  await writeLines(originOf('flood'), 120_000, ['calm again']);
   t.strictSame(
     store.cursor('uid-flood'),
     { position: 'at 403', number: 403 },

@@ -53,7 +53,7 @@ export async function simulatedStore(bytesMax = 16 * 2 ** 20) {
   const store = await run(LogStore.open(folder, world.clock));
   const startMs = Math.floor(world.clock.nowMs());
   let batchNumber = 0;
-  const write = (origin: ContainerOrigin, atMs: number, texts: readonly string[], node = 'node-1') => {
+  const writeLines = (origin: ContainerOrigin, atMs: number, texts: readonly string[], node = 'node-1') => {
     const [fromMs, toMs] = [startMs + atMs, startMs + atMs];
     const lines = Buffer.from(texts.map((text) => `${linePrefix(fromMs, 'o')}${text}\n`).join(''));
     batchNumber += 1;
@@ -68,5 +68,5 @@ export async function simulatedStore(bytesMax = 16 * 2 ** 20) {
     run(
       search({ world, gaps }, store, { fields: { ...query }, reader, signal: new AbortController().signal }),
     );
-  return { simulation, world, telemetry, folder, gaps, store, startMs, run, write, queryHistory };
+  return { simulation, world, telemetry, folder, gaps, store, startMs, run, writeLines, queryHistory };
 }

@@ -42,7 +42,7 @@ export class StatusWriter {
       return;
     const nominatedNode = mark.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.mark.nominatedNode;
     this.#pendingWrites.set(keyOf(pod), { pod, mark: { reason: mark.reason, message, nominatedNode } });
-    if (this.#activeWriters < writesMax) void this.#write();
+    if (this.#activeWriters < writesMax) void this.#runWriter();
   }
 
   /** Discards the pending change of a pod that was bound or deleted. */
@@ -64,7 +64,7 @@ export class StatusWriter {
     return this.#patch(pod, { nominatedNodeName });
   }
 
-  async #write(): Promise<void> {
+  async #runWriter(): Promise<void> {
     this.#activeWriters += 1;
     for (let [next] = this.#pendingWrites; next !== undefined; [next] = this.#pendingWrites) {
       const [key, { pod, mark }] = next;

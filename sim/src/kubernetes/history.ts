@@ -23,7 +23,7 @@ export class History {
   readonly #objects = new Map<string, KubeObject>();
   readonly #listeners: ((change: Change) => void)[] = [];
   readonly #revisions = new Map<string, number>();
-  writes = 0;
+  writeCount = 0;
   revision = 0;
 
   onChange(listener: (change: Change) => void): void {
@@ -75,7 +75,7 @@ export class History {
     if (object === undefined) this.#objects.delete(key);
     else this.#objects.set(key, object);
     this.#revisions.set(key, revision);
-    this.writes += 1;
+    this.writeCount += 1;
     this.revision = Math.max(this.revision, revision - 1);
     for (const listener of this.#listeners) listener({ key, revision, old, object });
   }

@@ -137,7 +137,7 @@ class ClusterRun {
       story: this.#timeline,
       hash: this.#simulation.hash(),
       events,
-      writes: this.#history.writes,
+      writes: this.#history.writeCount,
       virtualMs: nowMs,
       schedule: {
         faults: this.#faults.map(({ id }) => id),
@@ -194,17 +194,17 @@ class ClusterRun {
     if (!(await this.#runUntil(convergeTimeoutMs, hasConverged)))
       return this.#failTimedOut('convergence', convergeTimeoutMs, this.#convergenceProblems());
     this.#note('the cluster is at rest again');
-    const writes = new Map<string, number>();
+    const writesByKey = new Map<string, number>();
     this.#history.onChange(({ key, object, old }) => {
       const kind = (object ?? old)?.kind ?? '';
       if (kind !== 'Lease' && kind !== 'Node' && kind !== 'Event')
-        writes.set(key, (writes.get(key) ?? 0) + 1);
+        writesByKey.set(key, (writesByKey.get(key) ?? 0) + 1);
     });
     await this.#runUntil(quietMs, () => false);
     if (this.#violation !== undefined) return;
-    const sum = [...writes.values()].reduce((all, count) => all + count, 0);
+    const sum = [...writesByKey.values()].reduce((all, count) => all + count, 0);
     if (sum > quietWritesMax) {
-      const mostWritten = [...writes].sort((a, b) => b[1] - a[1]).slice(0, 5);
+      const mostWritten = [...writesByKey].sort((a, b) => b[1] - a[1]).slice(0, 5);
       const summary = mostWritten.map(([key, count]) => `${key} ${count}`).join(', ');
       this.#fail(new Violation('livelock', `${sum} writes in a quiet minute: ${summary}`));
     }

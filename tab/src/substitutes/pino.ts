@@ -12,16 +12,16 @@ interface Options {
   timestamp(): string;
 }
 
-type Write = (fields: object, message: string) => void;
+type LogMethod = (fields: object, message: string) => void;
 
-interface Logger extends Record<'debug' | 'info' | 'warn' | 'error', Write> {
+interface Logger extends Record<'debug' | 'info' | 'warn' | 'error', LogMethod> {
   isLevelEnabled(level: string): boolean;
   child(fields: object): Logger;
 }
 
 export function pino(options: Options, sink: { write(line: string): void }): Logger {
   const writer =
-    (level: string): Write =>
+    (level: string): LogMethod =>
     (fields, msg) => {
       const fieldsJson = JSON.stringify({ ...options.base, ...fields, msg }, (_, value) =>
         typeof value === 'bigint' ? String(value) : value,

@@ -79,7 +79,7 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
     if (!/\.(br|gz)$/.test(name))
       assets.set(name, await disk.readFile(join(dashboardFolder, 'assets', name)));
   const written = await missingFolders(disk, join(folder, 'assets'));
-  const write = (name: string, data: string | Uint8Array) => {
+  const writeSiteFile = (name: string, data: string | Uint8Array) => {
     written.push(join(folder, name));
     // The files are world-readable, because a file server often runs as another user.
     return disk.writeFileAtomic(join(folder, name), data, { mode: 0o644 });
@@ -93,19 +93,19 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
     ...(onlyOwn ? ['<meta name="kubelab-only-own" />'] : []),
   ].join('\n    ');
   const html = await readUserFile(disk, join(dashboardFolder, 'index.html'));
-  await write(
+  await writeSiteFile(
     'index.html',
     html.replace('<html', '<html class="system-font"').replace('<title>', `${metaTags}\n    <title>`),
   );
-  await write(`assets/${assetList}`, [...assets.keys()].join('\n'));
-  for (const [name, data] of assets) await write(`assets/${name}`, data);
+  await writeSiteFile(`assets/${assetList}`, [...assets.keys()].join('\n'));
+  for (const [name, data] of assets) await writeSiteFile(`assets/${name}`, data);
   const licenses = await Promise.all(
     [dashboardFolder, join(host.root, workerFolder)].map((sourceFolder) =>
       readUserFile(disk, join(sourceFolder, licensesFile)),
     ),
   );
-  await write(licensesFile, licenses.join('\n'));
-  await write('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
+  await writeSiteFile(licensesFile, licenses.join('\n'));
+  await writeSiteFile('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
   // In docker compose this process is root, so it gives the files to the owner of the working directory.
   if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await copyOwnership('.', written);
   host.terminal.print(

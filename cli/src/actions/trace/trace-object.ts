@@ -72,14 +72,14 @@ export function revisionCauseLines(
   spans: readonly SpanRecord[],
 ): string[] {
   const traced = states.findLast((state) => writeSpanOf(state, spans) !== undefined);
-  const write = traced && writeSpanOf(traced, spans);
+  const writeSpan = traced && writeSpanOf(traced, spans);
   const { revision, trace } = states.at(-1) ?? { revision: 0, trace: undefined };
   const later = isSampled(trace)
     ? `The spans of revision ${revision} are missing, or have not arrived yet.`
     : 'Later revisions were not traced.';
-  if (traced !== undefined && write !== undefined)
+  if (traced !== undefined && writeSpan !== undefined)
     return [
-      ...formatCausalPath(terminal, `What led to revision ${traced.revision}`, causalPathTo(spans, write)),
+      ...formatCausalPath(terminal, `What led to revision ${traced.revision}`, causalPathTo(spans, writeSpan)),
       ...(traced.revision === revision ? [] : [later]),
       styled(terminal, 'dim', '--all prints everything that followed from the same causes'),
     ];

@@ -112,7 +112,7 @@ export async function writeAtomically(
   if ((await stat(path).catch(() => undefined))?.isFile() === false)
     throw new UsageError(`${requestedPath} exists, and is not a file; choose another name`);
   const partialPath = partialPathOf(path);
-  const write = async () => {
+  const writeAndRename = async () => {
     await removeStalePartials(path);
     const bytes = await withHandle(await open(partialPath, 'wx', 0o600), async (handle) => {
       for await (const chunk of chunks) await handle.writeFile(chunk);
@@ -132,7 +132,7 @@ export async function writeAtomically(
   };
   return withCleanUp(
     () => rmSync(partialPath, { force: true }),
-    () => write().catch(handleError),
+    () => writeAndRename().catch(handleError),
   );
 }
 

@@ -52,8 +52,8 @@ export function historyOf(
     const { revision, version, trace, change, followsGap = false } = state;
     const type = change?.type ?? (version === 1 ? 'created' : 'updated');
     const previousState = type === 'created' ? undefined : states[index - 1];
-    const write = writeSpanOf(state, spans);
-    const causes = write === undefined ? [] : causesOf(write, byId);
+    const writeSpan = writeSpanOf(state, spans);
+    const causes = writeSpan === undefined ? [] : causesOf(writeSpan, byId);
     const guess = inferWriter(state, followsGap ? undefined : previousState);
     const user = change?.user ?? causes[0]?.attributes['enduser.id'];
     return {
@@ -62,7 +62,7 @@ export function historyOf(
       type,
       managers: (change === undefined ? guess.entries : [change]).map(managerText),
       user: user === undefined ? undefined : String(user),
-      timeMs: change?.timeMs ?? write?.startMs ?? guess.timeMs,
+      timeMs: change?.timeMs ?? writeSpan?.startMs ?? guess.timeMs,
       changes: previousState === undefined ? [] : differences(previousState, state, hideValues),
       because: reasonOf(causes),
       firstCause: firstCauseOf(causes),
@@ -126,9 +126,9 @@ function managerText({ manager, subresource }: Pick<ManagedFieldsEntry, 'manager
 }
 
 /** Returns the span's ancestors, nearest first. */
-function causesOf(write: SpanRecord, byId: ReadonlyMap<string, SpanRecord>): SpanRecord[] {
+function causesOf(writeSpan: SpanRecord, byId: ReadonlyMap<string, SpanRecord>): SpanRecord[] {
   const causes: SpanRecord[] = [];
-  for (let ancestor = byId.get(write.parentSpanId); ancestor !== undefined && !causes.includes(ancestor); ) {
+  for (let ancestor = byId.get(writeSpan.parentSpanId); ancestor !== undefined && !causes.includes(ancestor); ) {
     causes.push(ancestor);
     ancestor = byId.get(ancestor.parentSpanId);
   }

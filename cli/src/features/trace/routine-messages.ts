@@ -14,7 +14,7 @@ const changingRequests = /^(POST|PUT|PATCH|DELETE)\b/;
 const readPattern = /^(GET|store\.range)\b/;
 /** The reads that apiservers and etcd members make to serve a request. */
 const storeReads = /^(store\.range|ReadIndex)/;
-const writes = ['store.txn', 'store.txn ok'];
+const writeKinds = ['store.txn', 'store.txn ok'];
 const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;
 /** A Raft replication message within this time of a write is attributed to that write. */
 const nearMs = 100;
@@ -39,7 +39,7 @@ export class RoutineMessages {
       if (isObservation(record)) this.#observerReads.add(record.timeMs);
       else if (!storeReads.test(record.kind) && !this.isRoutine(record)) this.#otherReads.add(record.timeMs);
     }
-    if (!writes.includes(record.kind)) return;
+    if (!writeKinds.includes(record.kind)) return;
     (isRoutineMessage(record) ? this.#routineWrites : this.#otherWrites).add(record.timeMs);
   }
 

@@ -24,12 +24,12 @@ const invisibleCharacters = /[\u007f-\u009f\u2028\u2029\ufeff]/g;
  */
 export function yamlText(value: unknown): string {
   const out: string[] = [];
-  write(out, value, '');
+  writeValue(out, value, '');
   return out.join('').replace(/^[ \n]/, '');
 }
 
 /** Writes the value after `key:` or `-`, on the same line if possible. */
-function write(out: string[], value: unknown, indent: string): void {
+function writeValue(out: string[], value: unknown, indent: string): void {
   if (Array.isArray(value) && value.length > 0) {
     out.push('\n');
     for (const item of value) {
@@ -52,7 +52,7 @@ function write(out: string[], value: unknown, indent: string): void {
 
 function writeField(out: string[], indent: string, key: string, field: unknown): void {
   out.push(quoteIfNeeded(key), ':');
-  write(out, field, Array.isArray(field) ? indent : `${indent}  `);
+  writeValue(out, field, Array.isArray(field) ? indent : `${indent}  `);
 }
 
 /** The first field of a map and the first item of a list are on the line of the `-`. */
@@ -65,7 +65,7 @@ function writeItem(out: string[], value: unknown, indent: string): void {
     return;
   }
   const entries = isObject(value) ? fieldsOf(value) : [];
-  if (entries.length === 0) write(out, value, indent);
+  if (entries.length === 0) writeValue(out, value, indent);
   for (const [at, [key, field]] of entries.entries()) {
     out.push(at === 0 ? ' ' : indent);
     writeField(out, indent, key, field);

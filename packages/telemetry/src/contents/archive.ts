@@ -53,7 +53,7 @@ export class MessageArchive {
   /** Message lists, keyed by direction and rank, the least recently used first. */
   readonly #messageLists = new Map<string, ListedMessage[]>();
   readonly #contents = { routine: new Contents(), ordinary: new Contents(), decisive: new Contents() };
-  readonly #writes = new Map<number, WriteDifference>();
+  readonly #writesByRevision = new Map<number, WriteDifference>();
   #lastId = 0;
 
   constructor(perList: number) {
@@ -73,7 +73,7 @@ export class MessageArchive {
     // All other contents are only parsed when they are opened.
     if (content.startsWith('{"writes"'))
       for (const write of this.#contentOf(message)?.writes ?? [])
-        setBounded(this.#writes, writesMax, write.revision, write);
+        setBounded(this.#writesByRevision, writesMax, write.revision, write);
     return message;
   }
 
@@ -106,13 +106,13 @@ export class MessageArchive {
         afterMs: Math.max(0, response.timeMs - request.timeMs),
         body: responseContent?.body,
       },
-      writes: writes ?? [...new Set(revisions)].flatMap((revision) => this.#writes.get(revision) ?? []),
+      writes: writes ?? [...new Set(revisions)].flatMap((revision) => this.#writesByRevision.get(revision) ?? []),
     };
   }
 
   forgetContents(): void {
     for (const contents of Object.values(this.#contents)) contents.shrinkTo(0);
-    this.#writes.clear();
+    this.#writesByRevision.clear();
   }
 
   #contentOf(message: ListedMessage): MessageContent | undefined {

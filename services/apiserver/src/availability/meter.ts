@@ -42,7 +42,7 @@ export class AvailabilityMeter {
   readonly #telemetry: Telemetry;
   readonly #store: Store;
   readonly #readStall: Stall;
-  readonly #writes: Stall;
+  readonly #writeStall: Stall;
   #timer: Timer | undefined;
   #nextCheckAtMs = Number.POSITIVE_INFINITY;
   #isProbingWrite = false;
@@ -55,7 +55,7 @@ export class AvailabilityMeter {
     this.#store = store;
     this.#recordWriteDuration = slowRequests(telemetry, 'writes');
     this.#readStall = new Stall(telemetry.tracer, telemetry.instance, 'reads');
-    this.#writes = new Stall(telemetry.tracer, telemetry.instance, 'writes');
+    this.#writeStall = new Stall(telemetry.tracer, telemetry.instance, 'writes');
     this.#checkWithin(probeEveryMs, telemetry.tracer.nowMs());
   }
 
@@ -69,7 +69,7 @@ export class AvailabilityMeter {
           : this.#observe(this.#readStall, store.range(request, options)),
       txn: (request, options) => {
         const isWrite = request.success.some(({ type }) => type !== 'range');
-        return this.#observe(isWrite ? this.#writes : this.#readStall, store.txn(request, options));
+        return this.#observe(isWrite ? this.#writeStall : this.#readStall, store.txn(request, options));
       },
       watch: (request, options) => store.watch(request, options),
       compact: (revision, options) => store.compact(revision, options),
@@ -94,7 +94,7 @@ export class AvailabilityMeter {
   memberLost(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#readStall.suspect(nowMs);
-    this.#writes.suspect(nowMs);
+    this.#writeStall.suspect(nowMs);
     this.#checkWithin(0, nowMs);
   }
 
@@ -105,11 +105,11 @@ export class AvailabilityMeter {
     this.#checkWithin(probeEveryMs, startedAtMs);
     const finish = (hasResponse: boolean) => {
       const nowMs = tracer.nowMs();
-      if (stall === this.#writes) this.#recordWriteDuration(nowMs - startedAtMs);
+      if (stall === this.#writeStall) this.#recordWriteDuration(nowMs - startedAtMs);
       if (!hasResponse) return;
       this.#recordStalls(nowMs);
       this.#readStall.succeed(nowMs);
-      if (stall === this.#writes) stall.succeed(nowMs);
+      if (stall === this.#writeStall) stall.succeed(nowMs);
     };
     response.then(
       () => finish(true),
@@ -120,8 +120,8 @@ export class AvailabilityMeter {
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
-    if (this.#readStall.look(nowMs)) this.#writes.begin(this.#readStall.sinceMs ?? nowMs);
-    this.#writes.look(nowMs);
+    if (this.#readStall.look(nowMs)) this.#writeStall.begin(this.#readStall.sinceMs ?? nowMs);
+    this.#writeStall.look(nowMs);
   }
 
   #checkWithin(delayMs: number, nowMs: number): void {
@@ -134,9 +134,9 @@ export class AvailabilityMeter {
   #check(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
-    const sinceMs = this.#writes.sinceMs ?? this.#readStall.sinceMs;
+    const sinceMs = this.#writeStall.sinceMs ?? this.#readStall.sinceMs;
     const dueMs = sinceMs === undefined ? this.#readStall.succeededMs + quietMs : sinceMs + probeEveryMs;
-    const isDue = this.#writes.isSuspected || dueMs <= nowMs + 1;
+    const isDue = this.#writeStall.isSuspected || dueMs <= nowMs + 1;
     if (isDue) void this.#probe();
     const pauseMs = nowMs - (sinceMs ?? nowMs) > longMs ? 2 * probeEveryMs : probeEveryMs;
     this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
@@ -146,9 +146,9 @@ export class AvailabilityMeter {
   async #probe(): Promise<void> {
     try {
       await this.#observe(this.#readStall, this.#store.range({ key }, probeOptions));
-      if (!this.#writes.isSuspected || this.#isProbingWrite || this.#isClosed) return;
+      if (!this.#writeStall.isSuspected || this.#isProbingWrite || this.#isClosed) return;
       this.#isProbingWrite = true;
-      await this.#observe(this.#writes, this.#store.txn(emptyWrite, probeOptions)).finally(() => {
+      await this.#observe(this.#writeStall, this.#store.txn(emptyWrite, probeOptions)).finally(() => {
         this.#isProbingWrite = false;
       });
     } catch (error) {

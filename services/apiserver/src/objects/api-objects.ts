@@ -268,10 +268,10 @@ export class ApiObjects {
         return await this.#admission.reserved(attributes, async (reserved) => {
           if (scope.dryRun) return asIfStored(kind, newObject);
           const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
-          const write: WriteOptions = { scope, companions: allCompanions };
-          if (canBeRemoved(newObject)) return this.#finishDelete(kind, old, newObject, write);
+          const writeOptions: WriteOptions = { scope, companions: allCompanions };
+          if (canBeRemoved(newObject)) return this.#finishDelete(kind, old, newObject, writeOptions);
           return writeWithSizeFallback(scope, annotateTrace(scope, newObject), (toStore) =>
-            this.storage.replace(kind, old, toStore, write),
+            this.storage.replace(kind, old, toStore, writeOptions),
           );
         });
       } catch (error) {
@@ -288,10 +288,10 @@ export class ApiObjects {
     kind: KindInfo,
     old: KubeObject,
     newObject: KubeObject,
-    write: WriteOptions,
+    writeOptions: WriteOptions,
   ): Promise<KubeObject> {
     const companions = (await this.#strategyOf(kind).companions?.(old, undefined)) ?? noCompanions;
-    await this.storage.remove(kind, old, { ...write, companions });
+    await this.storage.remove(kind, old, { ...writeOptions, companions });
     return newObject;
   }
 

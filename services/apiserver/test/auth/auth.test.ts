@@ -180,12 +180,12 @@ t.test('authorization', async (t) => {
       });
     await bind('keeper', 'keeper');
     const keeper = user('keeper');
-    const write = (name: string) =>
+    const writeClusterRole = (name: string) =>
       call('POST', `${rbac}/clusterroles`, {
         user: keeper,
         body: { metadata: { name }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] },
       });
-    await eventually('bound', async () => (await write('all')).code !== 403);
+    await eventually('bound', async () => (await writeClusterRole('all')).code !== 403);
     t.equal((await call('GET', `${rbac}/clusterroles/all`)).code, 200);
     t.equal((await bind('keeper-views', 'view', keeper)).code, 201);
     t.equal(
@@ -207,10 +207,10 @@ t.test('authorization', async (t) => {
     await call('POST', `${rbac}/clusterrolebindings`, {
       body: { metadata: { name: 'writer' }, roleRef, subjects },
     });
-    const write = () => call('POST', `${rbac}/clusterroles`, { user: user('writer'), body });
-    await eventually('bound', async () => /aggregationRule/.test(String((await write()).at('message'))));
+    const writeClusterRole = () => call('POST', `${rbac}/clusterroles`, { user: user('writer'), body });
+    await eventually('bound', async () => /aggregationRule/.test(String((await writeClusterRole()).at('message'))));
     t.equal(
-      (await write()).at('message'),
+      (await writeClusterRole()).at('message'),
       'clusterroles.rbac.authorization.k8s.io "gatherer" is forbidden: must have cluster-admin privileges to use the aggregationRule',
     );
   });
@@ -232,15 +232,15 @@ t.test('authorization', async (t) => {
     const made = await call('POST', `${rbac}/clusterroles`, {
       body: { metadata: { name: 'gathering' }, aggregationRule },
     });
-    const write = (changed: object) =>
+    const writeClusterRole = (changed: object) =>
       call('PUT', `${rbac}/clusterroles/gathering`, {
         ...manager,
         body: { ...(typeof made.json === 'object' ? made.json : {}), ...changed },
       });
     const escalatedRules = [...rules, { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
-    t.equal((await write({ rules: escalatedRules })).code, 403);
-    t.equal((await write({ rules: escalatedRules, aggregationRule: undefined })).code, 403);
-    t.equal((await write({ rules })).code, 200);
+    t.equal((await writeClusterRole({ rules: escalatedRules })).code, 403);
+    t.equal((await writeClusterRole({ rules: escalatedRules, aggregationRule: undefined })).code, 403);
+    t.equal((await writeClusterRole({ rules })).code, 200);
     const handWritten = await call('PATCH', `${rbac}/clusterroles/kubelab:controllers`, {
       ...manager,
       headers: { 'content-type': 'application/merge-patch+json' },

@@ -39,11 +39,11 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
     });
     return { name, groups: [] };
   };
-  const writes = 'write | certificates.k8s.io | clustertrustbundles podcertificaterequests/status';
-  const writer = await userWith('writer', writes);
+  const writeRule = 'write | certificates.k8s.io | clustertrustbundles podcertificaterequests/status';
+  const writer = await userWith('writer', writeRule);
   const signer = await userWith(
     'signer',
-    writes,
+    writeRule,
     'attest sign | certificates.k8s.io | signers | example.com/*',
   );
 

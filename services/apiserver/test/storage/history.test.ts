@@ -46,7 +46,7 @@ t.test('compaction frees the cached events of large objects, but not of rarely w
 t.test('history is compacted each interval, and earlier after many writes', async (t) => {
   const store = openMemoryStore(createRealWorld({ host: 'test' }));
   t.teardown(() => store.close());
-  const write = () =>
+  const writeKey = () =>
     store.txn({
       compare: [],
       success: [{ type: 'put', key: Buffer.from('/a'), value: Buffer.from('1') }],
@@ -63,7 +63,7 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
       await compactor.check();
     }
   };
-  await write();
+  await writeKey();
   await advanceMinutes(9);
   t.strictSame(compacted, [], 'the first interval only notes the revision');
   await advanceMinutes(1);

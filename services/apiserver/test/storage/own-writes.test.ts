@@ -21,10 +21,10 @@ const event = (value: string) => ({
 });
 
 t.test('a cached local write equals the decoded object, even after it left the event window', async (t) => {
-  const writes = new OwnWrites();
+  const ownWrites = new OwnWrites();
   const kv = event(configMapJson('ü\n"resourceVersion"'));
-  writes.add(key, new WrittenValue(kv.value.toString()));
-  const json = writes.take(key, kv);
+  ownWrites.add(key, new WrittenValue(kv.value.toString()));
+  const json = ownWrites.take(key, kv);
   t.ok(json);
   const stored = new StoredObject(configMapKind, kv, json);
   stored.forgetEncoded();
@@ -35,9 +35,9 @@ t.test('a cached local write equals the decoded object, even after it left the e
 });
 
 t.test("the cached value of a failed write is not used for another writer's event", async (t) => {
-  const writes = new OwnWrites();
-  writes.add(key, new WrittenValue(configMapJson('mine')));
-  t.equal(writes.take(key, event(configMapJson('ours'))), undefined);
+  const ownWrites = new OwnWrites();
+  ownWrites.add(key, new WrittenValue(configMapJson('mine')));
+  t.equal(ownWrites.take(key, event(configMapJson('ours'))), undefined);
 });
 
 t.test('namespace and name are selected by the key, without decoding the object', async (t) => {

@@ -201,7 +201,7 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
 
 t.test('a write whose response is lost is applied exactly once, even with concurrent writers', async (t) => {
   const { storage, store } = await startStorage(t);
-  const write = { scope };
+  const writeOptions = { scope };
   const configMap = (name: string) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -213,24 +213,24 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   };
   const startRevision = await storage.currentRevision();
   store.loses = { executed: true, meanwhile: () => writeTwice('a') };
-  const made = await storage.create(configMapKind, configMap('a'), write);
+  const made = await storage.create(configMapKind, configMap('a'), writeOptions);
   t.equal(made.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
 
   const originalObject = await storage.get(configMapKind, 'default', 'a');
   if (originalObject === undefined) throw new Error('the object is missing');
   store.loses = { executed: true, meanwhile: () => writeTwice('a') };
-  const replacedObject = await storage.replace(configMapKind, originalObject, { ...originalObject, data: { key: 'value' } }, write);
+  const replacedObject = await storage.replace(configMapKind, originalObject, { ...originalObject, data: { key: 'value' } }, writeOptions);
   t.equal(replacedObject.metadata.resourceVersion, String(startRevision + 4));
 
   const latestObject = await storage.get(configMapKind, 'default', 'a');
   store.loses = { executed: true, meanwhile: () => store.put('ConfigMap', 'a') };
   t.ok(
-    (await storage.remove(configMapKind, latestObject ?? originalObject, write)) > 0,
+    (await storage.remove(configMapKind, latestObject ?? originalObject, writeOptions)) > 0,
     'removed, then recreated by another writer',
   );
 
   store.loses = { executed: false, meanwhile: () => writeTwice('b') };
-  await t.rejects(storage.create(configMapKind, configMap('b'), write), RacedError, 'another writer won');
+  await t.rejects(storage.create(configMapKind, configMap('b'), writeOptions), RacedError, 'another writer won');
   store.loses = { executed: false, meanwhile: async () => undefined };
-  t.ok(await storage.create(configMapKind, configMap('c'), write), 'an unapplied write is retried');
+  t.ok(await storage.create(configMapKind, configMap('c'), writeOptions), 'an unapplied write is retried');
 });

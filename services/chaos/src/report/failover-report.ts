@@ -137,8 +137,8 @@ function storeMetrics(
   const lostWrites = operations.lostWrites(fromMs, untilMs) ?? null;
   const ambiguousWrites = operations.ambiguousWrites(fromMs, untilMs);
   const lost = lostWrites ?? 'unknown, because no watch has reported them yet';
-  const writes = `kubelab's own test writes to etcd: acknowledged but lost: ${lost}; outcome unknown: ${ambiguousWrites}`;
-  return { lostWrites, ambiguousWrites, longestSilenceMs, text: [silence, writes] };
+  const writesLine = `kubelab's own test writes to etcd: acknowledged but lost: ${lost}; outcome unknown: ${ambiguousWrites}`;
+  return { lostWrites, ambiguousWrites, longestSilenceMs, text: [silence, writesLine] };
 }
 
 function watchMetrics({ watches }: Measurements, { fromMs, toMs }: ReportSpan): Metrics<'watchResumeGapMs'> {

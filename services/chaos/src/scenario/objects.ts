@@ -40,7 +40,7 @@ export class ObjectWriter {
     const kindClient = client.for<KubeObject>(kindInfoOf(target));
     const send = () => applyManifest(kindClient, target, object, { fieldManager });
     // A `lentObject` is an object that is written with a temporary grant.
-    const write = async (is: 'object' | 'lentObject') => {
+    const writeObject = async (is: 'object' | 'lentObject') => {
       const isRetryable = is === 'object' ? isTransient : isRetryableAfterGrant;
       const originalObject = await withRetry(world, () => readObject(client, target), isRetryable);
       if (originalObject !== undefined) {
@@ -65,13 +65,13 @@ export class ObjectWriter {
         throw error;
       }
     };
-    if (this.#undoLog.has({ is: 'lentObject', target })) return write('lentObject');
+    if (this.#undoLog.has({ is: 'lentObject', target })) return writeObject('lentObject');
     try {
-      await write('object');
+      await writeObject('object');
     } catch (error) {
       if (!isDenied(error) || this.#requestGrant === undefined || !target.name) throw error;
       await this.#requestGrantFor(target, this.#requestGrant);
-      await write('lentObject');
+      await writeObject('lentObject');
     }
   }
 

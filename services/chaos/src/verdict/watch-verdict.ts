@@ -68,7 +68,7 @@ export class WatchVerdict {
     const { signal } = this.#stopping;
     if (signal.aborted) return;
     const client = new Client(transport);
-    this.#tasks.add(this.#write());
+    this.#tasks.add(this.#runWriter());
     this.#tasks.add(this.#watch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
     this.#apiserverWatches = new PerEntry(apiservers, (name, address) => this.#watchThrough(name, address));
   }
@@ -108,7 +108,7 @@ export class WatchVerdict {
     return { watches, ...this.#ledger.counts() };
   }
 
-  async #write(): Promise<void> {
+  async #runWriter(): Promise<void> {
     const { world, transport, namespace } = this.#dependencies;
     const { signal } = this.#stopping;
     const maps = new Client(transport).for<ConfigMap>(configMapKind);

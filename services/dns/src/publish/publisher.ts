@@ -68,11 +68,11 @@ export class Publisher {
   start(): void {
     const { slices, name, peers } = this.#options;
     this.#enqueue(() => this.#createService());
-    this.#enqueue(() => this.#writeSlice());
+    this.#enqueue(() => this.#publishOwnSlice());
     const sliceKey = `${dnsNamespace}/${sliceNameOf(name)}`;
     const check = ({ metadata }: EndpointSlice) => {
       if (`${metadata.namespace}/${metadata.name}` === sliceKey && this.#isReady)
-        this.#enqueue(() => this.#writeSlice());
+        this.#enqueue(() => this.#publishOwnSlice());
     };
     slices.handle({ changed: check, deleted: check });
     this.#peers = new PerEntry(peers, (peer, address) => this.#watch(peer, address));
@@ -115,7 +115,7 @@ export class Publisher {
     this.#isReady = false;
     this.#peers?.stop();
     for (const peer of this.#peers?.values() ?? []) peer.close();
-    this.#work = this.#work.then(() => this.#writeSlice()).catch((error: unknown) => this.#logFailure(error));
+    this.#work = this.#work.then(() => this.#publishOwnSlice()).catch((error: unknown) => this.#logFailure(error));
     await this.#work;
   }
 
@@ -164,9 +164,9 @@ export class Publisher {
     }
   }
 
-  async #writeSlice(): Promise<void> {
+  async #publishOwnSlice(): Promise<void> {
     const { name, address } = this.#options;
-    await this.#write(dnsSlice(name, address, this.#isReady));
+    await this.#applySlice(dnsSlice(name, address, this.#isReady));
   }
 
   async #markNotReady(peer: string, isGone: () => Promise<boolean>): Promise<void> {
@@ -174,11 +174,11 @@ export class Publisher {
     const host = peerSlice?.endpoints?.[0]?.addresses[0];
     const port = peerSlice?.ports?.[0]?.port;
     if (host === undefined || port === undefined || !(await isGone())) return;
-    await this.#write(dnsSlice(peer, { host, port }, false));
+    await this.#applySlice(dnsSlice(peer, { host, port }, false));
   }
 
   /** Writes the slice if it differs from the desired state. */
-  async #write(desiredSlice: EndpointSlice): Promise<void> {
+  async #applySlice(desiredSlice: EndpointSlice): Promise<void> {
     const { client, slices } = this.#options;
     const api = client.for<EndpointSlice>(endpointSliceKind);
     const context = this.#isReady ? {} : { deadlineMs: shutdownWriteTimeoutMs };

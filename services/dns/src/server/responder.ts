@@ -99,19 +99,19 @@ export class Responder {
       await this.#options.timers.sleep(delayMs);
       this.#delayed -= 1;
     }
-    const write = (response: Partial<Response>) =>
+    const encodeResponse = (response: Partial<Response>) =>
       writeResponse(query, { ...empty, rcode: rcodes.noError, ...response }, tcpBytesMax);
     const { labels, type } = query.question;
     switch (answer) {
       case 'none':
         return undefined;
       case 'SERVFAIL':
-        return write({ rcode: rcodes.serverFailure });
+        return encodeResponse({ rcode: rcodes.serverFailure });
       case 'NXDOMAIN':
-        return write({ rcode: rcodes.nameError, authorities: [authority(this.#options.zone)] });
+        return encodeResponse({ rcode: rcodes.nameError, authorities: [authority(this.#options.zone)] });
       case 'wrong':
         if (type === 'A')
-          return write({ answers: [{ type, name: labels.join('.'), ttl: ttlSeconds, data: wrongAddress }] });
+          return encodeResponse({ answers: [{ type, name: labels.join('.'), ttl: ttlSeconds, data: wrongAddress }] });
         return this.#answer(query, transport);
       default:
         return this.#answer(query, transport);
@@ -121,37 +121,37 @@ export class Responder {
   #answer(query: Query, transport: Transport): Buffer | Promise<Buffer> {
     const { zone, objects, random, ttlSeconds: ttl } = this.#options;
     const bytesMax = transport === 'tcp' ? tcpBytesMax : udpLimit(query);
-    const write = (rcode: Rcode, response: Partial<Response> = {}) =>
+    const encodeResponse = (rcode: Rcode, response: Partial<Response> = {}) =>
       writeResponse(query, { ...empty, ...response, rcode }, bytesMax);
-    if ((query.edns?.version ?? 0) > 0) return write(rcodes.badVersion);
+    if ((query.edns?.version ?? 0) > 0) return encodeResponse(rcodes.badVersion);
     if (['AXFR', 'IXFR'].includes(query.question.type) && isAboutCluster(zone, query.question))
-      return write(rcodes.refused);
+      return encodeResponse(rcodes.refused);
     const clusterObjects = objects();
-    if (clusterObjects === undefined && isAboutCluster(zone, query.question)) return write(rcodes.serverFailure);
+    if (clusterObjects === undefined && isAboutCluster(zone, query.question)) return encodeResponse(rcodes.serverFailure);
     const answer: Answer =
       clusterObjects === undefined ? { kind: 'outside' } : withTtl(answerOf(clusterObjects, zone, query.question), ttl);
     switch (answer.kind) {
       case 'records': {
         const answers = rotateRandomly(answer.answers, random);
-        return write(rcodes.noError, { ...answer, answers, isAuthoritative: true });
+        return encodeResponse(rcodes.noError, { ...answer, answers, isAuthoritative: true });
       }
       case 'noData':
       case 'noName': {
         const rcode = answer.kind === 'noData' ? rcodes.noError : rcodes.nameError;
-        return write(rcode, { authorities: [authority(zone, ttl)], isAuthoritative: true });
+        return encodeResponse(rcode, { authorities: [authority(zone, ttl)], isAuthoritative: true });
       }
       case 'alias':
         // As in CoreDNS, the alias is the whole response if no upstream server has usable records for it.
         return this.#resolveAlias(query, answer, transport)
-          .then((response) => write(rcodes.noError, { isAuthoritative: true, ...response }))
-          .catch(() => write(rcodes.noError, { isAuthoritative: true, answers: answer.answers }));
+          .then((response) => encodeResponse(rcodes.noError, { isAuthoritative: true, ...response }))
+          .catch(() => encodeResponse(rcodes.noError, { isAuthoritative: true, answers: answer.answers }));
       case 'outside':
         return this.#options.forwarder.query(query, transport).then(
           ({ answer: upstream, ageSeconds }) => {
             const bytes = adaptResponse(upstream, query, ageSeconds);
-            return bytes.length <= bytesMax ? bytes : write(rcodes.noError, { isTruncated: true });
+            return bytes.length <= bytesMax ? bytes : encodeResponse(rcodes.noError, { isTruncated: true });
           },
-          () => write(rcodes.serverFailure),
+          () => encodeResponse(rcodes.serverFailure),
         );
     }
   }

@@ -203,7 +203,7 @@ export class LmdbBackend implements Backend {
 
   async settled(): Promise<void> {
     while (this.#failure === undefined && (this.#writing !== undefined || this.#queue.length > 0)) {
-      this.#write();
+      this.#writeNextBatch();
       await this.#writing;
     }
     if (this.#failure !== undefined)
@@ -267,14 +267,14 @@ export class LmdbBackend implements Backend {
   #writeSoon(): void {
     const [nextBatch] = this.#queue;
     if (this.#writing !== undefined || nextBatch === undefined || this.#failure !== undefined) return;
-    if (nextBatch.bytes >= batchBytesMax) this.#write();
+    if (nextBatch.bytes >= batchBytesMax) this.#writeNextBatch();
     else if (this.#writeTimer === undefined) {
       const delayMs = this.#lastWriteMs + this.#writeIntervalMs - performance.now();
-      this.#writeTimer = setTimeout(() => this.#write(), Math.max(0, delayMs));
+      this.#writeTimer = setTimeout(() => this.#writeNextBatch(), Math.max(0, delayMs));
     }
   }
 
-  #write(): void {
+  #writeNextBatch(): void {
     clearTimeout(this.#writeTimer);
     this.#writeTimer = undefined;
     if (this.#writing !== undefined || this.#failure !== undefined) return;

@@ -18,7 +18,7 @@ function commitNext(): void {
   store.commit(index);
 }
 
-async function write(): Promise<never> {
+async function writeForever(): Promise<never> {
   let printedIndex = 0;
   for (;;) {
     commitNext();
@@ -41,4 +41,4 @@ async function restore(): Promise<void> {
   await store.restore(chunksThenCrash());
 }
 
-await (mode === 'restore' ? restore() : write());
+await (mode === 'restore' ? restore() : writeForever());

@@ -26,8 +26,8 @@ t.test('while the disks of a majority stall, writes fail with a timeout', async 
     const leader = cluster.leader();
     for (const [name, { server }] of cluster.members)
       if (server !== leader) cluster.simulation.diskFaults(name).syncMsMax = 1e9;
-    const write = leader.txn(txnOf(put('k', 'v')), caller());
-    await t.rejects(write, { code: 'timeout', mayHaveExecuted: true });
+    const pendingWrite = leader.txn(txnOf(put('k', 'v')), caller());
+    await t.rejects(pendingWrite, { code: 'timeout', mayHaveExecuted: true });
   });
 });
 

@@ -30,9 +30,9 @@ t.test('with authentication, users can only do what was granted, at any member',
     const denied = 'etcdserver: permission denied';
     for (const name of memberNames) {
       const server = cluster.of(name);
-      const write = (keyName: string) => rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
-      t.equal(await write('app/1'), 'it was not refused');
-      t.equal(await write('other'), denied);
+      const tryWrite = (keyName: string) => rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
+      t.equal(await tryWrite('app/1'), 'it was not refused');
+      t.equal(await tryWrite('other'), denied);
       t.equal(await get(server, 'app/1', token), '1');
       t.equal(await rejectionMessage(get(server, 'other', token)), denied);
       t.equal(await rejectionMessage(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), denied);

@@ -13,15 +13,15 @@ import { bytes, caller, EtcdCluster, get, put, tlsOf, txnOf } from './etcd-clust
 const memberNames = ['a', 'b', 'c'];
 const members = Object.fromEntries(memberNames.map((host) => [host, { host, port: 2380 }]));
 
-const write = (cluster: EtcdCluster, key: string) => cluster.leader().txn(txnOf(put(key, 'yes')), caller());
+const writeKey = (cluster: EtcdCluster, key: string) => cluster.leader().txn(txnOf(put(key, 'yes')), caller());
 
 async function startWithData(cluster: EtcdCluster): Promise<void> {
   await cluster.startAll(memberNames);
   await cluster.wait(1_000);
-  await write(cluster, 'kept');
+  await writeKey(cluster, 'kept');
   await cluster.wait(200);
   // Write again, because a new commit index is only persisted together with the next entry.
-  await write(cluster, 'later');
+  await writeKey(cluster, 'later');
   await cluster.wait(200);
 }
 
@@ -90,7 +90,7 @@ t.test('an initial member that starts late still joins', async (t) => {
   await cluster.run(async () => {
     await Promise.all(['a', 'b'].map((name) => cluster.start(name, memberNames)));
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-    await write(cluster, 'early');
+    await writeKey(cluster, 'early');
     await cluster.start('c', memberNames);
     await cluster.wait(1_000);
     t.equal(await get(cluster.of('c'), 'early'), 'yes');
@@ -161,15 +161,15 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
     const watchError = (async () => {
       for await (const _response of watch);
     })().catch((error: unknown) => (error instanceof StoreError ? error.code : error));
-    await write(cluster, 'kept');
-    const seen = (await write(cluster, 'lost')).header.revision;
+    await writeKey(cluster, 'kept');
+    const seen = (await writeKey(cluster, 'lost')).header.revision;
     await cluster.wait(500);
     for (const name of memberNames) await folderOf(cluster, name).fence('x');
     for (const name of memberNames) cluster.crash(name);
     for (const name of memberNames) await folderOf(cluster, name).install('x', { members, revision });
     await cluster.startAll(memberNames);
     const [kept] = (await client.range({ key: bytes('kept') })).kvs;
-    const nextRevision = (await write(cluster, 'new')).header.revision;
+    const nextRevision = (await writeKey(cluster, 'new')).header.revision;
     const mistakes = {
       'the state is not that of the snapshot':
         kept === undefined || (await get(cluster.leader(), 'lost')) === 'yes',

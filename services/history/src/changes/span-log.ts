@@ -57,8 +57,8 @@ export class SpanLog implements LaneSink {
     ]);
     // Store the source's cursor only with the last write, so that the source resends the batch after a crash
     // between the two writes.
-    await write(this.notable, notable, routine.length === 0 ? cursor : undefined);
-    await write(this.routine, routine, cursor);
+    await appendBlock(this.notable, notable, routine.length === 0 ? cursor : undefined);
+    await appendBlock(this.routine, routine, cursor);
   }
 
   #markNotable(traceId: string): void {
@@ -94,7 +94,7 @@ function trimToByteLimit(lines: readonly SpanLine[]): readonly SpanLine[] {
   return lines.slice(excess + 1);
 }
 
-async function write(log: TaggedLog<SpanHead>, lines: readonly SpanLine[], cursor: Cursor | undefined) {
+async function appendBlock(log: TaggedLog<SpanHead>, lines: readonly SpanLine[], cursor: Cursor | undefined) {
   if (lines.length === 0) return;
   const traces = summariesOf(lines.map(({ span }) => span));
   const head: SpanHead = {

@@ -27,7 +27,7 @@ export class MasqueradeReconciler {
   }
 
   start(): void {
-    this.#writing = this.#write();
+    this.#writing = this.#writeRule();
   }
 
   /** Leaves the rule in place for the pods. Resolves when any write in progress has finished. */
@@ -37,7 +37,7 @@ export class MasqueradeReconciler {
     this.#retry?.cancel();
   }
 
-  async #write(): Promise<void> {
+  async #writeRule(): Promise<void> {
     const { world, log, network } = this.#options;
     try {
       const table = await masquerade(world, network);

@@ -309,9 +309,9 @@ t.test('the kubelet restores a Ready condition that another client set to False'
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'False');
   await kubelet.advanceTime(2_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
-  const writes = kubelet.api.writes.length;
+  const writeCount = kubelet.api.writes.length;
   await kubelet.advanceTime(60_000);
-  t.equal(kubelet.api.writes.length, writes, 'no further status is written');
+  t.equal(kubelet.api.writes.length, writeCount, 'no further status is written');
   kubelet.stop();
 });
 

@@ -47,20 +47,20 @@ async function setUp() {
     await work;
   };
   await awaitDisk(world.disk.makeDirectory('/manifests'));
-  const write = (name: string, text: string) =>
+  const writeManifest = (name: string, text: string) =>
     awaitDisk(world.disk.writeFileAtomic(`/manifests/${name}`, text));
   const remove = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
-  return { options, api, pods, statics, changedKeys, advance: advance, write, remove, warnings, disk: world.disk };
+  return { options, api, pods, statics, changedKeys, advance: advance, writeManifest, remove, warnings, disk: world.disk };
 }
 
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
-    const { api, pods, statics, changedKeys, advance: advance, write } = await setUp();
+    const { api, pods, statics, changedKeys, advance: advance, writeManifest } = await setUp();
     api.refuse = () => 503;
     pods.start();
-    await write('web.yaml', manifest('one'));
-    await write('notes.txt', 'not for us');
+    await writeManifest('web.yaml', manifest('one'));
+    await writeManifest('notes.txt', 'not for us');
     statics.start();
     await advance(3_000);
     t.strictSame(changedKeys, [key]);
@@ -96,9 +96,9 @@ t.test(
 );
 
 t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
-  const { api, pods, statics, changedKeys, advance: advance, write } = await setUp();
+  const { api, pods, statics, changedKeys, advance: advance, writeManifest } = await setUp();
   pods.start();
-  await write('web.yaml', manifest('one'));
+  await writeManifest('web.yaml', manifest('one'));
   statics.start();
   await advance(5_000);
   api.changePod(mirrorPodName, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
@@ -116,21 +116,21 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, statics, changedKeys, advance: advance, write, remove } = await setUp();
+  const { api, pods, statics, changedKeys, advance: advance, writeManifest, remove } = await setUp();
   pods.start();
-  await write('web.yaml', manifest('one'));
+  await writeManifest('web.yaml', manifest('one'));
   statics.start();
   await advance(5_000);
   const firstUid = statics.get(key)?.metadata.uid;
-  await write('web.yaml', manifest('two'));
+  await writeManifest('web.yaml', manifest('two'));
   await advance(5_000);
   const secondPod = statics.get(key);
   t.not(secondPod?.metadata.uid, firstUid);
   t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'two');
-  await write('web.yaml', 'kind: [broken');
+  await writeManifest('web.yaml', 'kind: [broken');
   await advance(5_000);
   t.equal(statics.get(key), undefined, 'an invalid file defines no pod');
-  await write('web.yaml', manifest('two'));
+  await writeManifest('web.yaml', manifest('two'));
   await advance(5_000);
   t.equal(statics.get(key)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
   await remove('web.yaml');
@@ -146,18 +146,18 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
 t.test(
   'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
-    const { api, pods, statics, changedKeys, advance, write, warnings, disk } = await setUp();
+    const { api, pods, statics, changedKeys, advance, writeManifest, warnings, disk } = await setUp();
     const manifestNamed = (pod: string, image = 'nginx') =>
       manifest(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');
-    await write('a.yaml', manifestNamed('a', 'busybox, command: [sleep, 999]'));
-    await write('b.yaml', manifestNamed('b', 'busybox, ports: [{ containerPort: 70000 }]'));
-    await write('c.yaml', manifestNamed('refused, namespace: absent'));
-    await write('upper.YAML', manifestNamed('upper'));
-    await write('plain', manifestNamed('plain'));
-    await write('.hidden.yaml', manifestNamed('hidden'));
-    await write('web.bak', manifest('old'));
-    await write('web.yaml', manifest('new'));
+    await writeManifest('a.yaml', manifestNamed('a', 'busybox, command: [sleep, 999]'));
+    await writeManifest('b.yaml', manifestNamed('b', 'busybox, ports: [{ containerPort: 70000 }]'));
+    await writeManifest('c.yaml', manifestNamed('refused, namespace: absent'));
+    await writeManifest('upper.YAML', manifestNamed('upper'));
+    await writeManifest('plain', manifestNamed('plain'));
+    await writeManifest('.hidden.yaml', manifestNamed('hidden'));
+    await writeManifest('web.bak', manifest('old'));
+    await writeManifest('web.yaml', manifest('new'));
     api.refuse = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
     pods.start();
     statics.start();
@@ -183,8 +183,8 @@ t.test(
 t.test(
   'a static pod waits only briefly for its status write, because the API may depend on the pod',
   async (t) => {
-    const { options, api, statics, advance, write } = await setUp();
-    await write('web.yaml', manifest('one'));
+    const { options, api, statics, advance, writeManifest } = await setUp();
+    await writeManifest('web.yaml', manifest('one'));
     statics.start();
     await advance(3_000);
     statics.stop();
@@ -205,8 +205,8 @@ t.test(
 t.test(
   'a static pod that references a Secret is refused if the user has chosen a Kubernetes version',
   async (t) => {
-    const { options, write, advance, warnings } = await setUp();
-    await write('web.yaml', manifest('web, envFrom: [{ secretRef: { name: a } }]'));
+    const { options, writeManifest, advance, warnings } = await setUp();
+    await writeManifest('web.yaml', manifest('web, envFrom: [{ secretRef: { name: a } }]'));
     for (const [minor, isStrict, pods, warned] of [
       [34, false, 1, 1],
       [34, true, 0, 2],

@@ -169,12 +169,12 @@ test('a container cannot write to the cache or to its hard links, even through a
   t.teardown(() => cache.close().finally(() => node.destroy()));
   await new ImageStore(world, `${directory}/store`).bindCache(cache.binding);
   const hostPaths = Object.entries({ above: directory, within: `${cache.binding.root}/unpacked` });
-  const writes =
+  const writeScript =
     'for path in /above /above/layers-1 /above/store /within; do touch $path/new 2>/dev/null && echo $path; done; true';
   const pod = TestPod.create(node, 'writer', {
     restartPolicy: 'Never',
     volumes: hostPaths.map(([name, path]) => ({ name, hostPath: { path } })),
-    containers: [script(writes, { volumeMounts: hostPaths.map(([name]) => ({ name, mountPath: `/${name}` })) })],
+    containers: [script(writeScript, { volumeMounts: hostPaths.map(([name]) => ({ name, mountPath: `/${name}` })) })],
   });
   t.equal((await pod.output()).trim(), '/above');
 });

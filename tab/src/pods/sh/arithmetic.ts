@@ -97,7 +97,7 @@ class Parser {
     this.#tokens.splice(0, 2);
     const right = this.#assignment();
     const value = operator === '=' ? right : combine(operator.charAt(0), () => this.#readVariable(name), right);
-    return () => this.#write(name, value());
+    return () => this.#writeVariable(name, value());
   }
 
   #conditional(): Expression {
@@ -140,7 +140,7 @@ class Parser {
     return () => {
       const oldValue = this.#readVariable(token);
       if (stepOperator === undefined) return oldValue;
-      const newValue = this.#write(token, apply(stepOperator.charAt(0), oldValue, 1n));
+      const newValue = this.#writeVariable(token, apply(stepOperator.charAt(0), oldValue, 1n));
       return prefix === undefined ? oldValue : newValue;
     };
   }
@@ -149,7 +149,7 @@ class Parser {
     return integerOperand(this.#variables.get(name));
   }
 
-  #write(name: string, value: bigint): bigint {
+  #writeVariable(name: string, value: bigint): bigint {
     this.#variables.set(name, String(value));
     return value;
   }

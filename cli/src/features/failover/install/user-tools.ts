@@ -101,11 +101,11 @@ async function tailOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
 
 async function* runInWrapper(host: CommandHost, folder: string, toolCall: ToolCall): AsyncGenerator<Uint8Array> {
   const { disk, timers } = host.world;
-  const write = (name: string, text: string): Promise<void> =>
+  const writeSharedFile = (name: string, text: string): Promise<void> =>
     disk.writeFileAtomic(join(folder, name), text, { mode: 0o644 });
   await disk.remove(join(folder, 'code'));
-  for (const [index, text] of toolCall.parameters.entries()) await write(String(index + 1), text);
-  await write('request', toolCall.tool);
+  for (const [index, text] of toolCall.parameters.entries()) await writeSharedFile(String(index + 1), text);
+  await writeSharedFile('request', toolCall.tool);
   for (let waitedMs = 0; !(await disk.exists(join(folder, 'code'))); waitedMs += pollMs) {
     if (waitedMs >= toolMsMax) throw new ToolError(toolCall, null, 'it timed out');
     await timers.sleep(pollMs, toolCall.signal);

@@ -10,17 +10,17 @@ export function nodeRestriction(dependencies: PluginDependencies): AdmissionPlug
   return {
     name: 'NodeRestriction',
     // Mirror pods are also checked before their validation, as in Kubernetes.
-    admit: (write) => {
-      if (write.kind === podKind && write.operation === 'CREATE')
-        restrictNode(write.scope, authorizer.graph, write);
+    admit: (attributes) => {
+      if (attributes.kind === podKind && attributes.operation === 'CREATE')
+        restrictNode(attributes.scope, authorizer.graph, attributes);
     },
-    validate: (write) => {
-      const { scope, operation, kind, object } = write;
+    validate: (attributes) => {
+      const { scope, operation, kind, object } = attributes;
       if (operation === 'CREATE' && kind === certificateKind)
         return assertCsrForOwnNode(scope.user, kind, object);
       if (operation === 'CREATE' && kind === podCertificateKind)
-        return assertCertificateForOwnPod(dependencies, write);
-      return restrictNode(scope, authorizer.graph, write);
+        return assertCertificateForOwnPod(dependencies, attributes);
+      return restrictNode(scope, authorizer.graph, attributes);
     },
   };
 }

@@ -85,8 +85,8 @@ export async function createToken(
     ...body,
     spec: { ...(isObject(body.spec) ? body.spec : {}), expirationSeconds: spec.lifetimeSeconds },
   };
-  const write = { manager: scope.fieldManager, subresource: 'token', nowMs: nowSeconds * 1000 };
-  trackUpdate({ kind: tokenRequestKind, ...write }, undefined, sent);
+  const writeContext = { manager: scope.fieldManager, subresource: 'token', nowMs: nowSeconds * 1000 };
+  trackUpdate({ kind: tokenRequestKind, ...writeContext }, undefined, sent);
   const response = {
     kind: 'TokenRequest',
     apiVersion: `${group}/v1`,

@@ -87,15 +87,15 @@ export function peerService(leader: PeerCalls, cluster: () => Promise<ClusterVie
       throw new WireError('permissionDenied', text);
     },
     unary: {
-      [method.enqueue]: handler(async ({ payload }) => writeApplied(await leader.enqueue(payload))),
+      [method.enqueue]: handler(async ({ payload }) => encodeAppliedEntry(await leader.enqueue(payload))),
       [method.leaseKeepAlive]: handler(async ({ payload }) =>
-        writeLeaseTime(await leader.leaseKeepAlive(new ByteReader(payload).bigUint())),
+        encodeLeaseTtl(await leader.leaseKeepAlive(new ByteReader(payload).bigUint())),
       ),
       [method.leaseTimeToLive]: handler(async ({ payload }) =>
-        writeLeaseTime(await leader.leaseTimeToLive(new ByteReader(payload).bigUint())),
+        encodeLeaseTtl(await leader.leaseTimeToLive(new ByteReader(payload).bigUint())),
       ),
       [method.changeMembership]: handler(async ({ head, payload }) =>
-        writeApplied(await leader.changeMembership(readChanges(head), payload)),
+        encodeAppliedEntry(await leader.changeMembership(readChanges(head), payload)),
       ),
       [method.cluster]: handler(async () => ({ head: await cluster(), payload: noBytes })),
     },
@@ -245,7 +245,7 @@ export async function fetchCluster(
 
 const unknownHeader = { clusterId: '', memberId: '', raftTerm: 0 };
 
-function writeApplied({ index, revision, txn }: Applied): Message {
+function encodeAppliedEntry({ index, revision, txn }: Applied): Message {
   if (txn === undefined) return { head: [index, revision], payload: noBytes };
   const payload = encodeTxnResponse({ header: { ...unknownHeader, revision }, ...txn });
   return { head: [index, revision], payload };
@@ -258,7 +258,7 @@ function decodeAppliedEntry({ head, payload }: Message): Applied {
   return { index, revision, txn: { succeeded, responses } };
 }
 
-function writeLeaseTime({ ttl, grantedTtl }: LeaseTime): Message {
+function encodeLeaseTtl({ ttl, grantedTtl }: LeaseTime): Message {
   return { head: [ttl, grantedTtl], payload: noBytes };
 }
 

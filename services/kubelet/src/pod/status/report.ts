@@ -115,10 +115,10 @@ export class StatusReporter {
     const isNewMirror = pod.status?.podIP === undefined && podState.written !== undefined && isStaticPod(pod);
     if (podState.written === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
     const write = { statusJson, startedMs: nowMs, cancel: new AbortController() };
-    return { ...write, done: this.#write(pod, podState, status, write) };
+    return { ...write, done: this.#patchStatus(pod, podState, status, write) };
   }
 
-  async #write(
+  async #patchStatus(
     pod: Pod,
     podState: PodSyncState,
     status: PodStatus,

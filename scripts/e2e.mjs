@@ -92,6 +92,6 @@ function baseTag() {
 }
 
 function runOrExit(command, args, env = process.env) {
-  const done = spawnSync(command, args, { cwd: root, env, stdio: 'inherit' });
-  if (done.status !== 0) process.exit(done.status ?? 1);
+  const result = spawnSync(command, args, { cwd: root, env, stdio: 'inherit' });
+  if (result.status !== 0) process.exit(result.status ?? 1);
 }

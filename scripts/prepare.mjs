@@ -134,16 +134,16 @@ function runIfStale(stampName, key, work) {
 }
 
 function run(command, args, failure) {
-  const done = spawnSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
-  if (done.status === 0) return;
-  if (done.error?.code === 'ENOENT') {
+  const result = spawnSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
+  if (result.status === 0) return;
+  if (result.error?.code === 'ENOENT') {
     console.error(
       `${failure}: there is no program '${command}'. Install it (Debian, Ubuntu: sudo apt install ${command}), or ` +
         "if this is the build of an image: its base image is older than this checkout, and 'scripts/build-base.sh' makes a new one.",
     );
     process.exit(1);
   }
-  console.error(`${failure}: '${command} ${args.join(' ')}' exited with ${done.status ?? done.signal}.`);
+  console.error(`${failure}: '${command} ${args.join(' ')}' exited with ${result.status ?? result.signal}.`);
   process.exit(1);
 }
 

@@ -33,12 +33,12 @@ export async function measureFailoverMs(cluster: TestCluster, round: number): Pr
       kind: 'ConfigMap',
       metadata: { name: `bench-${round}-${attempt}` },
     });
-    const done = spawnSync('kubectl', ['create', '-f', '-'], {
+    const result = spawnSync('kubectl', ['create', '-f', '-'], {
       input: manifest,
       env: { ...process.env, KUBECONFIG: cluster.kubeconfig },
     });
-    if (done.status === 0) return performance.now() - killedAtMs;
-    if (performance.now() - killedAtMs > 30_000) throw new Error(`no write went through: ${done.stderr}`);
+    if (result.status === 0) return performance.now() - killedAtMs;
+    if (performance.now() - killedAtMs > 30_000) throw new Error(`no write went through: ${result.stderr}`);
   }
 }
 

@@ -94,12 +94,12 @@ async function runAndInterrupt(
     code = await command(host, engine);
   };
   let isFinished = false;
-  const done = work().finally(() => {
+  const completion = work().finally(() => {
     isFinished = true;
   });
-  done.catch(() => undefined);
+  completion.catch(() => undefined);
   await simulation.run({ untilMs: 30_000, until: () => isFinished });
-  await done;
+  await completion;
   return { code, result: result.join('\n'), progress: progress.join('\n') };
 }
 

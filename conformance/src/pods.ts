@@ -88,8 +88,8 @@ export async function exec(
     const channel = data[0] ?? 0;
     channels[channel] = (channels[channel] ?? '') + data.subarray(1).toString();
   });
-  await new Promise<void>((done, reject) => {
-    socket.on('close', () => done());
+  await new Promise<void>((resolve, reject) => {
+    socket.on('close', () => resolve());
     socket.on('error', reject);
   });
   const [, out = '', error = '', status = ''] = channels;

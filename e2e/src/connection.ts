@@ -168,9 +168,9 @@ export class Connection {
       ...callOptions.headers,
     };
     const secure = url.protocol === 'https:';
-    return new Promise((done, reject) => {
+    return new Promise((resolve, reject) => {
       const options = { method, headers, timeout: requestLimitMs, ...(secure ? { agent } : {}) };
-      const sent = (secure ? request : requestPlain)(url, options, done);
+      const sent = (secure ? request : requestPlain)(url, options, resolve);
       sent.on('timeout', () => sent.destroy(new Error(`no answer to ${method} ${path}`)));
       sent.on('error', reject);
       sent.end(body);

@@ -245,7 +245,7 @@ async function spawnStore(
 
 async function killAndWait(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
-  const exited = new Promise((done) => child.once('exit', done));
+  const exited = new Promise((resolve) => child.once('exit', resolve));
   child.kill('SIGKILL');
   await exited;
 }
@@ -254,12 +254,12 @@ async function killAndWait(child: ChildProcess): Promise<void> {
 export async function freePorts(): Promise<{ readonly peer: number; readonly client: number }> {
   const [peer, client] = [createServer(), createServer()];
   const portOf = async (server: typeof peer) => {
-    await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const address = server.address();
     if (address === null || typeof address === 'string') throw new Error('no free port');
     return address.port;
   };
   const ports = { peer: await portOf(peer), client: await portOf(client) };
-  await Promise.all([peer, client].map((server) => new Promise((done) => server.close(done))));
+  await Promise.all([peer, client].map((server) => new Promise((resolve) => server.close(resolve))));
   return ports;
 }

@@ -19,12 +19,12 @@ export function curl(url: string, timeoutMs = 2_000): Promise<HttpResponse> {
 
 /** Reads the whole response. `source` names the server in the timeout error. */
 export function responseTo(clientRequest: ClientRequest, source: string): Promise<HttpResponse> {
-  return new Promise((done, reject) => {
+  return new Promise((resolve, reject) => {
     clientRequest.on('response', (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.on('end', () =>
-        done({ code: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }),
+        resolve({ code: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }),
       );
       response.on('error', reject);
     });

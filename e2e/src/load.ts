@@ -35,12 +35,12 @@ export function repeat(work: (round: number) => Promise<string>, pauseMs: number
       await sleep(pauseMs);
     }
   };
-  const done = loop();
+  const loopFinished = loop();
   return {
     attempts,
     stop: () => {
       stopped = true;
-      return done;
+      return loopFinished;
     },
   };
 }

@@ -19,7 +19,7 @@ export interface RunOptions {
  * limit is killed and gets code 124.
  */
 export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Result> {
-  return new Promise((done, reject) => {
+  return new Promise((resolve, reject) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
     const output = collectOutput(child);
     let timedOut = false;
@@ -30,7 +30,7 @@ export function run(command: string, args: readonly string[], options: RunOption
     child.on('error', reject);
     child.on('close', (code) => {
       clearTimeout(timer);
-      done({ code: timedOut ? 124 : (code ?? 1), ...output() });
+      resolve({ code: timedOut ? 124 : (code ?? 1), ...output() });
     });
     // Writing fails if a command exits before it has read its input. Its exit code
     // shows whether that is an error.
@@ -70,7 +70,7 @@ export function runInBackground(
 ): Background {
   const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
   const output = collectOutput(child);
-  const closed = new Promise<void>((done) => child.on('close', () => done()));
+  const closed = new Promise<void>((resolve) => child.on('close', () => resolve()));
   child.on('error', () => undefined);
   const killAndWait = async (signal: 'SIGINT' | 'SIGKILL') => {
     child.kill(signal);

@@ -53,12 +53,12 @@ async function runClient(url: string, agent: Agent, pauseMs: number): Promise<vo
 }
 
 function sendRequest(url: string, agent: Agent): Promise<void> {
-  return new Promise((done, reject) => {
+  return new Promise((resolve, reject) => {
     const httpRequest = request(url, { agent, timeout: responseTimeoutMs }, (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject);
       response.on('end', () => {
-        if (response.statusCode === 200) done();
+        if (response.statusCode === 200) resolve();
         else reject(new Error(`answered ${response.statusCode}: ${Buffer.concat(chunks)}`));
       });
     });
@@ -67,7 +67,7 @@ function sendRequest(url: string, agent: Agent): Promise<void> {
       // A server may close a keep-alive connection just as the next request is sent. Clients then retry
       // (RFC 9112, 9.3.1), as browsers and Go do.
       const isStale = httpRequest.reusedSocket && error.code === 'ECONNRESET';
-      if (isStale) sendRequest(url, agent).then(done, reject);
+      if (isStale) sendRequest(url, agent).then(resolve, reject);
       else reject(error);
     });
     httpRequest.end();

@@ -285,14 +285,14 @@ function watchOnce(
   onObject: (phase: string, object: V1ConfigMap) => void,
   onController: (controller: AbortController) => void,
 ): Promise<WatchEnd> {
-  return new Promise((done) => {
+  return new Promise((resolve) => {
     let expired = false;
     const onEvent = (phase: string, object: V1ConfigMap & { code?: number }) => {
       if (phase === 'ERROR') expired = object.code === 410;
       else onObject(phase, object);
     };
     const onEnd = (error: unknown) =>
-      done({ expired: expired || (error instanceof Error && propertiesOf(error).statusCode === 410) });
+      resolve({ expired: expired || (error instanceof Error && propertiesOf(error).statusCode === 410) });
     new Watch(config).watch(configMapsPath, query, onEvent, onEnd).then(onController, onEnd);
   });
 }
@@ -409,9 +409,9 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   );
   const [stdout, stderr, stdin] = [new PassThrough(), new PassThrough(), new PassThrough()];
   const [out, err] = [collectText(stdout), collectText(stderr)];
-  const status = await new Promise<V1Status>((done, reject) => {
+  const status = await new Promise<V1Status>((resolve, reject) => {
     const command = ['sh', '-c', 'read line; echo "out $line"; echo err >&2; exit 7'];
-    new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, done).catch(reject);
+    new Exec(config).exec(namespace, 'box', 'web', command, stdout, stderr, stdin, false, resolve).catch(reject);
     stdin.write('in\n');
   });
   t.match(status, { status: 'Failure', reason: 'NonZeroExitCode', details: { causes: [{ message: '7' }] } });
@@ -448,7 +448,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
     socket.on('error', () => undefined);
     forward.portForward(namespace, 'box', [8080], socket, null, socket).catch(() => socket.destroy());
   });
-  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : undefined;
   const response = await curl(`http://127.0.0.1:${port}/path`, waitTimeoutMs);

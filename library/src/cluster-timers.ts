@@ -13,7 +13,7 @@ export interface ClusterTimers {
 export function createClusterTimers(real: Timers): ClusterTimers {
   const activeTimers = new Set<Timer>();
   let isStopped = false;
-  const startTimer = (schedule: (done: () => void) => Timer): Timer => {
+  const startTimer = (schedule: (untrack: () => void) => Timer): Timer => {
     if (isStopped) return { cancel: () => {} };
     const timer: Timer = schedule(() => activeTimers.delete(tracked));
     const tracked: Timer = {
@@ -26,15 +26,15 @@ export function createClusterTimers(real: Timers): ClusterTimers {
     return tracked;
   };
   const once =
-    (callback: () => void, done: () => void): (() => void) =>
+    (callback: () => void, untrack: () => void): (() => void) =>
     () => {
-      done();
+      untrack();
       callback();
     };
   const timers: Timers = {
-    setTimeout: (callback, delayMs) => startTimer((done) => real.setTimeout(once(callback, done), delayMs)),
+    setTimeout: (callback, delayMs) => startTimer((untrack) => real.setTimeout(once(callback, untrack), delayMs)),
     setInterval: (callback, periodMs) => startTimer(() => real.setInterval(callback, periodMs)),
-    setImmediate: (callback) => startTimer((done) => real.setImmediate(once(callback, done))),
+    setImmediate: (callback) => startTimer((untrack) => real.setImmediate(once(callback, untrack))),
     sleep: (delayMs, signal) =>
       new Promise((resolve, reject) => {
         if (signal?.aborted === true) {

@@ -34,9 +34,9 @@ else console.log('shell scripts are not checked: install shellcheck');
 
 prepare();
 const failedSteps = steps.filter(({ name, command, args }) => {
-  const done = spawnSync(command, args, { cwd: root, stdio: 'inherit' });
-  console.log(`${done.status === 0 ? 'ok    ' : 'FAILED'} ${name}`);
-  return done.status !== 0;
+  const result = spawnSync(command, args, { cwd: root, stdio: 'inherit' });
+  console.log(`${result.status === 0 ? 'ok    ' : 'FAILED'} ${name}`);
+  return result.status !== 0;
 });
 console.log(`${steps.length - failedSteps.length} passed, ${failedSteps.length} failed`);
 process.exit(failedSteps.length === 0 ? 0 : 1);

@@ -25,7 +25,7 @@ const scripts = [
     .map((name) => `.ci/${name}`),
   ...scriptsBelow('.'),
 ];
-const done = spawnSync('shellcheck', ['--external-sources', ...scripts], { cwd: root, stdio: 'inherit' });
-if (done.error !== undefined)
-  console.error(`${done.error.message}; install shellcheck (Debian, Ubuntu: sudo apt install shellcheck)`);
-process.exit(done.status ?? 1);
+const result = spawnSync('shellcheck', ['--external-sources', ...scripts], { cwd: root, stdio: 'inherit' });
+if (result.error !== undefined)
+  console.error(`${result.error.message}; install shellcheck (Debian, Ubuntu: sudo apt install shellcheck)`);
+process.exit(result.status ?? 1);

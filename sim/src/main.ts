@@ -203,13 +203,13 @@ async function runWorker(
 }
 
 async function runManySeeds(from: number, count: number): Promise<boolean> {
-  let done = 0;
+  let finishedSeeds = 0;
   let undecided = 0;
   const failures: RunResult[] = [];
   const { passed, failed, crashed, seconds } = await runSeeds<RunResult>(
     { from, count, jobs, planted: undefined },
     (result) => {
-      done += 1;
+      finishedSeeds += 1;
       undecided += result.undecided.length;
       if (json) print(JSON.stringify(result));
       if (result.violation !== undefined) {
@@ -219,7 +219,7 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
             `seed ${result.seed} FAILED  ${result.violation.property}: ${result.violation.message}\n  again: ${replayCommand(result.seed, undefined)}`,
           );
       }
-      progress(`${done} of ${count} seeds, ${failures.length} failed `);
+      progress(`${finishedSeeds} of ${count} seeds, ${failures.length} failed `);
       return true;
     },
   );

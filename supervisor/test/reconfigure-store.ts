@@ -50,10 +50,10 @@ export class SimulatedStore {
   /** Advances virtual time until `work` settles. */
   async run<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
-    const done = () => {
+    const markDone = () => {
       isDone = true;
     };
-    work.then(done, done);
+    work.then(markDone, markDone);
     await this.runUntil(() => isDone);
     return work;
   }

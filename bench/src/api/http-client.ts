@@ -17,7 +17,7 @@ interface ResponseHandler {
   readonly piece: ((piece: Buffer) => void) | undefined;
   /** Called when the response headers have arrived. */
   begun(): void;
-  done(response: HttpResult): void;
+  onEnd(response: HttpResult): void;
   onError(error: Error): void;
 }
 
@@ -50,7 +50,7 @@ export class HttpClient {
       connection.send(request, {
         piece: undefined,
         begun: () => undefined,
-        done: resolve,
+        onEnd: resolve,
         onError: reject,
       });
     });
@@ -66,7 +66,7 @@ export class HttpClient {
     const connection = await this.#connect();
     await new Promise<void>((resolve, reject) => {
       const request = `GET ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n\r\n`;
-      connection.send(request, { piece, begun: resolve, done: onClose, onError: reject });
+      connection.send(request, { piece, begun: resolve, onEnd: onClose, onError: reject });
     });
     return () => connection.close();
   }
@@ -196,6 +196,6 @@ class Connection {
     this.#inBody = false;
     const handler = this.#handler;
     this.#handler = undefined;
-    handler?.done({ code: this.#code, bytes: body.byteLength, body });
+    handler?.onEnd({ code: this.#code, bytes: body.byteLength, body });
   }
 }

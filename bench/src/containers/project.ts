@@ -49,9 +49,9 @@ export class BenchProject {
 
   /** Runs a program in the checkout, and returns its output. Throws if it fails. */
   run(program: string, ...args: readonly string[]): string {
-    const done = this.attempt(program, ...args);
-    if (done.status === 0) return done.stdout.trim();
-    const reason = done.error?.message ?? done.stderr.trim().split('\n').slice(-20).join('\n');
+    const result = this.attempt(program, ...args);
+    if (result.status === 0) return result.stdout.trim();
+    const reason = result.error?.message ?? result.stderr.trim().split('\n').slice(-20).join('\n');
     throw new Error(`'${program} ${args.join(' ')}' failed: ${reason}`);
   }
 

@@ -33,12 +33,12 @@ export async function benchLibrary({ root, json }: { root: string; json: boolean
 
 export function measureLibrary(root: string, mode: 'cold' | 'all'): LibraryMetrics {
   const script = join(root, 'bench/dist/src/library/driver-main.js');
-  const done = spawnSync(process.execPath, ['--expose-gc', script, mode], {
+  const result = spawnSync(process.execPath, ['--expose-gc', script, mode], {
     encoding: 'utf8',
     timeout: 120_000,
   });
-  const metrics: unknown = done.status === 0 ? JSON.parse(done.stdout) : undefined;
-  if (!isMetrics(metrics)) throw new Error(`the measurement failed: ${done.stderr}`);
+  const metrics: unknown = result.status === 0 ? JSON.parse(result.stdout) : undefined;
+  if (!isMetrics(metrics)) throw new Error(`the measurement failed: ${result.stderr}`);
   return metrics;
 }
 

@@ -63,13 +63,13 @@ function measure({ root, jobs }: Options, { operator, variant }: { operator: str
   const cwd = join(root, 'examples/shake');
   const shake = ['shake', '--crds', 'crds.yaml', '--jobs', jobs, '-o', 'json', `${operator}.yaml`];
   const command = [...(commands[operator] ?? []), ...(variant === 'correct' ? [] : [variant])];
-  const done = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shake, '--', ...command], {
+  const result = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shake, '--', ...command], {
     cwd,
     env: { ...process.env, INIT_CWD: cwd },
     encoding: 'utf8',
   });
-  if (done.stdout === '') throw new Error(`the search failed: ${done.stderr}`);
-  const { seconds, plans, findings }: Report = JSON.parse(done.stdout);
+  if (result.stdout === '') throw new Error(`the search failed: ${result.stderr}`);
+  const { seconds, plans, findings }: Report = JSON.parse(result.stdout);
   const outcomes: Record<string, number> = {};
   for (const { outcome } of plans) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   const ran = plans.filter(({ outcome }) => outcome !== 'notRun');

@@ -196,7 +196,7 @@ class Driver {
     const untilMs = clock.monotonicMs() + this.#task.seconds * 1_000;
     let lastMs: number | undefined;
     let gapMs = 0;
-    let done = 0;
+    let writeCount = 0;
     while (clock.monotonicMs() < untilMs) {
       const acknowledged = await this.#store(0)
         .txn(this.#put(toBytes('gap')), { deadlineMs: gapWriteTimeoutMs })
@@ -208,9 +208,9 @@ class Driver {
       const nowMs = clock.monotonicMs();
       if (lastMs !== undefined) gapMs = Math.max(gapMs, nowMs - lastMs);
       lastMs = nowMs;
-      done += 1;
+      writeCount += 1;
     }
-    return { operations: done, seconds: this.#task.seconds, p50Ms: gapMs, p99Ms: gapMs };
+    return { operations: writeCount, seconds: this.#task.seconds, p50Ms: gapMs, p99Ms: gapMs };
   }
 }
 

@@ -83,8 +83,8 @@ async function measureExec(cluster: BenchCluster, client: Client): Promise<numbe
   const name = pod?.metadata.name ?? '';
   const kubectl = (...args: readonly string[]): number | undefined => {
     const startedMs = performance.now();
-    const done = spawnSync('kubectl', ['--kubeconfig', cluster.processes.kubeconfig, ...args]);
-    return done.status === 0 ? performance.now() - startedMs : undefined;
+    const result = spawnSync('kubectl', ['--kubeconfig', cluster.processes.kubeconfig, ...args]);
+    return result.status === 0 ? performance.now() - startedMs : undefined;
   };
   const timeKubectl = (...args: readonly string[]) =>
     Array.from({ length: execs }, () => kubectl(...args)).flatMap((ms) => ms ?? []);

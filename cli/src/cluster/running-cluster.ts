@@ -27,15 +27,15 @@ export async function isListening(world: World, knownCluster: KnownCluster): Pro
   const { cluster, tls } = knownCluster;
   const supervisor = isRunning(world, knownCluster);
   if (await Promise.race([supervisor, world.timers.sleep(supervisorHeadStartMs)])) return true;
-  const done = new AbortController();
-  setMaxListeners(0, done.signal);
+  const abortController = new AbortController();
+  setMaxListeners(0, abortController.signal);
   const listens = async ({ listen }: ComponentSpec) =>
-    (await connectFailure(world, listen, tls, { signal: done.signal })) === undefined;
+    (await connectFailure(world, listen, tls, { signal: abortController.signal })) === undefined;
   const checks = [supervisor, ...components(cluster).map(listens)];
   const whenAllAreDone = Promise.all(checks).then((results) => results.includes(true));
   // Resolves with true as soon as any check succeeds, and with false after all have failed.
   return Promise.race(checks.map(async (check) => (await check) || whenAllAreDone)).finally(() =>
-    done.abort(),
+    abortController.abort(),
   );
 }
 

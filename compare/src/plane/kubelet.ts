@@ -142,12 +142,12 @@ export class ScriptedKubelet {
 
   #enqueueForPod(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {
     const path = podPath(metadata);
-    const done = (this.#tasks.get(path) ?? Promise.resolve())
+    const queuedTask = (this.#tasks.get(path) ?? Promise.resolve())
       .then(() => this.#api.must<Pod>({ path }, staleCodes))
       .then((pod) => pod && task(pod))
       .catch((error: Error) => void this.failures.set(metadata.namespace ?? '', error.message));
-    this.#tasks.set(path, done);
-    return done;
+    this.#tasks.set(path, queuedTask);
+    return queuedTask;
   }
 
   #startPod(pod: Pod): Promise<void> {

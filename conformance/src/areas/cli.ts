@@ -40,18 +40,18 @@ async function checkProxy(
   target: (line: string) => object,
 ): Promise<void> {
   const child = startKubectl(lab, ['proxy', ...args]);
-  const line = await new Promise<string>((done, reject) => {
-    child.stdout.setEncoding('utf8').once('data', done);
+  const line = await new Promise<string>((resolve, reject) => {
+    child.stdout.setEncoding('utf8').once('data', resolve);
     child.on('close', (code) => reject(new Error(`kubectl proxy ended with ${code}`)));
   });
-  const text = await new Promise<string>((done, reject) => {
+  const text = await new Promise<string>((resolve, reject) => {
     const sent = request({ path: '/api/', agent: false, ...target(line) }, (response) => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (chunk) => {
         body += chunk;
       });
-      response.on('end', () => done(body));
+      response.on('end', () => resolve(body));
     });
     sent.on('error', reject);
     sent.end();

@@ -282,9 +282,9 @@ const initContainers: readonly Behaviour[] = [
       const mainContainer = restartPolicy === 'Always' ? idleContainer : shell('true');
       const spec = { restartPolicy, initContainers: [init('first', 'true'), init('second', 'true')] };
       await startPod(lab, { container: mainContainer, spec });
-      const done = { state: { terminated: { exitCode: 0 } } };
+      const completedStatus = { state: { terminated: { exitCode: 0 } } };
       const phase = restartPolicy === 'Always' ? 'Running' : 'Succeeded';
-      const pod = await lab.until('pods', 'pod', { status: { phase, initContainerStatuses: [done, done] } });
+      const pod = await lab.until('pods', 'pod', { status: { phase, initContainerStatuses: [completedStatus, completedStatus] } });
       expect(fieldAt(pod, 'status.conditions'), initialized('True'));
       const times = [0, 1].map((index) =>
         String(fieldAt(pod, `status.initContainerStatuses.${index}.state.terminated.finishedAt`)),

@@ -440,8 +440,8 @@ const otherChecks: readonly Behaviour[] = [
     lab.later(async () => socket.terminate());
     const chunks: Buffer[] = [];
     socket.on('message', (data: Buffer) => chunks.push(data));
-    await new Promise<void>((done, reject) => {
-      socket.on('close', () => done());
+    await new Promise<void>((resolve, reject) => {
+      socket.on('close', () => resolve());
       socket.on('error', reject);
     });
     expect(Buffer.concat(chunks).toString(), 'container is alive\n');

@@ -107,7 +107,7 @@ export class LeaderElector {
   #lastHolder: string | undefined;
   #holder: { readonly address: string; readonly watch: ProcessWatch } | undefined;
   #wakeUp = new AbortController();
-  #done: Promise<void> | undefined;
+  #runLoop: Promise<void> | undefined;
 
   constructor(options: ElectionOptions) {
     this.#options = options;
@@ -122,7 +122,7 @@ export class LeaderElector {
   }
 
   start(): void {
-    this.#done = this.#run();
+    this.#runLoop = this.#run();
   }
 
   /** Call this when `isUrgent` has become true, so that the lease is shortened immediately. */
@@ -134,7 +134,7 @@ export class LeaderElector {
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#wakeUp.abort();
-    await this.#done;
+    await this.#runLoop;
   }
 
   async #run(): Promise<void> {

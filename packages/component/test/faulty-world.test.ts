@@ -9,12 +9,12 @@ const bytes = new TextEncoder().encode('what is kept');
 async function inSimulation(body: (simulation: ReturnType<typeof createSimulation>) => Promise<void>) {
   const simulation = createSimulation({ seed: 1 });
   let isDone = false;
-  const done = body(simulation).finally(() => {
+  const result = body(simulation).finally(() => {
     isDone = true;
   });
-  done.catch(() => undefined);
+  result.catch(() => undefined);
   await simulation.run({ untilMs: 60_000, until: () => isDone });
-  return done;
+  return result;
 }
 
 t.test('an fsync delay applies to every sync until the fault is removed', async (t) => {

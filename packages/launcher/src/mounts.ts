@@ -142,9 +142,9 @@ function makeReadOnly(plan: Plan, path: string): void {
 }
 
 function mask(plan: Plan, path: string, devNull: string): void {
-  plan.block((done) => {
+  plan.block((skip) => {
     const bound = plan.attempt('mount', devNull, path, 0, MS.BIND);
-    plan.whenEqual(bound, -errno.NOENT, done);
+    plan.whenEqual(bound, -errno.NOENT, skip);
     plan.whenEqual(
       bound,
       -errno.NOTDIR,

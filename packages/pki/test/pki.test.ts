@@ -30,15 +30,15 @@ async function inWorld(
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('host');
   let isDone = false;
-  const done = body(world, (ms) => simulation.skewClock('host', ms)).finally(() => {
+  const result = body(world, (ms) => simulation.skewClock('host', ms)).finally(() => {
     isDone = true;
   });
-  done.catch(() => undefined);
+  result.catch(() => undefined);
   while (!isDone) {
     await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => isDone });
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
-  await done;
+  await result;
 }
 
 async function readPkiFile(world: World, name: string): Promise<string> {

@@ -29,15 +29,15 @@ const claims: TokenClaims = {
 async function inWorld(body: (world: World) => Promise<void>): Promise<void> {
   const simulation = createSimulation({ seed: 1 });
   let isDone = false;
-  const done = body(simulation.world('host')).finally(() => {
+  const result = body(simulation.world('host')).finally(() => {
     isDone = true;
   });
-  done.catch(() => undefined);
+  result.catch(() => undefined);
   while (!isDone) {
     await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => isDone });
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
-  await done;
+  await result;
 }
 
 t.test('service account token claims survive signing and parsing, and invalid claims are rejected', (t) => {

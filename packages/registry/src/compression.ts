@@ -38,10 +38,10 @@ export async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGen
 }
 
 async function* pipeThrough(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip): AsyncGenerator<Buffer> {
-  const done = pipeline(chunks, stream);
-  done.catch(() => undefined); // The reader below receives the same error.
+  const pipelineDone = pipeline(chunks, stream);
+  pipelineDone.catch(() => undefined); // The reader below receives the same error.
   yield* stream;
-  await done;
+  await pipelineDone;
 }
 
 /** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new decoder. */

@@ -140,11 +140,11 @@ function proxyAuthorization({ username, password }: URL): Record<string, string>
 type ConnectCallback = (error: Error | null, socket: Duplex) => void;
 
 /** Passes the result of a promise to a callback. */
-function passToCallback(socket: Promise<Duplex>, done: ConnectCallback | undefined): undefined {
+function passToCallback(socket: Promise<Duplex>, callback: ConnectCallback | undefined): undefined {
   // An agent ignores the second argument if there is an error.
   socket.then(
-    (connectedSocket) => done?.(null, connectedSocket),
-    (error: Error) => Reflect.apply(done ?? (() => undefined), undefined, [error]),
+    (connectedSocket) => callback?.(null, connectedSocket),
+    (error: Error) => Reflect.apply(callback ?? (() => undefined), undefined, [error]),
   );
 }
 
@@ -166,8 +166,8 @@ class PlainAgent extends HttpAgent {
     this.#options = options;
   }
 
-  override createConnection(options: object, done?: ConnectCallback): undefined {
-    return passToCallback(dial(this.#options, targetOf(options)), done);
+  override createConnection(options: object, callback?: ConnectCallback): undefined {
+    return passToCallback(dial(this.#options, targetOf(options)), callback);
   }
 }
 
@@ -184,8 +184,8 @@ class TunnelAgent extends HttpsAgent {
     this.#tls = tls;
   }
 
-  override createConnection(options: object, done?: ConnectCallback): undefined {
-    return passToCallback(this.#connect(targetOf(options)), done);
+  override createConnection(options: object, callback?: ConnectCallback): undefined {
+    return passToCallback(this.#connect(targetOf(options)), callback);
   }
 
   async #connect(target: Target): Promise<Duplex> {

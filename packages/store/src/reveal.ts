@@ -34,7 +34,7 @@ export function revealStoreMessage(
     case 'store.txn reply': {
       const response = decodeTxnResponse(payload);
       const hasWritten = response.responses.some(
-        (done) => done.type === 'put' || (done.type === 'deleteRange' && done.deleted > 0),
+        (result) => result.type === 'put' || (result.type === 'deleteRange' && result.deleted > 0),
       );
       return { body: readable(response), revisions: hasWritten ? [response.header.revision] : [] };
     }

@@ -19,8 +19,8 @@ t.test('errors have the codes and texts of etcd, and are decoded to the same err
 t.test('a write whose response was too large is not reported as refused', async (t) => {
   const busyError = fromWireError(new WireError('resourceExhausted', 'busy', { retryable: true }));
   t.match(busyError, { code: 'tooManyRequests', retryable: true, mayHaveExecuted: false });
-  const done = fromWireError(new WireError('resourceExhausted', 'large', { mayHaveExecuted: true }));
+  const tooLargeError = fromWireError(new WireError('resourceExhausted', 'large', { mayHaveExecuted: true }));
   const expected = { code: 'answerTooLarge', retryable: false, mayHaveExecuted: true };
-  t.match(done, expected);
-  t.match(fromGrpcStatus(toGrpcStatus(done), { write: true }), expected);
+  t.match(tooLargeError, expected);
+  t.match(fromGrpcStatus(toGrpcStatus(tooLargeError), { write: true }), expected);
 });

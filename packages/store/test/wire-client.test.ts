@@ -109,16 +109,16 @@ class Cluster {
   /** Runs `body` in virtual time with all members up. */
   async run(body: () => Promise<void>): Promise<void> {
     let isDone = false;
-    const done = (async () => {
+    const completion = (async () => {
       for (const host of hosts) await this.start(host);
       await body();
     })().finally(() => {
       isDone = true;
     });
-    done.catch(() => undefined);
+    completion.catch(() => undefined);
     const finished = await this.simulation.run({ untilMs: 120_000, until: () => isDone });
     if (!finished) throw new Error('not done in two virtual minutes');
-    await done;
+    await completion;
   }
 
   block(host: string, client: string): void {

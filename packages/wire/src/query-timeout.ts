@@ -61,16 +61,16 @@ export async function withQueryTimeout<T>(
   work: (signal: AbortSignal) => Promise<T>,
   timeoutMs: number = queryTimeoutMs,
 ): Promise<{ readonly value: T } | Timeout> {
-  const done = new AbortController();
+  const controller = new AbortController();
   const time = new ResponseTime(world);
   const expire = async () => {
-    for (let countedMs = 0; countedMs < timeoutMs && !done.signal.aborted; ) countedMs = await time.tick();
+    for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; ) countedMs = await time.tick();
     return time.timeout();
   };
   try {
-    return await Promise.race([work(done.signal).then((value) => ({ value })), expire()]);
+    return await Promise.race([work(controller.signal).then((value) => ({ value })), expire()]);
   } finally {
-    done.abort();
+    controller.abort();
   }
 }
 

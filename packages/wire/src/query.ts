@@ -68,18 +68,18 @@ export async function queryComponent<T>(
   options: QueryOptions = {},
 ): Promise<QueryValue<T> | MissingComponent> {
   const { name, client } = target;
-  const done = new AbortController();
+  const controller = new AbortController();
   client.redial?.();
   try {
     return await Promise.race([
-      work(client, { signal: done.signal, deadlineMs }).then((value) => ({ name, value })),
-      waitForFailureReason(world, target, options, done.signal).then((reason) => ({ name, reason })),
+      work(client, { signal: controller.signal, deadlineMs }).then((value) => ({ name, value })),
+      waitForFailureReason(world, target, options, controller.signal).then((reason) => ({ name, reason })),
     ]);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return { name, reason: 'failed', error };
   } finally {
-    done.abort();
+    controller.abort();
   }
 }
 
@@ -101,11 +101,11 @@ async function waitForFailureReason(
   world: QueryWorld,
   { name, client }: QueryTarget,
   { timeoutMs = queryTimeoutMs, connectedTimeoutMs = timeoutMs, busyTimeoutMs = 0, isDown }: QueryOptions,
-  done: AbortSignal,
+  signal: AbortSignal,
 ): Promise<MissingComponent['reason']> {
   const time = new ResponseTime(world);
   let lookup: Promise<boolean> | undefined;
-  for (let countedMs = await time.tick(); !done.aborted; countedMs = await time.tick()) {
+  for (let countedMs = await time.tick(); !signal.aborted; countedMs = await time.tick()) {
     if (!client.connected) {
       if (client.dialError === 'tls')
         throw new WireError('unauthenticated', 'a certificate was not accepted');

@@ -40,13 +40,13 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
     await client.request('quick', message(0));
     b.links.set('a', { bandwidthBytesPerSecond: 10_000 });
     const began = hosts.simulation.nowMs;
-    const done: unknown[] = [];
+    const completionSeconds: unknown[] = [];
     const sendRequest = async (n: number) => {
       await client.request('quick', message(n, 5_000));
-      done.push([n, Math.round((hosts.simulation.nowMs - began) / 100) / 10]);
+      completionSeconds.push([n, Math.round((hosts.simulation.nowMs - began) / 100) / 10]);
     };
     await Promise.all([sendRequest(1), sendRequest(2), sendRequest(3)]);
-    t.strictSame(done, [
+    t.strictSame(completionSeconds, [
       [1, 0.5],
       [2, 1],
       [3, 1.5],

@@ -44,13 +44,13 @@ export class Hosts {
 
   async run(body: () => Promise<void>, untilMs = 120_000): Promise<void> {
     let isSettled = false;
-    const done = body().finally(() => {
+    const completion = body().finally(() => {
       isSettled = true;
     });
-    done.catch(() => undefined);
+    completion.catch(() => undefined);
     const finished = await this.simulation.run({ untilMs, until: () => isSettled });
     if (!finished) throw new Error(`not done after ${untilMs} virtual ms`);
-    await done;
+    await completion;
   }
 }
 

@@ -91,9 +91,9 @@ t.test('an oversized or unencodable message fails its request, but the connectio
     const client = hosts.dial(b, ['a']);
     await t.rejects(client.request('echo', message('x', large)), { code: 'resourceExhausted' });
     await t.rejects(client.request('echo', message(circular)), { code: 'invalidArgument' });
-    const done = { mayHaveExecuted: true };
-    await t.rejects(client.request('large', message('x')), { code: 'resourceExhausted', ...done });
-    await t.rejects(client.request('circular', message('x')), { code: 'invalidArgument', ...done });
+    const executedFlag = { mayHaveExecuted: true };
+    await t.rejects(client.request('large', message('x')), { code: 'resourceExhausted', ...executedFlag });
+    await t.rejects(client.request('circular', message('x')), { code: 'invalidArgument', ...executedFlag });
     t.equal((await client.request('echo', message('still here'))).head, 'still here');
     await client.close();
   });

@@ -7,13 +7,13 @@ const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 /** Runs `body` with the disk of host "a", and advances virtual time until `body` finishes. */
 async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>): Promise<T> {
   let isSettled = false;
-  const done = body(simulation.world('a').disk).finally(() => {
+  const completion = body(simulation.world('a').disk).finally(() => {
     isSettled = true;
   });
-  done.catch(() => undefined);
+  completion.catch(() => undefined);
   if (!(await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => isSettled })))
     throw new Error('not done after a virtual minute');
-  return done;
+  return completion;
 }
 
 /** For each seed: runs `prepare`, cuts the power, and returns what `inspect` finds. */

@@ -13,13 +13,13 @@ function tls(commonName: string): TlsMaterial {
 /** Advances virtual time until the body is done. */
 async function drive<T>(simulation: Simulation, body: () => Promise<T>): Promise<T> {
   let isSettled = false;
-  const done = body().finally(() => {
+  const completion = body().finally(() => {
     isSettled = true;
   });
-  done.catch(() => undefined);
+  completion.catch(() => undefined);
   const finished = await simulation.run({ untilMs: simulation.nowMs + 60_000, until: () => isSettled });
   if (!finished) throw new Error('not done after a virtual minute');
-  return done;
+  return completion;
 }
 
 interface Pair {

@@ -243,7 +243,7 @@ export async function serveApiserver(
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let stopping = false;
   const storeResponds = () => storage.ready && apiServices.synced && bootstrap.storeResponds;
-  const ready = () => storeResponds() && bootstrap.done && !stopping;
+  const ready = () => storeResponds() && bootstrap.isReady && !stopping;
   const faults = new ApiFaults(context, storage, custom);
   const auditor = config.audit && new Auditor(world, telemetry, config.audit);
   const handler = createHandler({
@@ -265,7 +265,7 @@ export async function serveApiserver(
     about: aboutPages(world, config.flags),
     health: healthChecks({
       etcd: storeResponds,
-      'poststarthook/bootstrap': () => bootstrap.done,
+      'poststarthook/bootstrap': () => bootstrap.isReady,
       shutdown: () => !stopping,
     }),
   });

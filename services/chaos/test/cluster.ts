@@ -207,14 +207,14 @@ export class SimulatedCluster {
   /** Runs virtual time until `work` has finished. */
   async run<T>(work: () => Promise<T>, withinMs = 600_000): Promise<T> {
     let isDone = false;
-    const done = work().finally(() => {
+    const workResult = work().finally(() => {
       isDone = true;
     });
-    done.catch(() => undefined);
+    workResult.catch(() => undefined);
     const untilMs = this.simulation.nowMs + withinMs;
     if (!(await this.simulation.run({ untilMs, until: () => isDone })))
       throw new Error('the work did not end');
-    return done;
+    return workResult;
   }
 
   wait(ms: number): Promise<void> {

@@ -67,12 +67,12 @@ async function withEtcdMember(
     await body(verdict, simulation, telemetry);
   };
   let isDone = false;
-  const done = work().finally(() => {
+  const testResult = work().finally(() => {
     isDone = true;
   });
-  done.catch(() => undefined);
+  testResult.catch(() => undefined);
   await simulation.run({ untilMs: 120_000, until: () => isDone });
-  return done;
+  return testResult;
 }
 
 const makeHealedFault = (injectedAtMs: number, healedAtMs: number) => ({

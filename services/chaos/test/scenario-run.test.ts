@@ -94,9 +94,9 @@ async function runScenario(scenarioYaml: string, during: VerdictState, finalStat
     },
     { stepwise },
   );
-  const done = run.run(new AbortController().signal);
+  const runFinished = run.run(new AbortController().signal);
   await simulation.run({ untilMs: 60_000 });
-  await done;
+  await runFinished;
   return { events, proceeds: run.proceed() };
 }
 

@@ -10,7 +10,7 @@ export const user = { name: 'system:cloud-controller-manager', groups: ['system:
 /** The real apiserver and the cloud controllers with their real permissions, in virtual time. */
 export class CloudCluster extends SimulatedCluster {
   #stopping = new AbortController();
-  #done: Promise<void> = Promise.resolve();
+  #controllersStopped: Promise<void> = Promise.resolve();
 
   /** Starts a cluster that is stopped at the end of the test. The controllers start with `startControllers`. */
   static async start(t: { teardown(cleanUp: () => Promise<void>): unknown }): Promise<CloudCluster> {
@@ -31,7 +31,7 @@ export class CloudCluster extends SimulatedCluster {
     const client = new Client(this.transportOf(user));
     const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
     this.#stopping = new AbortController();
-    this.#done = runControllers(
+    this.#controllersStopped = runControllers(
       [...controllersFor(cloud), ...extraControllers],
       { world, log, client, events, cloud },
       this.#stopping.signal,
@@ -41,7 +41,7 @@ export class CloudCluster extends SimulatedCluster {
   /** Stops the controllers, as if their process had been killed. */
   async stopControllers(): Promise<void> {
     this.#stopping.abort();
-    await this.act(() => this.#done);
+    await this.act(() => this.#controllersStopped);
   }
 
   /** Creates a Service of type LoadBalancer with port 80. */

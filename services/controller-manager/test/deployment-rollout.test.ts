@@ -28,7 +28,7 @@ const status = async (cluster: TestCluster) => (await get(cluster)).status;
 const progressing = async (cluster: TestCluster) =>
   (await status(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
 const sets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
-const isDone = async (cluster: TestCluster) => {
+const isRolledOut = async (cluster: TestCluster) => {
   const { metadata, spec, status: now } = await get(cluster);
   const desiredReplicas = spec?.replicas ?? 1;
   return (
@@ -43,7 +43,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } };
   await cluster.create(deploymentKind, deployment(5, { strategy }));
-  await cluster.waitUntil('5 available', () => isDone(cluster));
+  await cluster.waitUntil('5 available', () => isRolledOut(cluster));
   t.match(await progressing(cluster), {
     status: 'True',
     reason: 'NewReplicaSetAvailable',
@@ -58,7 +58,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
       (pod) => pod.metadata.deletionTimestamp === undefined,
     ).length;
     most = Math.max(most, runningCount);
-    return isDone(cluster);
+    return isRolledOut(cluster);
   });
   t.ok(least >= 4 && most <= 6, `between ${least} available and ${most} pods`);
   t.ok((await cluster.listPods()).every((pod) => image(pod) === 'node:2'));
@@ -127,7 +127,7 @@ t.test('a late request of a former leader does not resize a set that its success
 t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(4, { progressDeadlineSeconds: 20 }));
-  await cluster.waitUntil('4 available', () => isDone(cluster));
+  await cluster.waitUntil('4 available', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(10_000);
   t.ok(((await status(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
@@ -139,7 +139,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   );
   t.match(await progressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
   await cluster.patch(deploymentKind, 'web', withImage('node:1'));
-  await cluster.waitUntil('restored', () => isDone(cluster));
+  await cluster.waitUntil('restored', () => isRolledOut(cluster));
   t.equal((await sets(cluster)).length, 2, 'the old set is reused');
   const oldSet = (await sets(cluster)).find((set) => set.spec?.replicas === 4);
   t.match(oldSet?.metadata.annotations, {
@@ -158,14 +158,14 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
   ] as const) {
     const cluster = await startCluster(t);
     await cluster.create(deploymentKind, deployment(1));
-    await cluster.waitUntil('available', () => isDone(cluster));
+    await cluster.waitUntil('available', () => isRolledOut(cluster));
     const [oldSet] = await sets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
     await cluster.patch(deploymentKind, 'web', withImage('node:2'));
     const annotations = { 'deployment.kubernetes.io/revision': oldRevision };
     await cluster.patch(replicaSetKind, oldSet?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
-    await cluster.waitUntil('rolled', () => isDone(cluster));
+    await cluster.waitUntil('rolled', () => isRolledOut(cluster));
     t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], expectedRevision, oldRevision);
   }
 });
@@ -173,7 +173,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
 t.test('Recreate never runs old and new pods at the same time', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 500, stopAfterMs: 3_000 }));
   await cluster.create(deploymentKind, deployment(3, { strategy: { type: 'Recreate' } }));
-  await cluster.waitUntil('3', () => isDone(cluster));
+  await cluster.waitUntil('3', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.advance(1_000);
   const revision = (text: string) => ({
@@ -185,7 +185,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   await cluster.waitUntil('new', async () => {
     const images = new Set((await cluster.listPods()).map(image));
     t.ok(images.size <= 1, 'one version');
-    return images.has('node:2') && isDone(cluster);
+    return images.has('node:2') && isRolledOut(cluster);
   });
   t.has((await get(cluster)).metadata, revision('2'));
 });
@@ -193,7 +193,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
 t.test('a paused rollout accepts changes and scaling; after resume it rolls out once', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2));
-  await cluster.waitUntil('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 3 } });
@@ -205,17 +205,17 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
     message: 'Deployment is paused',
   });
   await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
-  await cluster.waitUntil('rolled', () => isDone(cluster));
+  await cluster.waitUntil('rolled', () => isRolledOut(cluster));
   t.equal((await sets(cluster)).length, 2);
 });
 
 t.test('revisionHistoryLimit is the number of old sets that are kept', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(1, { revisionHistoryLimit: 1 }));
-  await cluster.waitUntil('1', () => isDone(cluster));
+  await cluster.waitUntil('1', () => isRolledOut(cluster));
   for (const name of ['node:2', 'node:3', 'node:4']) {
     await cluster.patch(deploymentKind, 'web', withImage(name));
-    await cluster.waitUntil(name, () => isDone(cluster));
+    await cluster.waitUntil(name, () => isRolledOut(cluster));
   }
   await cluster.advance(2_000);
   t.equal((await sets(cluster)).length, 2);
@@ -224,7 +224,7 @@ t.test('revisionHistoryLimit is the number of old sets that are kept', async (t)
 t.test('old sets are kept during a rollout, because an undo may need them', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2, { revisionHistoryLimit: 0 }));
-  await cluster.waitUntil('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(5_000);
   const again = { spec: { template: { metadata: { annotations: { try: 'again' } } } } };
@@ -232,7 +232,7 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   await cluster.advance(20_000);
   t.equal((await sets(cluster)).length, 3, 'the first set, and two that never become ready');
   await cluster.patch(deploymentKind, 'web', withImage('node:3'));
-  await cluster.waitUntil('done', () => isDone(cluster));
+  await cluster.waitUntil('done', () => isRolledOut(cluster));
   await cluster.waitUntil('no old set is kept', async () => (await sets(cluster)).length === 1, 10_000);
 });
 
@@ -240,7 +240,7 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 2, maxUnavailable: 2 } };
   await cluster.create(deploymentKind, deployment(10, { strategy }));
-  await cluster.waitUntil('10', () => isDone(cluster));
+  await cluster.waitUntil('10', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(20_000);
   const sizes = async () => (await sets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
@@ -267,7 +267,7 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
   };
   await cluster.create(replicaSetKind, orphan);
   await cluster.create(deploymentKind, deployment(2));
-  await cluster.waitUntil('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isRolledOut(cluster));
   const adopted = await cluster.get<ReplicaSet>(replicaSetKind, 'web-manual');
   t.match(adopted.metadata.ownerReferences, [{ kind: 'Deployment', name: 'web', controller: true }]);
   t.equal(adopted.spec?.replicas, 0, 'the adopted ReplicaSet is scaled down as an old revision');
@@ -276,7 +276,7 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
 t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(1));
-  await cluster.waitUntil('1', () => isDone(cluster));
+  await cluster.waitUntil('1', () => isRolledOut(cluster));
   const [originalSet] = await sets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
   await cluster.waitUntil('gone', async () => (await sets(cluster)).length === 0);
@@ -288,14 +288,14 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
     spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: template(otherLabels) },
   });
   await cluster.create(deploymentKind, deployment(1));
-  await cluster.waitUntil('1 again', () => isDone(cluster));
+  await cluster.waitUntil('1 again', () => isRolledOut(cluster));
   t.equal((await status(cluster))?.collisionCount, 1);
 });
 
 t.test('a changed minReadySeconds is copied to the existing ReplicaSet', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(2));
-  await cluster.waitUntil('2', () => isDone(cluster));
+  await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { minReadySeconds: 10 } });
   await cluster.waitUntil(
     'the set is updated',

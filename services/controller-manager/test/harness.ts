@@ -48,7 +48,7 @@ export class TestCluster extends SimulatedCluster {
   readonly podHistory: Pod[] = [];
   readonly #stopping = new AbortController();
   readonly #informers: { stop(): void }[] = [];
-  #done: Promise<void> = Promise.resolve();
+  #controllersStopped: Promise<void> = Promise.resolve();
 
   private constructor(simulated: SimulatedApiserver, options: ControllerOptions) {
     super(simulated);
@@ -88,7 +88,7 @@ export class TestCluster extends SimulatedCluster {
       intercepting(transport, refuse ?? (() => undefined), answer ?? (() => undefined)),
     );
     const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
-    this.#done = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopping.signal);
+    this.#controllersStopped = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopping.signal);
   }
 
   /** Returns the pods, sorted by name. */
@@ -117,7 +117,7 @@ export class TestCluster extends SimulatedCluster {
   async #stop(): Promise<void> {
     this.#stopping.abort();
     for (const informer of this.#informers) informer.stop();
-    await this.act(() => this.#done);
+    await this.act(() => this.#controllersStopped);
     await this.act(() => this.apiserver.stop());
   }
 }

@@ -45,12 +45,12 @@ t.test(
     });
     t.equal(maxActive, 2);
     t.equal(createdPodCount(cluster), 5);
-    const done = await status(cluster);
-    t.match(done, { succeeded: 5, ready: 0, uncountedTerminatedPods: {} });
-    t.equal(done?.active, undefined);
-    t.ok(done?.completionTime);
+    const finalStatus = await status(cluster);
+    t.match(finalStatus, { succeeded: 5, ready: 0, uncountedTerminatedPods: {} });
+    t.equal(finalStatus?.active, undefined);
+    t.ok(finalStatus?.completionTime);
     t.match(
-      done?.conditions?.map((entry) => entry.type),
+      finalStatus?.conditions?.map((entry) => entry.type),
       ['SuccessCriteriaMet', 'Complete'],
     );
     t.ok(

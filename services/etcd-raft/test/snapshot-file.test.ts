@@ -46,11 +46,11 @@ t.test(
       t.equal((await restarted.newest())?.metadata.index, 10);
     };
     let isDone = false;
-    const done = work().finally(() => {
+    const completion = work().finally(() => {
       isDone = true;
     });
     await simulation.run({ untilMs: 60_000, until: () => isDone });
-    await done;
+    await completion;
   },
 );
 
@@ -76,9 +76,9 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
     });
   };
   let isDone = false;
-  const done = work().finally(() => {
+  const completion = work().finally(() => {
     isDone = true;
   });
   await simulation.run({ untilMs: 60_000, until: () => isDone });
-  await done;
+  await completion;
 });

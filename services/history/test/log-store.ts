@@ -14,10 +14,10 @@ import { Gaps } from '../src/storage/gaps.js';
 /** Runs the simulation until the work is done. */
 export async function settle<T>(simulation: Simulation, work: Promise<T>): Promise<T> {
   let isDone = false;
-  const done = () => {
+  const markDone = () => {
     isDone = true;
   };
-  work.then(done, done);
+  work.then(markDone, markDone);
   await simulation.run({ untilMs: Number.POSITIVE_INFINITY, until: () => isDone });
   return work;
 }

@@ -16,10 +16,10 @@ export const admin = tlsOf('kubernetes-admin', 'system:masters', operatorsGroup)
 export function runner(simulation: Simulation) {
   return async <T>(work: Promise<T>): Promise<T> => {
     let isDone = false;
-    const done = () => {
+    const markDone = () => {
       isDone = true;
     };
-    work.then(done, done);
+    work.then(markDone, markDone);
     await simulation.run({ untilMs: simulation.nowMs + 7_200_000, until: () => isDone });
     if (!isDone) throw new Error('not settled within two simulated hours');
     return work;

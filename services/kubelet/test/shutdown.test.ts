@@ -18,14 +18,14 @@ t.test(
     kubelet.addPod('hasty', { terminationGracePeriodSeconds: 1 }, stopDelayAnnotation('60s'));
     kubelet.addPod('critical', { priority: 2_000_000_000 }, stopDelayAnnotation('2s'));
     await kubelet.advanceTime(1_000);
-    let done = false;
+    let isShutDown = false;
     void kubelet.shutdown.run().then(() => {
-      done = true;
+      isShutDown = true;
     });
     await kubelet.advanceTime(1_500);
     kubelet.addPod('late', {});
     await kubelet.advanceTime(30_000);
-    t.ok(done);
+    t.ok(isShutDown);
     for (const name of ['web', 'hasty', 'critical']) {
       const pod = kubelet.pod(name);
       const message = 'Pod was terminated in response to imminent node shutdown.';

@@ -146,10 +146,10 @@ export class IncidentScene {
   /** Runs the simulation until the promise settles. */
   async settle<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
-    const done = () => {
+    const markDone = () => {
       isDone = true;
     };
-    work.then(done, done);
+    work.then(markDone, markDone);
     await this.runUntil(() => isDone);
     return work;
   }

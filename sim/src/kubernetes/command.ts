@@ -123,12 +123,12 @@ function flagsOf({ minutes }: ClusterCommand): string[] {
 async function runManySeeds(command: ClusterCommand, { print, progress }: Output): Promise<boolean> {
   const { from, seeds: count = seedsDefault, jobs, json } = command;
   const flags = flagsOf(command);
-  let done = 0;
+  let finishedSeeds = 0;
   let virtualMs = 0;
   const { passed, failed, crashed, seconds } = await runSeeds<ClusterRunResult>(
     { from, count, jobs, planted: undefined, flags },
     (result) => {
-      done += 1;
+      finishedSeeds += 1;
       virtualMs += result.virtualMs;
       if (json) print(JSON.stringify(result));
       else if (result.violation !== undefined) {
@@ -136,7 +136,7 @@ async function runManySeeds(command: ClusterCommand, { print, progress }: Output
         print(`seed ${result.seed} FAILED  ${property}: ${message}`);
         print(`  again: npm run sim -- --seed ${result.seed} ${flags.join(' ')}`);
       }
-      progress(`${done} of ${count} seeds `);
+      progress(`${finishedSeeds} of ${count} seeds `);
       return true;
     },
   );

@@ -16,7 +16,7 @@ const exitsMax = 3;
 /** How long to wait for optional components after all others are ready. */
 const stragglerMs = 20_000;
 
-const isDone = ({ ready, change }: ComponentStatus) => ready && change?.phase !== 'joining';
+const isFullyReady = ({ ready, change }: ComponentStatus) => ready && change?.phase !== 'joining';
 const isBroken = ({ ready, restarts }: ComponentStatus) => !ready && restarts >= exitsMax;
 
 /**
@@ -64,7 +64,7 @@ async function followStart(
       terminal.progress(`${seconds} s  ${styled(terminal, 'green', 'ready')}  ${component.name}${role}`);
     }
     if (status?.ready === true) return;
-    const unreadyComponents = components.filter((component) => !isDone(component));
+    const unreadyComponents = components.filter((component) => !isFullyReady(component));
     const needed = unreadyComponents.filter((component) => !isOptional(component, components));
     const broken = needed.find(isBroken);
     if (broken !== undefined) throw new UsageError(`${broken.name} cannot start: ${lastErrorOf(broken)}`);

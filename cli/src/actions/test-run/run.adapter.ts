@@ -35,13 +35,13 @@ export async function runTest(
   const sharesTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor));
   let received: NodeJS.Signals | undefined;
   let tree: ProcessTree | undefined;
-  const interrupted = new Promise<void>((done) => {
+  const interrupted = new Promise<void>((onInterrupt) => {
     for (const signal of terminationSignals)
       process.on(signal, () => {
         received = signal;
         // A command that shares the terminal has already received keyboard signals such as Ctrl-C.
         if (!(sharesTerminal && keyboardSignals.includes(signal))) tree?.signal(signal);
-        done();
+        onInterrupt();
       });
   });
   // A closed pipe or terminal must neither prevent the clean-up nor change the exit code.

@@ -47,11 +47,11 @@ export class TraceMerger {
   constructor(
     host: Pick<CommandHost, 'world' | 'terminal'>,
     filter: TraceFilter,
-    done: () => void = () => undefined,
+    onLimitReached: () => void = () => undefined,
   ) {
     this.#host = host;
     this.#filter = filter;
-    this.#onLimitReached = done;
+    this.#onLimitReached = onLimitReached;
   }
 
   add(record: MessageRecord): void {

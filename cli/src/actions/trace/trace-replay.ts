@@ -41,7 +41,7 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
     if (waitMs > batchWindowMs) await pause(timers, waitMs, stop.signal);
     if (stop.signal.aborted) return 0;
     for (const line of lines) host.terminal.print(line);
-    if (player.done) return 0;
+    if (player.isLimitReached) return 0;
   }
   if (truncated) host.terminal.progress('the recording is incomplete and ends here');
   return 0;
@@ -65,7 +65,7 @@ class Player {
     this.#hasFilter = [options.from, options.to, options.kind].some((option) => option !== undefined);
   }
 
-  get done(): boolean {
+  get isLimitReached(): boolean {
     return this.#messages >= (this.#options.limit ?? Number.POSITIVE_INFINITY);
   }
 

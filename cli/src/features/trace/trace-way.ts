@@ -90,11 +90,11 @@ function stepsBetween(
   stepMsMin: number,
 ): SpanRecord[] {
   const extraSteps: SpanRecord[] = [];
-  const done = spans
+  const finishedChildren = spans
     .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= nextSpan.startMs && !isOffPath(span))
     .toSorted((a, b) => b.endMs - a.endMs);
   let untilMs = nextSpan.startMs;
-  for (const span of done) {
+  for (const span of finishedChildren) {
     if (span.endMs > untilMs || span.endMs - span.startMs < stepMsMin) continue;
     extraSteps.unshift(span);
     untilMs = span.startMs;

@@ -76,7 +76,7 @@ export async function exitPod(session: Session, exitCode: number, index?: number
 export async function makeReady(session: Session, podCount = 1): Promise<void> {
   const unready = async () =>
     (await runningPods(session)).find(({ status }) => status?.containerStatuses?.[0]?.ready !== true);
-  for (let done = 0; done < podCount; done += 1) {
+  for (let readyCount = 0; readyCount < podCount; readyCount += 1) {
     await session.until('a pod is unready', unready);
     await session.settle();
     await session.kubelet.setPod((await unready())?.metadata.name ?? 'none', 'ready');

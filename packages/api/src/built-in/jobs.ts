@@ -28,10 +28,10 @@ function jobStatus({ metadata, status }: Job): string {
 
 /** Completions such as `1/3`, or `0/1 of 4` for a parallel job without `completions`. */
 function jobCompletions({ spec, status }: Job): string {
-  const done = status?.succeeded ?? 0;
-  if (spec?.completions !== undefined) return `${done}/${spec.completions}`;
+  const succeededCount = status?.succeeded ?? 0;
+  if (spec?.completions !== undefined) return `${succeededCount}/${spec.completions}`;
   const parallelism = spec?.parallelism ?? 0;
-  return parallelism > 1 ? `${done}/1 of ${parallelism}` : `${done}/1`;
+  return parallelism > 1 ? `${succeededCount}/1 of ${parallelism}` : `${succeededCount}/1`;
 }
 
 function jobDuration({ status }: Job, nowMs: number): string {

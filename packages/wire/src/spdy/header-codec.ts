@@ -58,12 +58,12 @@ function processBlock(stream: Inflate | Deflate, block: Uint8Array): Promise<Uin
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = [];
     let size = 0;
-    const done = () => {
+    const removeListeners = () => {
       stream.off('data', onData);
       stream.off('error', fail);
     };
     const fail = (error: Error) => {
-      done();
+      removeListeners();
       reject(new SpdyError(`a header block: ${error.message}`));
     };
     const onData = (part: Buffer) => {
@@ -75,7 +75,7 @@ function processBlock(stream: Inflate | Deflate, block: Uint8Array): Promise<Uin
     stream.on('error', fail);
     stream.write(block);
     stream.flush(constants.Z_SYNC_FLUSH, () => {
-      done();
+      removeListeners();
       resolve(concatBytes(parts));
     });
   });

@@ -133,22 +133,22 @@ function queryHolder(path: string): Promise<string | undefined> {
   return new Promise((resolve, reject) => {
     let response = '';
     const socket = connect({ path });
-    const done = () => {
+    const resolveAsHeld = () => {
       socket.destroy();
       resolve(response === '' ? 'a process that does not answer' : response.slice(0, responseCharactersMax));
     };
     socket.setEncoding('utf8');
-    socket.setTimeout(responseTimeoutMs, done);
+    socket.setTimeout(responseTimeoutMs, resolveAsHeld);
     socket.on('data', (text) => {
       response += String(text);
     });
-    socket.on('end', done);
+    socket.on('end', resolveAsHeld);
     socket.on('error', (error) => {
       const code = codeOf(error);
       // A released lock is a plain file, for which macOS has an error of its own (ENOTSOCK).
       if (code === 'ECONNREFUSED' || code === 'ENOTSOCK' || code === 'ENOENT') resolve(undefined);
       // The holder's queue of connections is full, or the holder exited while it responded.
-      else if (code === 'EAGAIN' || code === 'ECONNRESET') done();
+      else if (code === 'EAGAIN' || code === 'ECONNRESET') resolveAsHeld();
       // Another user has held the lock, as with sudo. Only a plain file shows that it was released.
       else if (code === 'EACCES')
         lstat(path).then((stats) => (stats.isFile() ? resolve(undefined) : reject(error)), reject);

@@ -88,7 +88,7 @@ export class Bootstrap {
   readonly #eventTimesMs = new WeakMap<StoredObject, number>();
   readonly #timers: Timer[] = [];
   #stopped = false;
-  #done = false;
+  #isReady = false;
   #storeResponds = false;
   #initializedStore = false;
   #pending: Promise<void> | undefined;
@@ -109,8 +109,8 @@ export class Bootstrap {
    * True once the namespaces and roles exist and the caches that admission and
    * authorization use contain them.
    */
-  get done(): boolean {
-    return this.#done;
+  get isReady(): boolean {
+    return this.#isReady;
   }
 
   /** Whether the store responded to the last request. */
@@ -118,7 +118,7 @@ export class Bootstrap {
     return this.#storeResponds;
   }
 
-  /** Resolves when `done` becomes true, or after rolesWaitMs. Undefined from then on. */
+  /** Resolves when `isReady` becomes true, or after rolesWaitMs. Undefined from then on. */
   get pending(): Promise<void> | undefined {
     return this.#pending;
   }
@@ -153,7 +153,7 @@ export class Bootstrap {
   #every(periodMs: number, work: () => Promise<void>): void {
     let isRunning = false;
     const tick = () => {
-      if (isRunning || !this.#done) return;
+      if (isRunning || !this.#isReady) return;
       isRunning = true;
       void this.#runLoggingErrors('upkeep', work).finally(() => {
         isRunning = false;
@@ -195,7 +195,7 @@ export class Bootstrap {
     if (this.#stopped) return;
     while (!this.#stopped && !(await this.#runLoggingErrors('bootstrap', () => this.#createSystemObjects())))
       await timers.sleep(200);
-    this.#done = true;
+    this.#isReady = true;
     this.#endPending();
     await this.#runLoggingErrors('instances', () => this.#instances.heartbeat());
     this.#dependencies.created();

@@ -7,7 +7,7 @@ const progressEveryMs = 100;
 interface Waiter {
   readonly revision: number;
   /** Called without an error once the cache has reached the revision. */
-  done(error?: ApiError): void;
+  settle(error?: ApiError): void;
 }
 
 /**
@@ -33,7 +33,7 @@ export class RevisionWaiters {
     const arrived = new Promise<boolean>((resolve, reject) => {
       const waiter: Waiter = {
         revision,
-        done: (error) => (error === undefined ? resolve(true) : reject(error)),
+        settle: (error) => (error === undefined ? resolve(true) : reject(error)),
       };
       this.#waiters.push(waiter);
       this.#feed.waitingListeners.add(this.#cache);
@@ -54,10 +54,10 @@ export class RevisionWaiters {
   }
 
   reached(revision: number): void {
-    for (const waiter of this.#waiters) if (waiter.revision <= revision) waiter.done();
+    for (const waiter of this.#waiters) if (waiter.revision <= revision) waiter.settle();
   }
 
   rejectAll(error: ApiError): void {
-    for (const waiter of this.#waiters) waiter.done(error);
+    for (const waiter of this.#waiters) waiter.settle(error);
   }
 }

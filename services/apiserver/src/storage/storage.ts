@@ -426,7 +426,7 @@ export class Storage {
   ): Promise<{ readonly revision: number; readonly timeMs: number }> {
     const compare = [compareModRevision(operation.key, expected), ...(companions?.compare ?? [])];
     const success = [operation, ...(companions?.operations ?? [])];
-    let mayBeDone = false;
+    let mayBeApplied = false;
     let timeMs = 0;
     for (let attempt = 1; ; attempt += 1) {
       const sentMs = this.#changeJournal.nowMs();
@@ -437,10 +437,10 @@ export class Storage {
         conditionFailed = true;
       } catch (error) {
         if (!isAmbiguous(error) || attempt >= writeAttemptsMax) throw asStatus(error);
-        mayBeDone = true;
+        mayBeApplied = true;
         timeMs = sentMs;
       }
-      const revision = mayBeDone ? await findAppliedRevision() : undefined;
+      const revision = mayBeApplied ? await findAppliedRevision() : undefined;
       if (revision !== undefined) return { revision, timeMs };
       if (conditionFailed) throw new RacedError(textOf(operation.key));
     }

@@ -77,18 +77,18 @@ export class HtmlLinkRewriter {
   push(text: string): string {
     const page = this.#unparsedText + text;
     const lower = page.toLowerCase();
-    const done: string[] = [];
+    const output: string[] = [];
     let offset = 0;
     for (
       let token = this.#nextToken(page, lower, offset);
       token !== undefined;
       token = this.#nextToken(page, lower, offset)
     ) {
-      done.push(token.text);
+      output.push(token.text);
       offset = token.end;
     }
     this.#unparsedText = page.slice(offset);
-    return done.join('');
+    return output.join('');
   }
 
   /** Returns the last part, which is an unfinished tag or comment. */

@@ -394,7 +394,7 @@ t.test('a pod whose sidecar exited after its containers has succeeded', async (t
     containerStatuses: [terminated('c', 0, 'Completed')],
   };
   const spec = { initContainers: [sidecar], containers: [{ name: 'c' }] };
-  const done = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec, status };
-  t.equal(statusText(done), 'Completed');
-  t.equal(statusText({ ...done, status: { ...status, conditions: [] } }), 'Init:Error');
+  const finishedPod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec, status };
+  t.equal(statusText(finishedPod), 'Completed');
+  t.equal(statusText({ ...finishedPod, status: { ...status, conditions: [] } }), 'Init:Error');
 });

@@ -288,7 +288,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       conditions: types.map((type) => ({ type, status: 'True' })),
     });
     const [earlier, later] = ['2025-01-01T00:00:00Z', '2025-01-02T00:00:00Z'];
-    const done = { ...withConditions('SuccessCriteriaMet', 'Complete'), completionTime: later };
+    const completeStatus = { ...withConditions('SuccessCriteriaMet', 'Complete'), completionTime: later };
     const steps: [status: object, answer: RegExp][] = [
       [
         withConditions('Complete'),
@@ -301,8 +301,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       [{ uncountedTerminatedPods: { succeeded: ['a'], failed: ['a'] } }, /Duplicate value/],
       [{ startTime: earlier, failed: 1, active: 1 }, /^accepted$/],
       [{ startTime: later, failed: 0 }, /cannot decrease the failed counter.*startTime cannot be removed/],
-      [done, /active>0 is invalid/],
-      [{ ...done, active: 0 }, /^accepted$/],
+      [completeStatus, /active>0 is invalid/],
+      [{ ...completeStatus, active: 0 }, /^accepted$/],
       [{ completionTime: earlier }, /immutable/],
       [withConditions(), /cannot disable the terminal Complete/],
     ];

@@ -8,16 +8,16 @@ t.test('long tasks run one step at a time, the oldest first', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers } = simulation.world('a');
   const queue = new TurnQueue({ timers });
-  const done: string[] = [];
+  const completedSteps: string[] = [];
   const work = async (name: string) => {
     const turn = queue.begin();
     for (let piece = 1; piece <= 3; piece += 1) {
       await turn();
-      done.push(`${name}${piece}`);
+      completedSteps.push(`${name}${piece}`);
     }
   };
   const tasksDone = Promise.all([work('a'), work('b')]);
   await simulation.run({ untilMs: 1_000 });
   await tasksDone;
-  t.strictSame(done, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());
+  t.strictSame(completedSteps, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());
 });

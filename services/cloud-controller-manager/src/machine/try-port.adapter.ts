@@ -22,19 +22,19 @@ export const tryPort: TryPort = (address, port, protocol) =>
       if (problem === undefined) reject(error);
       else resolve(problem);
     };
-    const done = () => resolve(undefined);
+    const reportAvailable = () => resolve(undefined);
     if (protocol === 'UDP') {
       const socket = createSocket('udp4');
       socket.once('error', (error) => {
         socket.close();
         onError(error);
       });
-      socket.bind(port, address, () => socket.close(done));
+      socket.bind(port, address, () => socket.close(reportAvailable));
       return;
     }
     const server = createServer((client) => client.destroy());
     server.once('error', onError);
-    server.listen(port, address, () => server.close(done));
+    server.listen(port, address, () => server.close(reportAvailable));
   });
 
 const responseMsMax = 10_000;

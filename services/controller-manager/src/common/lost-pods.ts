@@ -120,8 +120,8 @@ export class LostPods {
     const owner = controllerOf(pod)?.uid;
     // A pod that succeeded needs no replacement. A pod that failed before this instance became the leader has
     // already been replaced.
-    const isDone = (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
-    if (owner === undefined || isDone || this.#deletedByOwner.has(uid)) return;
+    const needsNoReplacement = (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
+    if (owner === undefined || needsNoReplacement || this.#deletedByOwner.has(uid)) return;
     const atMs = this.#context.world.clock.monotonicMs();
     this.#losses.set(uid, { pod: { metadata: { namespace, name } }, owner, atMs, predatesLeadership });
     const [oldest = ''] = this.#losses.keys();

@@ -134,18 +134,18 @@ export async function slowStart<T>(
 ): Promise<ApiError | undefined> {
   const { trace: _, ...untraced } = callContext;
   const totalCount = items.length;
-  for (let done = 0, batch = 1; done < totalCount; ) {
-    const size = Math.min(batch, totalCount - done);
+  for (let attemptedCount = 0, batch = 1; attemptedCount < totalCount; ) {
+    const size = Math.min(batch, totalCount - attemptedCount);
     const creations = items
-      .slice(done, done + size)
-      .map((item, index) => create(item, done + index < tracedMax ? callContext : untraced));
+      .slice(attemptedCount, attemptedCount + size)
+      .map((item, index) => create(item, attemptedCount + index < tracedMax ? callContext : untraced));
     const failures = (await Promise.all(creations)).filter((failure) => failure !== undefined);
     const [firstFailure] = failures;
-    done += size;
+    attemptedCount += size;
     batch = Math.min(2 * batch, inFlightMax);
     if (firstFailure === undefined) continue;
     const definiteFailures = failures.filter((failure) => !mayHaveHappened(failure)).length;
-    for (let notCreatedCount = definiteFailures + totalCount - done; notCreatedCount > 0; notCreatedCount -= 1) onNotCreated();
+    for (let notCreatedCount = definiteFailures + totalCount - attemptedCount; notCreatedCount > 0; notCreatedCount -= 1) onNotCreated();
     return firstFailure;
   }
   return undefined;

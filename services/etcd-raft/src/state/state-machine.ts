@@ -95,7 +95,7 @@ export class StoreState implements StateMachine {
     this.members.applyConfiguration(configuration, context);
     this.#configurations.push({ index, configuration });
     this.#membersChanged = true;
-    return this.#done(index);
+    return this.#successResult(index);
   }
 
   /** Commits the changes of the batch. The store's commit() also notifies the watchers. */
@@ -196,11 +196,11 @@ export class StoreState implements StateMachine {
         return this.#leaseRevoke(index, command.id, origin);
       case 'leaseCheckpoint':
         this.lessor.checkpoint(command.checkpoints, this.#nowMs());
-        return this.#done(index);
+        return this.#successResult(index);
       case 'alarm':
         if (command.action === 'activate') this.alarms.activate(command.memberId, command.alarm);
         else this.alarms.deactivate(command.memberId, command.alarm);
-        return this.#done(index);
+        return this.#successResult(index);
       case 'auth':
         return this.#outcome(index, this.auth.apply(command.operation satisfies AuthOperation));
       case 'memberPublish':
@@ -238,7 +238,7 @@ export class StoreState implements StateMachine {
     const keys = this.lessor.revoke(id);
     if (keys instanceof StoreError) return { type: 'refused', error: keys };
     this.store.deleteKeys(keys, trace);
-    return this.#done(index);
+    return this.#successResult(index);
   }
 
   #memberChangeResult(index: number, memberExists: boolean): ApplyResult {
@@ -247,10 +247,10 @@ export class StoreState implements StateMachine {
   }
 
   #outcome(index: number, error: StoreError | undefined): ApplyResult {
-    return error === undefined ? this.#done(index) : { type: 'refused', error };
+    return error === undefined ? this.#successResult(index) : { type: 'refused', error };
   }
 
-  #done(index: number): ApplyResult {
+  #successResult(index: number): ApplyResult {
     return { type: 'done', index, revision: this.store.revision };
   }
 }

@@ -47,11 +47,11 @@ async function restartsAfter(snapshot: { index: number; term: number }): Promise
     }
   };
   let isOver = false;
-  const done = work().finally(() => {
+  const completion = work().finally(() => {
     isOver = true;
   });
   await simulation.run({ untilMs: 60_000, until: () => isOver });
-  await done;
+  await completion;
   return results;
 }
 

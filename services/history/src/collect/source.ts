@@ -29,8 +29,8 @@ export function dialSources(
     each: async (work) => {
       const activeTasks = new Set<Promise<void>>();
       const startTask = (source: Source) => {
-        const done = work(source).finally(() => activeTasks.delete(done));
-        activeTasks.add(done);
+        const task = work(source).finally(() => activeTasks.delete(task));
+        activeTasks.add(task);
       };
       sourceListeners.add(startTask);
       for (const source of sources.values()) startTask(source);

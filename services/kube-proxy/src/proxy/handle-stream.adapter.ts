@@ -40,13 +40,13 @@ export class HandleStream implements TcpStream {
   static connect(
     nodeTcp: NodeTcp,
     to: { readonly host: string; readonly port: number },
-    done: (isConnected: boolean) => void,
+    onConnectResult: (isConnected: boolean) => void,
   ): HandleStream {
     const handle = new nodeTcp.Tcp(nodeTcp.socketType);
     const stream = new HandleStream(nodeTcp, handle);
     const request = new nodeTcp.ConnectRequest();
     request.oncomplete = (status) => {
-      if (!stream.#isClosed) done(status === 0);
+      if (!stream.#isClosed) onConnectResult(status === 0);
     };
     const error = isIPv4(to.host)
       ? handle.connect(request, to.host, to.port)

@@ -18,13 +18,13 @@ export class SocketStream implements TcpStream {
 
   static connect(
     to: { readonly host: string; readonly port: number },
-    done: (isConnected: boolean) => void,
+    onConnectResult: (isConnected: boolean) => void,
   ): SocketStream {
     const socket = connect({ host: to.host, port: to.port, allowHalfOpen: true });
-    const onError = () => done(false);
+    const onError = () => onConnectResult(false);
     socket.once('error', onError).once('connect', () => {
       socket.off('error', onError);
-      done(true);
+      onConnectResult(true);
     });
     return new SocketStream(socket);
   }

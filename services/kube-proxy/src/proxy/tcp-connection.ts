@@ -152,7 +152,7 @@ export class TcpConnection implements MirroredConnection {
 
   #connect(target: Backend): void {
     const { timers, connect } = this.#options;
-    const done = (isConnected: boolean, failure: 'refused' | 'timeout' = 'refused') => {
+    const onConnectResult = (isConnected: boolean, failure: 'refused' | 'timeout' = 'refused') => {
       this.#timeout?.cancel();
       this.trace?.tried(target, isConnected ? 'connected' : failure);
       if (isConnected) {
@@ -165,10 +165,10 @@ export class TcpConnection implements MirroredConnection {
     };
     const expired = () => {
       if (this.#options.waitsForBackend?.(this)) this.#timeout = timers.setTimeout(expired, connectTimeoutMs);
-      else done(false, 'timeout');
+      else onConnectResult(false, 'timeout');
     };
     this.#timeout = timers.setTimeout(expired, connectTimeoutMs);
-    const backend = connect(target, done);
+    const backend = connect(target, onConnectResult);
     this.#backend = backend;
     if (this.trace?.isRecorded) this.trace.dialed(socketText(backend.localAddress()));
   }

@@ -43,10 +43,10 @@ export interface StreamReader {
 }
 
 /**
- * Connects to an IP address or a host name. Calls `done` once, asynchronously, unless the stream is closed
+ * Connects to an IP address or a host name. Calls `onConnectResult` once, asynchronously, unless the stream is closed
  * first.
  */
 export type ConnectStream = (
   to: { readonly host: string; readonly port: number },
-  done: (isConnected: boolean) => void,
+  onConnectResult: (isConnected: boolean) => void,
 ) => TcpStream;

@@ -30,7 +30,7 @@ export function acceptStreams(server: Server, accept: (client: TcpStream) => voi
   server.on('connection', (socket: Socket) => accept(new SocketStream(socket)));
 }
 
-export const connectStream: ConnectStream = (to, done) =>
+export const connectStream: ConnectStream = (to, onConnectResult) =>
   nodeTcp !== undefined && isIP(to.host) !== 0
-    ? HandleStream.connect(nodeTcp, to, done)
-    : SocketStream.connect(to, done);
+    ? HandleStream.connect(nodeTcp, to, onConnectResult)
+    : SocketStream.connect(to, onConnectResult);

@@ -67,9 +67,9 @@ async function* streamFile(
   yield storedBytes < stats.size ? sparseHeader(header, extents) : tarHeader(header);
   let missingBytes = 0;
   for (const { at, bytes } of extents)
-    for (let done = 0; done < bytes; done += chunkBytes) {
-      const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - done));
-      missingBytes += chunk.length - (await readFully(handle, chunk, at + done));
+    for (let copiedBytes = 0; copiedBytes < bytes; copiedBytes += chunkBytes) {
+      const chunk = Buffer.alloc(Math.min(chunkBytes, bytes - copiedBytes));
+      missingBytes += chunk.length - (await readFully(handle, chunk, at + copiedBytes));
       yield chunk;
     }
   const statsAfter = await handle.stat();

@@ -32,18 +32,18 @@ export function grpcProbe(
 ): Promise<ProbeResult> {
   const channel = new GrpcChannel({ host, port, localAddress }, responseBytesMax);
   return new Promise((resolve) => {
-    const done = (ok: boolean, output: string) => {
+    const finish = (ok: boolean, output: string) => {
       cancel();
       channel.destroy();
       resolve({ ok, output });
     };
     const cancel = probeTimeout(timeoutMs, () =>
-      done(false, `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s`),
+      finish(false, `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s`),
     );
     channel.call(check, { service }, timeoutMs + deadlineMarginMs).then(
       ({ status }) =>
-        status === 'SERVING' ? done(true, '') : done(false, `service unhealthy (responded with "${status}")`),
-      (error: Error) => done(false, `error: ${reasonOf(error)}`),
+        status === 'SERVING' ? finish(true, '') : finish(false, `service unhealthy (responded with "${status}")`),
+      (error: Error) => finish(false, `error: ${reasonOf(error)}`),
     );
   });
 }

@@ -108,13 +108,13 @@ function getOnce(
   );
   return new Promise((resolve, reject) => {
     const onResponse = (response: IncomingMessage) => {
-      const done = () => resolve({ code: response.statusCode ?? 0, location: response.headers.location });
+      const finish = () => resolve({ code: response.statusCode ?? 0, location: response.headers.location });
       let receivedBytes = 0;
-      response.on('error', reject).on('end', done);
+      response.on('error', reject).on('end', finish);
       response.on('data', (chunk: Buffer) => {
         receivedBytes += chunk.length;
         if (receivedBytes < bodyBytesMax) return;
-        done();
+        finish();
         response.destroy();
       });
     };
@@ -141,17 +141,17 @@ export function tcpProbe(
 ): Promise<ProbeResult> {
   return new Promise((resolve) => {
     const socket = connect(target);
-    const done = (result: ProbeResult) => {
+    const finish = (result: ProbeResult) => {
       cancel();
       socket.destroy();
       resolve(result);
     };
     const cancel = probeTimeout(timeoutMs, () =>
-      done({ ok: false, output: `dial tcp ${target.host}:${target.port}: i/o timeout` }),
+      finish({ ok: false, output: `dial tcp ${target.host}:${target.port}: i/o timeout` }),
     );
     socket.on('error', (error) =>
-      done({ ok: false, output: dialErrorText(target, error), refused: isRefused(error) }),
+      finish({ ok: false, output: dialErrorText(target, error), refused: isRefused(error) }),
     );
-    socket.on('connect', () => done({ ok: true, output: '' }));
+    socket.on('connect', () => finish({ ok: true, output: '' }));
   });
 }

@@ -75,9 +75,9 @@ async function closeWhenQuiet(
   for (;;) {
     const previousCounts = pumps.map(({ turns }) => turns);
     await world.timers.sleep(quietMs);
-    if (pumps.every(({ done }) => done)) return;
+    if (pumps.every(({ isDone }) => isDone)) return;
     // A pump that waits for the client to read is still active.
-    if (pumps.every(({ done, turns, reading }, index) => done || (reading && turns === previousCounts[index])))
+    if (pumps.every(({ isDone, turns, reading }, index) => isDone || (reading && turns === previousCounts[index])))
       return session.close();
   }
 }
@@ -127,7 +127,7 @@ class OutputPump {
   /** The number of chunks read so far. */
   turns = 0;
   reading = true;
-  done = false;
+  isDone = false;
 
   constructor(stream: WireStream, channel: number | undefined, output: AsyncIterable<Uint8Array>) {
     this.#stream = stream;
@@ -147,7 +147,7 @@ class OutputPump {
         if (!isSent) break;
       }
     } finally {
-      this.done = true;
+      this.isDone = true;
     }
   }
 }

@@ -67,11 +67,11 @@ function simulatedNode({ isWatched = true } = {}) {
   };
   const runToCompletion = async <T>(work: Promise<T>): Promise<T> => {
     let isDone = false;
-    const done = work.finally(() => {
+    const result = work.finally(() => {
       isDone = true;
     });
     await simulation.run({ untilMs: Number.POSITIVE_INFINITY, until: () => isDone });
-    return done;
+    return result;
   };
   const setState = (pod: string, state: ContainerLog['state']) => {
     const containerLog = Object.assign(logs.get(pod) ?? logOf(pod), { state });

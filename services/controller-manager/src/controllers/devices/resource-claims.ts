@@ -13,7 +13,7 @@ import { controllerOf } from '../../owners.js';
 import { claimKeysOf, provideClaims } from './pod-claims.js';
 
 /** Whether the pod will never use a device again. */
-function isDone({ metadata, spec, status }: Pod): boolean {
+function isPodDone({ metadata, spec, status }: Pod): boolean {
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return true;
   return metadata.deletionTimestamp !== undefined && !spec?.nodeName;
 }
@@ -38,7 +38,7 @@ export const resourceClaimController: Controller = {
       enqueuePods(podsByClaim.get(keyOf(claim)));
     };
     pods.handle({
-      changed: (pod) => (isDone(pod) ? enqueueClaimsOf(pod) : enqueuePods([pod])),
+      changed: (pod) => (isPodDone(pod) ? enqueueClaimsOf(pod) : enqueuePods([pod])),
       deleted: enqueueClaimsOf,
     });
     claims.handle({ changed: claimChanged, deleted: claimChanged });
@@ -48,7 +48,7 @@ export const resourceClaimController: Controller = {
     return async (key, callContext) => {
       const [kind, name = ''] = key.split(' ');
       const pod = kind === 'pod' ? pods.get(name) : undefined;
-      if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && !isDone(pod))
+      if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && !isPodDone(pod))
         await provideClaims(context, pod, callContext);
       const claim = kind === 'claim' ? claims.get(name) : undefined;
       if (claim !== undefined) await ignoringNotFound(release(context, claim, callContext));
@@ -83,7 +83,7 @@ async function release(context: ControllerContext, claim: ResourceClaim, callCon
   // Delete the claim of a finished pod now. The garbage collector would wait until the pod is deleted.
   const owner = controllerOf(claim);
   const pod = context.informer<Pod>(podKind).get(`${namespace}/${owner?.name}`);
-  if (isUnused && pod !== undefined && pod.metadata.uid === owner?.uid && isDone(pod))
+  if (isUnused && pod !== undefined && pod.metadata.uid === owner?.uid && isPodDone(pod))
     await client.delete(claim.metadata, { preconditions: { uid } }, callContext);
 }
 
@@ -100,5 +100,5 @@ async function stillNeeds(
     cachedPod?.metadata.uid === uid
       ? cachedPod
       : await ignoringNotFound(context.client.for<Pod>(podKind).get(namespace, name, callContext));
-  return pod?.metadata.uid === uid && !isDone(pod);
+  return pod?.metadata.uid === uid && !isPodDone(pod);
 }

@@ -83,10 +83,10 @@ export function meetsSuccessPolicy(
       rule.succeededIndexes === undefined
         ? undefined
         : parseIndexes(rule.succeededIndexes, spec?.completions ?? 0);
-    const done =
+    const succeededCount =
       requiredIndexes === undefined ? completed.size : [...requiredIndexes].filter((index) => completed.has(index)).length;
     const needed = rule.succeededCount ?? requiredIndexes?.size ?? Number.POSITIVE_INFINITY;
-    if (done >= needed) return `Matched rules at index ${ruleIndex}`;
+    if (succeededCount >= needed) return `Matched rules at index ${ruleIndex}`;
   }
   return undefined;
 }

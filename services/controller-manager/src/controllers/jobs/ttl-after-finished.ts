@@ -9,12 +9,12 @@ import { jobKind } from '../../kinds.js';
  */
 function expiresAtMs(job: Job | undefined): number | undefined {
   const ttl = job?.spec?.ttlSecondsAfterFinished;
-  const done = job?.status?.conditions?.find(
+  const finishedCondition = job?.status?.conditions?.find(
     (condition) =>
       condition.status === 'True' && (condition.type === 'Complete' || condition.type === 'Failed'),
   );
-  if (ttl === undefined || done?.lastTransitionTime === undefined) return undefined;
-  return Date.parse(done.lastTransitionTime) + ttl * 1000;
+  if (ttl === undefined || finishedCondition?.lastTransitionTime === undefined) return undefined;
+  return Date.parse(finishedCondition.lastTransitionTime) + ttl * 1000;
 }
 
 /** Deletes finished jobs and their pods when their TTL expires. */

@@ -198,16 +198,16 @@ async function writeStatus(
   const mayComplete =
     updateStrategy?.type !== 'OnDelete' || hasFeature(context.world, 'OnDeleteCurrentRevision');
   // The update becomes the current revision when all pods have it and are ready.
-  const isDone = mayComplete && updated >= replicas && ready.length >= replicas;
+  const isUpdateComplete = mayComplete && updated >= replicas && ready.length >= replicas;
   const status: StatefulSetStatus = {
     ...set.status,
     observedGeneration: set.metadata.generation ?? 0,
     replicas: pods.length,
     readyReplicas: ready.length,
     availableReplicas: ready.filter((pod) => availability(pod, minReadySeconds, nowMs).available).length,
-    currentReplicas: isDone ? updated : countOfRevision(pods, currentRevision),
+    currentReplicas: isUpdateComplete ? updated : countOfRevision(pods, currentRevision),
     updatedReplicas: updated,
-    currentRevision: isDone ? updateRevision : currentRevision,
+    currentRevision: isUpdateComplete ? updateRevision : currentRevision,
     updateRevision,
     collisionCount,
   };

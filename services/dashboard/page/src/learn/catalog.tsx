@@ -39,18 +39,18 @@ export function Entries(props: {
   readonly forget: () => void;
 }) {
   const { entries, doneLabel } = props;
-  const done = entries.filter(({ isDone }) => isDone).length;
+  const doneCount = entries.filter(({ isDone }) => isDone).length;
   const forget = () => {
     if (confirm('Reset your progress in this list?')) props.forget();
   };
   return (
     <>
       <p class="catalog-progress">
-        <progress value={done} max={entries.length} aria-label="Progress" />
+        <progress value={doneCount} max={entries.length} aria-label="Progress" />
         <span class="number">
-          {done} of {entries.length} {doneLabel}
+          {doneCount} of {entries.length} {doneLabel}
         </span>
-        {done === 0 ? null : (
+        {doneCount === 0 ? null : (
           <button type="button" class="button button-quiet button-small" onClick={forget}>
             Reset progress
           </button>

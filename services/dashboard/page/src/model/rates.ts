@@ -44,9 +44,9 @@ export class Rates {
       .map(([key, slots]) => {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
-        const done = slots.filter((_slot, index) => index !== this.#currentSecond % slots.length);
+        const completeSlots = slots.filter((_slot, index) => index !== this.#currentSecond % slots.length);
         const sum = (pick: (slot: Slot) => number) =>
-          done.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
+          completeSlots.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
         return {
           key,
           a,

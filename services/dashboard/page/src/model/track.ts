@@ -21,8 +21,8 @@ export function trackOf(route: Route): Track {
     const from = route[index] ?? to;
     const segmentLength = Math.hypot(to.x - from.x, to.y - from.y);
     for (; untilNextPoint <= segmentLength; untilNextPoint += spacing) {
-      const done = untilNextPoint / segmentLength;
-      points.push({ x: from.x + (to.x - from.x) * done, y: from.y + (to.y - from.y) * done });
+      const fraction = untilNextPoint / segmentLength;
+      points.push({ x: from.x + (to.x - from.x) * fraction, y: from.y + (to.y - from.y) * fraction });
     }
     untilNextPoint -= segmentLength;
     length += segmentLength;

@@ -68,11 +68,11 @@ export class ConnectionDots {
       const [nowMs, point] = [animationNowMs(), { x: 0, y: 0 }];
       for (const dot of this.#dots) {
         const { element, track, startMs } = dot;
-        const done =
+        const progress =
           (nowMs - startMs) / Math.min(flightMs.max, Math.max(flightMs.min, track.length / pixelsPerMs));
-        moveAlong(track, { distance: done * track.length, back: false, aside: 0 }, point);
+        moveAlong(track, { distance: progress * track.length, back: false, aside: 0 }, point);
         element.style.transform = `translate(${point.x}px, ${point.y}px)`;
-        if (done >= 1 && this.#dots.delete(dot)) element.remove();
+        if (progress >= 1 && this.#dots.delete(dot)) element.remove();
       }
       if (clockSpeed.peek() > 0) this.#animate();
     });

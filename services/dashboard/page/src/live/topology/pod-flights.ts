@@ -45,14 +45,14 @@ function fly(
   const startMs = animationNowMs() + delayMs;
   // The target is measured in each frame, because further replacements push it aside.
   const drawFrame = () => {
-    const done = Math.max(0, (animationNowMs() - startMs) / flightMs);
-    if (done >= 1 || !target.isConnected) {
+    const progress = Math.max(0, (animationNowMs() - startMs) / flightMs);
+    if (progress >= 1 || !target.isConnected) {
       target.style.visibility = '';
       copy.remove();
       return;
     }
     const end = centreOf(target, root);
-    const eased = (1 - Math.cos(Math.PI * done)) / 2;
+    const eased = (1 - Math.cos(Math.PI * progress)) / 2;
     const lift = Math.sin(Math.PI * eased);
     const x = start.x + (end.x - start.x) * eased;
     const y = start.y + (end.y - start.y) * eased - arcHeight * lift;

@@ -122,16 +122,16 @@ t.test('--follow shows each step once, even a late step, and survives a history-
     if (nowMs < 3_000) throw new NoHistoryError('history-0 does not answer');
     return [incidentOf([...kill.slice(0, 1), late, corrected, elected])];
   });
-  const shown: string[] = [];
+  const shownSteps: string[] = [];
   const host = { world, terminal };
   const following = waitForIncident(host, { query }).then(async (id) =>
     followIncident(host, { query }, await query('incident', { id }), ({ step }) => {
-      shown.push(`${step.number} ${step.text} ${step.causes.map((cause) => cause.step)}`.trim());
+      shownSteps.push(`${step.number} ${step.text} ${step.causes.map((cause) => cause.step)}`.trim());
     }),
   );
   await simulation.run({ untilMs: 5_000 });
   t.equal((await following).state, 'resolved');
-  t.strictSame(shown, ['1 kills etcd-raft-2', '2 ends 1', '3 loses its leader 1', '4 leads in term 4 3']);
+  t.strictSame(shownSteps, ['1 kills etcd-raft-2', '2 ends 1', '3 loses its leader 1', '4 leads in term 4 3']);
 });
 
 t.test(

@@ -20,7 +20,7 @@ const record = (n: number): MessageRecord => ({
   trace: undefined,
 });
 
-function shown(follow: boolean, limit: number): string[] {
+function printedKeys(follow: boolean, limit: number): string[] {
   const lines: string[] = [];
   const terminal = {
     print: (line: string) => void lines.push(line),
@@ -39,8 +39,8 @@ function shown(follow: boolean, limit: number): string[] {
 }
 
 t.test('a limit selects the latest recorded messages, or the first ones with --follow', async (t) => {
-  t.strictSame(shown(false, 3), ['key-3', 'key-4', 'key-5']);
-  t.equal(shown(true, 3).length, 3);
+  t.strictSame(printedKeys(false, 3), ['key-3', 'key-4', 'key-5']);
+  t.equal(printedKeys(true, 3).length, 3);
 });
 
 t.test('for an unknown component, the error lists the existing ones', async (t) => {

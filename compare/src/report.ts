@@ -27,7 +27,7 @@ export function formatOutcome(outcome: Outcome, { self, show }: { self: boolean;
   if (verdict === 'known') return [`${headline}: ${scenario.divergence}`];
   if (verdict === 'broken') return [headline, `  on Kubernetes, ${defectOf(expected)}`];
   const distinct = withoutRepetitions(differences);
-  const shown = distinct.slice(0, show).flatMap((difference) => {
+  const differenceLines = distinct.slice(0, show).flatMap((difference) => {
     const [reference, candidate] = excerpts(difference);
     return [
       `  ${difference.path.slice(0, 2).join(' > ')} ${difference.path.slice(2).join('.')}`,
@@ -37,7 +37,7 @@ export function formatOutcome(outcome: Outcome, { self, show }: { self: boolean;
   });
   return [
     headline,
-    ...shown,
+    ...differenceLines,
     ...(distinct.length > show ? [`  and ${distinct.length - show} more (--show N)`] : []),
   ];
 }

@@ -59,8 +59,8 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   t.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1, 'one trace');
   const { roots, orphans } = joinTrace(spans);
   t.equal(roots.length, 1, 'one root');
-  const shown = orphans.map(({ span }) => `${span.name} of ${span.instance}`);
-  t.strictSame(shown, [], 'every span has its parent');
+  const orphanNames = orphans.map(({ span }) => `${span.name} of ${span.instance}`);
+  t.strictSame(orphanNames, [], 'every span has its parent');
   const byId = new Map(spans.map((span) => [span.spanId, span]));
   for (const span of spans) {
     const parent = byId.get(span.parentSpanId);

@@ -95,8 +95,8 @@ t.test(
       (await page.locator('.cell-new-term').allTextContents()).some(
         (text) => Number.parseInt(text, 10) > term,
       );
-    const shown = until('a later term is shown', showsLaterTerm, { timeoutMs: 60_000 });
-    await t.resolves(Promise.all([shown, cluster.kubelab('kill', 'leader')]));
+    const laterTermWait = until('a later term is shown', showsLaterTerm, { timeoutMs: 60_000 });
+    await t.resolves(Promise.all([laterTermWait, cluster.kubelab('kill', 'leader')]));
   },
 );
 

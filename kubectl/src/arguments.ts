@@ -34,17 +34,17 @@ export class Arguments {
         const flag = knownFlags.find(({ name, short }) =>
           long === undefined ? short === arg[1] : name === long,
         );
-        const shown = long === undefined ? `'${arg[1]}' in ${arg}` : `--${long}`;
+        const displayName = long === undefined ? `'${arg[1]}' in ${arg}` : `--${long}`;
         if (flag === undefined)
           throw new KubectlError(
-            `unknown ${long === undefined ? 'shorthand ' : ''}flag: ${shown}\n${advice}`,
+            `unknown ${long === undefined ? 'shorthand ' : ''}flag: ${displayName}\n${advice}`,
           );
         const tail = long === undefined ? arg.slice(2) : '';
         const hasMoreSwitches = tail !== '' && !flag.takesValue && !tail.startsWith('=');
         if (hasMoreSwitches) remainingArgs.unshift(`-${tail}`);
         const attached = tail === '' || hasMoreSwitches ? assigned : tail.replace(/^=/, '');
         const value = attached ?? (flag.takesValue ? remainingArgs.shift() : 'true');
-        if (value === undefined) throw new KubectlError(`flag needs an argument: ${shown}`);
+        if (value === undefined) throw new KubectlError(`flag needs an argument: ${displayName}`);
         this.add(flag.name, value);
         this.givenFlags.push(`--${flag.name}=${value}`);
         this.#check(flag.name, flag.value);

@@ -76,7 +76,7 @@ export function objectPrinter(
   formats = 'go-template,json,jsonpath,jsonpath-as-json,kyaml,name,yaml',
 ): Printer | undefined {
   const output = args.text('output') ?? '';
-  const shown = (value: KubeObject | ObjectList) =>
+  const filterManagedFields = (value: KubeObject | ObjectList) =>
     args.has('show-managed-fields') ? value : withoutManagedFields(value);
   let printed = 0;
   const [, format = output.toLowerCase(), template = ''] =
@@ -85,11 +85,11 @@ export function objectPrinter(
     case '':
       return undefined;
     case 'json':
-      return (value) => terminal.print(jsonOutput(shown(value)));
+      return (value) => terminal.print(jsonOutput(filterManagedFields(value)));
     case 'yaml':
-      return (value) => terminal.print(`${printed++ > 0 ? '---\n' : ''}${yamlOutput(shown(value))}`);
+      return (value) => terminal.print(`${printed++ > 0 ? '---\n' : ''}${yamlOutput(filterManagedFields(value))}`);
     case 'kyaml':
-      return (value) => terminal.print(kyamlOutput(shown(value)));
+      return (value) => terminal.print(kyamlOutput(filterManagedFields(value)));
     case 'name':
       return (value) => {
         for (const { apiVersion, kind, metadata } of itemsOf(value))

@@ -75,7 +75,7 @@ t.test('control characters in objects and events are displayed escaped', async (
     labelLines({ name: 'a', annotations: { note: 'a\u001bb' } }),
     eventLines([event], 0),
   ]);
-  const shown = terminalLine(lines.join('\n'));
-  for (const text of ['note: a^[b', '^[[2J^[]0;title\\u0007']) t.match(shown, text);
-  t.notMatch(shown, '\u001b');
+  const displayedText = terminalLine(lines.join('\n'));
+  for (const text of ['note: a^[b', '^[[2J^[]0;title\\u0007']) t.match(displayedText, text);
+  t.notMatch(displayedText, '\u001b');
 });

@@ -208,7 +208,7 @@ function checkPath(option: string, value: string | undefined): string | undefine
 }
 
 function invalidOption(option: string, expected: string, value: unknown): ClusterOptionError {
-  const shown =
+  const valueText =
     typeof value === 'string' ? `'${value.slice(0, 80)}'` : String(JSON.stringify(value)).slice(0, 80);
-  return new NamedOptionError(option, (name) => `${name} must be ${expected}, not ${shown}`);
+  return new NamedOptionError(option, (name) => `${name} must be ${expected}, not ${valueText}`);
 }

@@ -109,8 +109,8 @@ await page.waitForTimeout(measuredMs);
 const endSample = await sample();
 const seconds = (endSample.atMs - startSample.atMs) / 1_000;
 const frames = endSample.drawn - startSample.drawn;
-const shown = await page.locator('.view-head .badge').first().textContent();
+const displayedRate = await page.locator('.view-head .badge').first().textContent();
 console.log(
-  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${shown}; ${((endSample.busyMs - startSample.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
+  `topology: ${(frames / seconds).toFixed(1)} frames/s at ${displayedRate}; ${((endSample.busyMs - startSample.busyMs) / frames).toFixed(2)} ms of the page's thread a frame`,
 );
 await browser.close();

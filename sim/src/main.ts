@@ -168,17 +168,17 @@ function printTimeline({ violation, story, schedule }: RunResult): void {
 
 async function runAndReport(seed: number, planted: StoreBug | undefined): Promise<boolean> {
   const result = await runSeed({ seed, plantedBug: planted, withLogs: flags.logs });
-  const shown =
+  const reportedRun =
     result.violation === undefined || flags['no-shrink'] ? result : await shrinkFailure(result, planted);
   if (flags.record !== undefined) {
     const { record, save } = createRecording(flags.record);
-    await runSeed({ seed, plantedBug: planted, schedule: shown.schedule, record });
+    await runSeed({ seed, plantedBug: planted, schedule: reportedRun.schedule, record });
     save();
   }
-  if (flags.page !== undefined && shown.page !== undefined) writeFileSync(flags.page, shown.page);
-  if (json) print(JSON.stringify(shown));
+  if (flags.page !== undefined && reportedRun.page !== undefined) writeFileSync(flags.page, reportedRun.page);
+  if (json) print(JSON.stringify(reportedRun));
   else {
-    printTimeline(shown);
+    printTimeline(reportedRun);
     const { events, operations, virtualMs, hash } = result;
     print(
       `seed ${seed}: ${events} events, ${operations} operations, ${(virtualMs / 1000).toFixed(1)} virtual s, hash ${hash}`,

@@ -43,8 +43,8 @@ export const apiResources: Verb = {
         kind.categories,
       ].map(String),
     );
-    const shown = (row: string[]) => (output === 'wide' ? row : row.slice(0, -2));
-    const table = createTableFormatter(args)(shown(header), rows.map(shown));
+    const visibleColumns = (row: string[]) => (output === 'wide' ? row : row.slice(0, -2));
+    const table = createTableFormatter(args)(visibleColumns(header), rows.map(visibleColumns));
     for (const line of output === 'name' ? kinds.map(qualifiedResource) : table) session.print(line);
   },
 };

@@ -19,13 +19,13 @@ export const events: Verb = {
       throw new KubectlError('valid --types are Normal or Warning');
     const options = { namespace, fieldSelector: await subjectSelector(session) };
     const table = createTableFormatter(args);
-    const shown = (row: string[]) => row.slice(namespace === undefined ? 0 : 1);
+    const visibleColumns = (row: string[]) => row.slice(namespace === undefined ? 0 : 1);
     const print = (batch: readonly Event[]) => {
       const rows = batch
         .filter(({ type = '' }) => types.length === 0 || types.includes(type.toLowerCase()))
         .map((event) => cellsOf(event, context.clock.nowMs()));
       const titles = ['NAMESPACE', 'LAST SEEN', 'TYPE', 'REASON', 'OBJECT', 'MESSAGE'];
-      if (rows.length > 0) for (const line of table(shown(titles), rows.map(shown))) session.print(line);
+      if (rows.length > 0) for (const line of table(visibleColumns(titles), rows.map(visibleColumns))) session.print(line);
       return rows.length;
     };
     const client = session.client.for<Event>(eventKind);

@@ -17,7 +17,7 @@ import { type LaneRow, lanesOf, type Stroke } from './timeline-lanes.js';
 const dotY = 17;
 const cornerRadius = 7;
 /** A pause of at least this length between two steps is shown as a divider row. */
-const pauseShownMs = 1_000;
+const pauseDividerMinMs = 1_000;
 
 export interface TimelineLinks {
   /** Returns the URL of another incident. Omitted for a standalone HTML file. */
@@ -50,7 +50,7 @@ export function sequenceMarkup(
     return [
       stepItem(incident, row, lane, links),
       row === recovered ? divider('story-recovery', recovery, below) : undefined,
-      pauseMs >= pauseShownMs ? divider('story-pause', `${spanText(pauseMs)} later`, below) : undefined,
+      pauseMs >= pauseDividerMinMs ? divider('story-pause', `${spanText(pauseMs)} later`, below) : undefined,
     ];
   });
   const laneLabels = lanes.map(({ instance, x }) =>

@@ -31,11 +31,11 @@ t.test('a small incident shows every step, and steps that repeat for many pods a
   );
   t.equal(timelineRows(incident, { all: true }).length, 403);
   const unmarked = { ...incident, steps: incident.steps.map((step) => ({ ...step, isMain: false })) };
-  const shown = timelineRows(unmarked, { all: false }).map(({ step }) => step);
-  const shownNumbers = shown.map(({ number }) => number);
-  t.equal(shown.length, 7, 'one pod represents the others');
+  const shownSteps = timelineRows(unmarked, { all: false }).map(({ step }) => step);
+  const shownNumbers = shownSteps.map(({ number }) => number);
+  t.equal(shownSteps.length, 7, 'one pod represents the others');
   t.ok(
-    shown.every(({ causes }) => causes.every(({ step }) => shownNumbers.includes(step))),
+    shownSteps.every(({ causes }) => causes.every(({ step }) => shownNumbers.includes(step))),
     'the cause of each shown step is shown, too',
   );
 });

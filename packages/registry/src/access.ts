@@ -72,11 +72,11 @@ export function messageForUser({ hostsFolders, shownFolder }: RegistryFolders, m
     return message
       .split(userFolder)
       .join(hostsFolders.find((path) => path.endsWith('/kubelab/certs.d')) ?? firstFolder);
-  const shown = message.split(userFolder).join(firstFolder).split(`${firstFolder}/`).join(`${shownFolder}/`);
+  const rewrittenMessage = message.split(userFolder).join(firstFolder).split(`${firstFolder}/`).join(`${shownFolder}/`);
   const [, scheme, host = '', port = '', variable] =
     /the proxy (\w+):\/\/(\S+?)(:\d+)? of (\w+)/.exec(message) ?? [];
-  if (!isLoopback(host)) return shown;
-  return `${shown}; ${host} is the node itself. For a proxy on your machine, run 'docker compose up' again with ${variable}=${scheme}://host.docker.internal${port}. On Linux, the proxy must listen on the address of docker0`;
+  if (!isLoopback(host)) return rewrittenMessage;
+  return `${rewrittenMessage}; ${host} is the node itself. For a proxy on your machine, run 'docker compose up' again with ${variable}=${scheme}://host.docker.internal${port}. On Linux, the proxy must listen on the address of docker0`;
 }
 
 function adviceFor({ code, message }: RegistryError, registry: string, folder: string): string {

@@ -80,12 +80,12 @@ function readable(part: unknown): unknown {
     ];
   if (!isRecord(part)) return part;
   const key = part.key instanceof Uint8Array ? decoder.decode(part.key) : '';
-  const shown = (name: string, field: unknown) => {
+  const displayField = (name: string, field: unknown) => {
     if (!(field instanceof Uint8Array)) return readable(field);
     if (name === 'key' || name === 'rangeEnd') return decoder.decode(field);
     return name === 'value' ? storedObject(key, field) : hidden;
   };
-  return Object.fromEntries(Object.entries(part).map(([name, field]) => [name, shown(name, field)]));
+  return Object.fromEntries(Object.entries(part).map(([name, field]) => [name, displayField(name, field)]));
 }
 
 function storedObject(key: string, value: Uint8Array): unknown {

@@ -178,8 +178,8 @@ async function callApiserver(
   const text = Buffer.from(response.body).toString();
   const isJson = response.headers['content-type']?.startsWith('application/json') === true;
   const json: unknown = isJson ? JSON.parse(text) : undefined;
-  const { code, headers: shown, body: raw } = response;
-  return { code, headers: shown, text, bytes: raw, json, at: (fieldPath) => pick(json, fieldPath) };
+  const { code, headers: responseHeaders, body: raw } = response;
+  return { code, headers: responseHeaders, text, bytes: raw, json, at: (fieldPath) => pick(json, fieldPath) };
 }
 
 /** Waits until `condition` is true. Fails after ten seconds. */

@@ -176,12 +176,12 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
     currentSession.visitor = { commonName, organizations };
     const response = await fetch(`http://${host}:${port}/`);
     const received: unknown = await response.json();
-    const shown = JSON.stringify(currentSession.visitor);
+    const label = JSON.stringify(currentSession.visitor);
     if (expected !== 'refused') {
-      t.strictSame(received, expected, shown);
+      t.strictSame(received, expected, label);
       continue;
     }
-    t.match([response.status, received], [403, { kind: 'Status', reason: 'Forbidden' }], shown);
+    t.match([response.status, received], [403, { kind: 'Status', reason: 'Forbidden' }], label);
     const headers = { connection: 'Upgrade', upgrade: 'websocket' };
     const upgraded = await new Promise<number | undefined>((resolve, reject) =>
       request({ host, port, headers })
@@ -189,6 +189,6 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
         .on('error', reject)
         .end(),
     );
-    t.equal(upgraded, 403, shown);
+    t.equal(upgraded, 403, label);
   }
 });

@@ -133,13 +133,13 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
   });
   const primary = { pod: 'default/app0-0', uid: '', node: 'node-1', addresses: [], listening: [] };
   const flows = podFlows([{ ...primary, timeMs: 0, periodMs: 2_000, flows: [replica(1, 0), replica(2, 1)] }]);
-  const shown = (cuts: PodCut[]) => [
+  const describeLinks = (cuts: PodCut[]) => [
     ...podLinksOf(flows, cuts, draw(objects)).map(
       ({ state, bytesPerSecond }) => `${state} ${bytesPerSecond}`,
     ),
     ...[...podProblemsOf(flows, cuts, [])].map(([key, { state }]) => `${key}: ${state}`),
   ];
-  t.strictSame(shown([]), ['stalled 0', 'busy 300', 'default/app0-2: connections stalled']);
+  t.strictSame(describeLinks([]), ['stalled 0', 'busy 300', 'default/app0-2: connections stalled']);
   const from = { namespace: 'default', selector: 'app=app0' };
   const fault = { kind: 'podPartition', from, to: { namespace: 'default', name: 'app0-2' } } as const;
   const record = { id: 'f1', fault, text: '', origin: 'command', targets: [], injectedAtMs: 0 } as const;
@@ -151,7 +151,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
     objects.pods,
     labelMatcher,
   );
-  t.strictSame(shown(cuts), ['cut 0', 'busy 300', 'default/app0-2: partitioned (f1)']);
+  t.strictSame(describeLinks(cuts), ['cut 0', 'busy 300', 'default/app0-2: partitioned (f1)']);
 });
 
 t.test('a scene with one pod draws it large, with its container', async (t) => {

@@ -2,7 +2,7 @@ import { openSoloStore } from '@kubelab/etcd-raft/solo';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { parseTable, rowOf, shownColumns } from '../page/src/objects/model/table.js';
+import { parseTable, rowOf, selectColumns } from '../page/src/objects/model/table.js';
 import { handleHistory, listTraces } from '../src/history/history-service.js';
 import { handleLastKnown } from '../src/history/last-known.js';
 
@@ -85,14 +85,14 @@ t.test('last known objects have the columns and selectors of the API', async (t)
   t.has(response, { asOfMs: 7, isComplete: true });
   t.strictSame(requests, [{ group: '', resource: 'pods', namespace: 'shop' }]);
   const { columns = [], rows = [] } = parseTable(response) ?? {};
-  const shown = (isPhone: boolean) =>
+  const rowTexts = (isPhone: boolean) =>
     rows.map(rowOf).map((row) =>
-      shownColumns(columns, { isPhone, isWide: false, showNamespace: true })
+      selectColumns(columns, { isPhone, isWide: false, showNamespace: true })
         .map(({ cellOf }) => cellOf(row))
         .join(' '),
     );
-  t.strictSame(shown(false), ['shop web 0/1 Running 0 <unknown> node-1']);
-  t.strictSame(shown(true), ['web Running 0/1 shop 0 <unknown> node-1'], 'a phone shows the status first');
+  t.strictSame(rowTexts(false), ['shop web 0/1 Running 0 <unknown> node-1']);
+  t.strictSame(rowTexts(true), ['web Running 0/1 shop 0 <unknown> node-1'], 'a phone shows the status first');
   t.equal(parseTable(await readTable({ fieldSelector: 'metadata.name=none' }))?.rows.length, 0);
   for (const wrong of [{ path: '/version' }, { path: 1 }, { labelSelector: '==' }])
     await t.rejects(readTable(wrong), { code: 'invalidArgument' });

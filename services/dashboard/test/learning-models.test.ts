@@ -36,10 +36,10 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
   };
   const kill = { number: 2, state: 'passed', sentence: 'Kill.' };
   const check = { number: 3, sentence: 'Check.' };
-  t.strictSame(rowsWith('running'), { shown: [kill, { ...check, state: 'running' }], folded: [] });
-  t.strictSame(rowsWith('passed'), { shown: [kill], folded: [{ ...check, state: 'passed' }] });
+  t.strictSame(rowsWith('running'), { visibleRows: [kill, { ...check, state: 'running' }], folded: [] });
+  t.strictSame(rowsWith('passed'), { visibleRows: [kill], folded: [{ ...check, state: 'passed' }] });
   t.strictSame(rowsWith('failed'), {
-    shown: [kill, { ...check, state: 'failed', error: 'line 9: expect' }],
+    visibleRows: [kill, { ...check, state: 'failed', error: 'line 9: expect' }],
     folded: [],
   });
 });

@@ -13,7 +13,7 @@ const response = (timesMs: readonly number[], overrides: Partial<LogResponse> = 
   gaps: [],
   ...overrides,
 });
-const shown = ({ rows }: LogRows) => rows.map((row) => ('gap' in row ? 'gap' : row.line.timeMs));
+const summarizeRows = ({ rows }: LogRows) => rows.map((row) => ('gap' in row ? 'gap' : row.line.timeMs));
 
 t.test('the filter is stored in the URL; pod and component filters are mutually exclusive', async (t) => {
   const address = parseLogViewState(
@@ -36,16 +36,16 @@ t.test('search text is escaped, and not treated as a regular expression', async 
 t.test('rows grow at both ends, show each gap once, and stay within their limit', async (t) => {
   const gaps = [gapAt(2), gapAt(6)];
   const log = new LogRows(8, response([5, 6], { gaps, older: 'x' }));
-  t.strictSame([shown(log), log.olderCursor], [[5, 'gap', 6], 'x']);
+  t.strictSame([summarizeRows(log), log.olderCursor], [[5, 'gap', 6], 'x']);
   const { firstNumber } = log;
   log.addOlder(response([1, 2], { gaps }));
   t.strictSame(
-    [shown(log), log.firstNumber, log.hasOlder],
+    [summarizeRows(log), log.firstNumber, log.hasOlder],
     [[1, 'gap', 2, 5, 'gap', 6], firstNumber - 3, false],
   );
   t.equal(log.addNewer(response([], { gaps })), false);
   log.addNewer(response([7, 8, 9], { gaps }));
-  t.strictSame(shown(log), ['gap', 2, 5, 'gap', 6, 7, 8, 9]);
+  t.strictSame(summarizeRows(log), ['gap', 2, 5, 'gap', 6, 7, 8, 9]);
   t.strictSame(
     [log.firstNumber, log.hasOlder, log.olderCursor, log.firstLineMs],
     [firstNumber - 2, true, undefined, 2],

@@ -147,24 +147,24 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
 });
 
 t.test('a log line is shown only if every credential of its pod is known', async (t) => {
-  const shown = (pod: KubeObject, ...secrets: KubeObject[]) =>
+  const redactLogLine = (pod: KubeObject, ...secrets: KubeObject[]) =>
     createEvidence(secrets, true).redactOutput(pod as Pod, `login with ${secretValue} failed`);
   const managedFields = [{ time: '2026-01-01T00:00:11Z' }];
   const rotated = createObject('Secret', {
     metadata: { ...metadata, managedFields },
     data: { short: btoa('new') },
   });
-  t.equal(await shown(podWith({})), `login with ${secretValue} failed`);
-  t.equal(await shown(variable('DB_PW')), 'login with (not kept) failed');
+  t.equal(await redactLogLine(podWith({})), `login with ${secretValue} failed`);
+  t.equal(await redactLogLine(variable('DB_PW')), 'login with (not kept) failed');
   for (const pod of [
     podWithSecret,
     podWith({ env: [{ name: 'V', valueFrom: { secretKeyRef: { name: 'web' } } }] }),
     podWith({}, { volumes: [{ secret: { secretName: 'web' } }] }),
     podWith({}, { volumes: [{ projected: { sources: [{ secret: { name: 'web' } }] } }] }),
   ]) {
-    t.equal(await shown(pod, secret), 'login with (not kept) failed');
-    t.equal(await shown(pod, rotated), '(not kept)', 'the Secret has changed');
-    t.equal(await shown(pod), '(not kept)', 'the Secret is deleted');
+    t.equal(await redactLogLine(pod, secret), 'login with (not kept) failed');
+    t.equal(await redactLogLine(pod, rotated), '(not kept)', 'the Secret has changed');
+    t.equal(await redactLogLine(pod), '(not kept)', 'the Secret is deleted');
   }
 });
 

@@ -68,14 +68,14 @@ async function runAndReport(
   const { minutes, logs, json, shrinks } = command;
   const { print } = output;
   const result = await runClusterSeed({ seed, plantedBug: bug, minutes, withLogs: logs });
-  const shown =
+  const reportedRun =
     result.violation === undefined || !shrinks ? result : await shrinkFailure(command, result, bug, output);
   const { record } = command;
-  const { schedule } = shown;
+  const { schedule } = reportedRun;
   if (record !== undefined) await runClusterSeed({ seed, plantedBug: bug, minutes, schedule, record });
-  if (json) print(JSON.stringify(shown));
+  if (json) print(JSON.stringify(reportedRun));
   else {
-    printTimeline(shown, output);
+    printTimeline(reportedRun, output);
     const { events, writes, virtualMs, hash } = result;
     print(
       `seed ${seed}: ${events} events, ${writes} writes, ${(virtualMs / 1000).toFixed(1)} virtual s, hash ${hash}`,

@@ -44,7 +44,7 @@ async function followStart(
   startedMs: number,
   activeFaults: () => Promise<readonly string[]> = async () => [],
 ): Promise<void> {
-  const shown = new Set<string>();
+  const printedNames = new Set<string>();
   const elapsed = () => world.clock.monotonicMs() - startedMs;
   const deadline = new LoadAwareDeadline(world, progressDeadlineMs);
   let ready = 0;
@@ -55,8 +55,8 @@ async function followStart(
     const components = status?.components ?? [];
     const previousReadyCount = ready;
     ready = components.filter((component) => component.ready).length;
-    for (const component of components.filter(({ name, ready }) => ready && !shown.has(name))) {
-      shown.add(component.name);
+    for (const component of components.filter(({ name, ready }) => ready && !printedNames.has(name))) {
+      printedNames.add(component.name);
       deadline.renew();
       lastReadyAtMs = elapsed();
       const seconds = (elapsed() / 1000).toFixed(1).padStart(5);

@@ -44,6 +44,6 @@ function summaryOf({ type, changes }: ObjectRevision, isFirst: boolean): string 
   if (type !== 'updated') return type;
   if (isFirst) return 'the oldest known state';
   const left = changes.length - changesShownMax;
-  const shown = [...changes.slice(0, changesShownMax), ...(left > 0 ? [`${left} more fields`] : [])];
-  return shown.join('; ') || 'no significant change';
+  const shownChanges = [...changes.slice(0, changesShownMax), ...(left > 0 ? [`${left} more fields`] : [])];
+  return shownChanges.join('; ') || 'no significant change';
 }

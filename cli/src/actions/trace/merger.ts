@@ -116,9 +116,9 @@ export class TraceMerger {
       : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : settleMs);
     const ready = sortByTime(this.#pending.filter((record) => record.timeMs <= settled));
     this.#pending = this.#pending.filter((record) => record.timeMs > settled);
-    const shown = ready.filter((record) => this.#isVisible(record));
-    this.#hidden ||= shown.length < ready.length;
-    for (const record of shown) {
+    const visibleRecords = ready.filter((record) => this.#isVisible(record));
+    this.#hidden ||= visibleRecords.length < ready.length;
+    for (const record of visibleRecords) {
       if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
       const { terminal } = this.#host;
       const { output } = this.#filter;

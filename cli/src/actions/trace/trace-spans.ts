@@ -46,11 +46,11 @@ class TraceCondenser {
 export function formatSpanTree(terminal: Terminal, { spans, silent }: CollectedSpans, showsAll: boolean): string[] {
   const joined = joinTrace(spans);
   const short = new TraceCondenser();
-  const shown = (nodes: readonly TraceNode[]) => (showsAll ? nodes : short.shorten(nodes));
-  const roots = shown(joined.roots);
+  const selectVisible = (nodes: readonly TraceNode[]) => (showsAll ? nodes : short.shorten(nodes));
+  const roots = selectVisible(joined.roots);
   // A user's request has a parent span in the client, which does not report its spans.
   // Such requests are therefore shown as roots instead of orphans.
-  const [userRequests, lost] = splitBy(shown(joined.orphans), ({ span }) => isUserRequest(span));
+  const [userRequests, lost] = splitBy(selectVisible(joined.orphans), ({ span }) => isUserRequest(span));
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];

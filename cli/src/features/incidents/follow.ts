@@ -41,7 +41,7 @@ export async function followIncident(
   initialIncident: Incident,
   show: (row: TimelineRow) => void,
 ): Promise<Incident> {
-  const shown: IncidentStep[] = [];
+  const shownSteps: IncidentStep[] = [];
   // The main causal chain is not known while the incident is ongoing, because each step can change it.
   const isMainChainKnown = initialIncident.state !== 'ongoing';
   const warn = delayWarner(host);
@@ -51,16 +51,16 @@ export async function followIncident(
     incident = await queryAfterPause(host, history, 'incident', { id: initialIncident.id })
   ) {
     const displayNumbers = new Map<number, number>();
-    const unmatched = new Set(shown);
+    const unmatched = new Set(shownSteps);
     for (const row of timelineRows(incident, { all: true })) {
-      const shownStep = shown.find((step) => unmatched.has(step) && isSame(step, row.step));
-      const number = shownStep?.number ?? shown.length + 1;
+      const shownStep = shownSteps.find((step) => unmatched.has(step) && isSame(step, row.step));
+      const number = shownStep?.number ?? shownSteps.length + 1;
       displayNumbers.set(row.step.number, number);
       if (shownStep !== undefined) {
         unmatched.delete(shownStep);
         continue;
       }
-      shown.push({ ...row.step, number });
+      shownSteps.push({ ...row.step, number });
       const causes = row.step.causes.map((cause) => ({
         ...cause,
         step: displayNumbers.get(cause.step) ?? cause.step,

@@ -101,7 +101,7 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
 export async function follow(context: FollowContext, name: string): Promise<void> {
   const { host, dataDirectory, client, action, docker } = context;
   const { clock, timers } = host.world;
-  let [shown, sinceMs] = [0, clock.monotonicMs()];
+  let [shownStepCount, sinceMs] = [0, clock.monotonicMs()];
   let shownReason: string | undefined;
   const progress = () => client.changeProgress(name);
   for (;;) {
@@ -115,8 +115,8 @@ export async function follow(context: FollowContext, name: string): Promise<void
         );
       },
     );
-    for (const step of steps.slice(shown)) host.terminal.progress(step);
-    if (steps.length !== shown) [shown, sinceMs] = [steps.length, clock.monotonicMs()];
+    for (const step of steps.slice(shownStepCount)) host.terminal.progress(step);
+    if (steps.length !== shownStepCount) [shownStepCount, sinceMs] = [steps.length, clock.monotonicMs()];
     if (done) return;
     if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= reportAfterMs) {
       // Release the lock, because the user may need to unblock the change with another command, such as

@@ -2,7 +2,7 @@ import { isOfKind, type MessageRecord } from '@kubelab/telemetry';
 
 /** Limit of stored combinations of sender, receiver and kind. A cluster has a few hundred. */
 const routesMax = 1_000;
-const shownMax = 6;
+const listedItemsMax = 6;
 
 /**
  * Remembers who sends which kinds of messages, to give a hint when a `kubelab trace` filter matches nothing.
@@ -57,6 +57,6 @@ function kindOf(name: string): string {
 
 function shortList(items: readonly string[]): string {
   const unique = [...new Set(items)];
-  const omitted = unique.length - shownMax;
-  return `${unique.slice(0, shownMax).join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;
+  const omitted = unique.length - listedItemsMax;
+  return `${unique.slice(0, listedItemsMax).join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;
 }

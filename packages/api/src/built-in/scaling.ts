@@ -40,8 +40,8 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
     return `${prefix}${formatMetricValue(currentValue, target)}/${formatMetricValue(target, target)}${averageSuffix(metric.type, target)}`;
   });
   if (targets.length === 0) return none;
-  const shown = targets.slice(0, metricsShown).join(', ');
-  return targets.length > metricsShown ? `${shown} + ${targets.length - metricsShown} more...` : shown;
+  const shownText = targets.slice(0, metricsShown).join(', ');
+  return targets.length > metricsShown ? `${shownText} + ${targets.length - metricsShown} more...` : shownText;
 }
 
 const autoscalerColumns = [

@@ -47,8 +47,8 @@ export const service: BuiltInKind = {
 
 /** Lists the first three items and counts the rest: `a,b,c + 2 more...` */
 function abbreviateList(items: readonly string[]): string {
-  const shown = items.slice(0, 3).join(',');
-  return items.length > 3 ? `${shown} + ${items.length - 3} more...` : shown;
+  const shownText = items.slice(0, 3).join(',');
+  return items.length > 3 ? `${shownText} + ${items.length - 3} more...` : shownText;
 }
 
 function endpointsText({ subsets = [] }: Endpoints): string {

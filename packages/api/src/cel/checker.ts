@@ -221,8 +221,8 @@ class Checker {
     }
     this.overloads.set(expr, matching);
     if (result !== undefined) return result;
-    const shown = actual.map((type) => formatType(this.mapping.resolve(type, true)));
-    const signature = isMember ? `${shown[0]}.(${shown.slice(1).join(', ')})` : `(${shown.join(', ')})`;
+    const typeTexts = actual.map((type) => formatType(this.mapping.resolve(type, true)));
+    const signature = isMember ? `${typeTexts[0]}.(${typeTexts.slice(1).join(', ')})` : `(${typeTexts.join(', ')})`;
     return this.#report(expr.at, `found no matching overload for '${name}' applied to '${signature}'`);
   }
 

@@ -12,8 +12,8 @@ export function jsonSyntaxError(text: string): string {
   const [at, context] = firstError(text);
   if (at >= text.length) return 'unexpected end of JSON input';
   const character = text.charAt(at);
-  const shown = character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
-  return `invalid character '${shown}' ${context}`;
+  const escapedCharacter = character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
+  return `invalid character '${escapedCharacter}' ${context}`;
 }
 
 function firstError(text: string): ScanResult {

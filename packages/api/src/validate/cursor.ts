@@ -89,7 +89,7 @@ export class Cursor<T> {
   }
 
   /** The value as Kubernetes prints it. */
-  get shown(): unknown {
+  get printedValue(): unknown {
     const outer = this.#parent === undefined ? undefined : this.#parent.#type();
     if (this.value === undefined && outer?.is === 'object')
       return unsetGoValue(outer.name, String(this.#pathSegment));
@@ -183,24 +183,24 @@ export class Cursor<T> {
   /**
    * Reports "Invalid value". The message prints the field's value, or the second argument if there is one.
    */
-  invalid(detail: string, shown?: unknown): void {
+  invalid(detail: string, printedValue?: unknown): void {
     const characters = reportedCharacters.get(this.errors) ?? 0;
     if (characters > errorCharactersMax) return;
-    const error = fieldErrors.invalid(this.path, shown === undefined ? this.shown : shown, detail);
+    const error = fieldErrors.invalid(this.path, printedValue === undefined ? this.printedValue : printedValue, detail);
     reportedCharacters.set(this.errors, characters + error.message.length);
     this.errors.push(error);
   }
 
   unsupported(supported: readonly string[]): void {
-    this.errors.push(fieldErrors.notSupported(this.path, this.shown, supported));
+    this.errors.push(fieldErrors.notSupported(this.path, this.printedValue, supported));
   }
 
-  duplicate(shown = this.shown, detail = ''): void {
-    this.errors.push(fieldErrors.duplicate(this.path, shown, detail));
+  duplicate(printedValue = this.printedValue, detail = ''): void {
+    this.errors.push(fieldErrors.duplicate(this.path, printedValue, detail));
   }
 
   notFound(detail = ''): void {
-    this.errors.push(fieldErrors.notFound(this.path, this.shown, detail));
+    this.errors.push(fieldErrors.notFound(this.path, this.printedValue, detail));
   }
 
   /**

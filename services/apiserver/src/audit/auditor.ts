@@ -145,7 +145,7 @@ export class RequestAudit {
   #outcome(call: ApiCall, { code, value }: ApiReply): JsonObject {
     const { info, user } = this.#request;
     const { level, omitManagedFields } = this.#rule;
-    const shown = (object: unknown) => (omitManagedFields ? withoutManagedFields(object) : object);
+    const trimForLog = (object: unknown) => (omitManagedFields ? withoutManagedFields(object) : object);
     const request = requestObjectOf(call, info);
     const showsResponse = level === 'RequestResponse' && info.resource;
     // Only deletions and subresources return a Status on success.
@@ -157,8 +157,8 @@ export class RequestAudit {
       impersonatedUser: call.user === user ? undefined : auditUserOf(call.user),
       objectRef: this.#objectRef(call.method === 'PATCH' ? undefined : request),
       responseStatus: responseStatusOf(code, response),
-      requestObject: level === 'Metadata' ? undefined : shown(request),
-      responseObject: showsResponse ? shown(response) : undefined,
+      requestObject: level === 'Metadata' ? undefined : trimForLog(request),
+      responseObject: showsResponse ? trimForLog(response) : undefined,
     };
   }
 

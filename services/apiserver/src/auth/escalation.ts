@@ -167,10 +167,10 @@ function ruleText(rule: PolicyRule): string {
     ['ResourceNames', rule.resourceNames],
     ['Verbs', rule.verbs],
   ] as const;
-  const shown = parts.flatMap(([name, values]) =>
+  const fieldTexts = parts.flatMap(([name, values]) =>
     values === undefined ? [] : [`${name}:${quoted(values)}`],
   );
-  return `{${shown.join(', ')}}`;
+  return `{${fieldTexts.join(', ')}}`;
 }
 
 /** Formats a list like Go: `["" "apps"]`. */

@@ -142,13 +142,13 @@ function validateConverted(
       `invalid kind (expected ${original.kind}, received ${String(object.kind ?? '')})`,
     );
   const metadata = isObject(object.metadata) ? object.metadata : {};
-  for (const [key, shown] of [
+  for (const [key, label] of [
     ['name', 'name'],
     ['namespace', 'namespace'],
     ['uid', 'UID'],
   ] as const) {
     const [was, is] = [original.metadata[key] ?? '', metadata[key] ?? ''];
-    if (was !== is) throw invalidError('object', `must have the same ${shown}: ${was} != ${String(is)}`);
+    if (was !== is) throw invalidError('object', `must have the same ${label}: ${was} != ${String(is)}`);
   }
   const { labels: _labels, annotations: _annotations, ...retained } = original.metadata;
   const restored: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...retained } };

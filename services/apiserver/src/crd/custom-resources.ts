@@ -146,9 +146,9 @@ export class CustomResources {
   /** Like groupVersions(), with the verbs that discovery shows. */
   discovered(): readonly GroupVersion[] {
     const isTerminating = (kind: KindInfo) => kind.custom !== undefined && this.#isTerminating(kind);
-    const shown = (kind: KindInfo) => (isTerminating(kind) ? { ...kind, verbs: terminatingVerbs } : kind);
+    const withDiscoveryVerbs = (kind: KindInfo) => (isTerminating(kind) ? { ...kind, verbs: terminatingVerbs } : kind);
     return this.#groupVersions.map((served) =>
-      served.kinds.some(isTerminating) ? { ...served, kinds: served.kinds.map(shown) } : served,
+      served.kinds.some(isTerminating) ? { ...served, kinds: served.kinds.map(withDiscoveryVerbs) } : served,
     );
   }
 

@@ -45,13 +45,13 @@ interface BodyRequest {
   readonly scope: RequestScope;
 }
 
-const shownBytesMax = 30;
+const excerptBytesMax = 30;
 
 /** The error quotes the beginning of the body: as text if it starts with `{`, else as hexadecimal digits. */
 function unrecognized({ call, kind }: BodyRequest, why: string): ApiError {
   const bytes = Buffer.from(call.body);
-  const shown = bytes.subarray(0, shownBytesMax).toString(bytes[0] === 0x7b ? 'utf8' : 'hex');
-  const summary = bytes.length === 0 ? '<empty>' : bytes.length > shownBytesMax ? `${shown} ...` : shown;
+  const excerpt = bytes.subarray(0, excerptBytesMax).toString(bytes[0] === 0x7b ? 'utf8' : 'hex');
+  const summary = bytes.length === 0 ? '<empty>' : bytes.length > excerptBytesMax ? `${excerpt} ...` : excerpt;
   return statusErrors.badRequest(
     `the object provided is unrecognized (must be of type ${kind.kind}): ${why} (${summary})`,
   );

@@ -168,7 +168,7 @@ function attributeErrors(spec: Spec): FieldError[] {
     return [
       fieldErrors.invalid(
         'spec.nonResourceAttributes',
-        shownPath(spec),
+        goNonResourceAttributes(spec),
         'cannot be specified in combination with resourceAttributes',
       ),
     ];
@@ -219,7 +219,7 @@ function localErrors(spec: Spec, namespace: string): FieldError[] {
     return [
       fieldErrors.invalid(
         'spec.nonResourceAttributes',
-        shownPath(spec),
+        goNonResourceAttributes(spec),
         'disallowed on this kind of request',
       ),
     ];
@@ -246,7 +246,7 @@ function attributesOf(spec: Spec): Attributes {
 }
 
 /** Returns the nonResourceAttributes as Go prints them. */
-function shownPath({ nonResourceAttributes: attributes }: Spec): object | null {
+function goNonResourceAttributes({ nonResourceAttributes: attributes }: Spec): object | null {
   return isObject(attributes) ? { Path: stringField(attributes, 'path'), Verb: stringField(attributes, 'verb') } : null;
 }
 

@@ -12,21 +12,21 @@ const itemCharactersMax = 256;
 export function warningHeader(warnings: readonly string[]): string | undefined {
   const texts = [...new Set(warnings)].filter((text) => text !== '' && !/\p{Cc}/u.test(text));
   const isLong = texts.reduce((sum, text) => sum + [...text].length, 0) > totalCharactersMax;
-  const shown = isLong ? withinTotal(texts) : texts;
-  if (shown.length === 0) return undefined;
-  const quoted = shown.map((text) => `299 - "${text.replace(/["\\]/g, '\\$&')}"`);
+  const includedTexts = isLong ? withinTotal(texts) : texts;
+  if (includedTexts.length === 0) return undefined;
+  const quoted = includedTexts.map((text) => `299 - "${text.replace(/["\\]/g, '\\$&')}"`);
   return headerValue(quoted.join(', '));
 }
 
 /** Shortens each warning, and omits the last ones if they still exceed the total limit. */
 function withinTotal(texts: readonly string[]): string[] {
-  const shown: string[] = [];
+  const includedTexts: string[] = [];
   let left = totalCharactersMax;
   for (const text of texts) {
     const characters = [...text].slice(0, itemCharactersMax);
     left -= characters.length;
     if (left < 0) break;
-    shown.push(characters.join(''));
+    includedTexts.push(characters.join(''));
   }
-  return shown;
+  return includedTexts;
 }

@@ -27,7 +27,7 @@ export interface ReceivedRequest {
   /** All headers, for authentication. */
   readonly headers: IncomingHttpHeaders;
   /** The headers without credentials, for the handler. */
-  readonly shownHeaders: ReceivedHeaders;
+  readonly handlerHeaders: ReceivedHeaders;
   /** Undefined if the request has no body. */
   readonly body: Readable | undefined;
   readonly signal: AbortSignal;
@@ -47,7 +47,7 @@ export async function replyTo(
   // loses its certificate.
   const user = await authenticateRequest(options, request.socket, request.headers);
   await cohorts.join();
-  const { headers, repeated } = callHeaders(request.shownHeaders);
+  const { headers, repeated } = callHeaders(request.handlerHeaders);
   const requestHead = { method, path, query, headers, user };
   const { trace, parent } = deriveTraceContext(headers.traceparent, options, requestHead);
   const onResponse = reportRequest(options, requestHead, trace);

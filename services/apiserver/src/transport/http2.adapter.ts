@@ -134,7 +134,7 @@ async function serve(
     target,
     socket,
     headers: received.headers,
-    shownHeaders: receivedHeaders(received),
+    handlerHeaders: receivedHeaders(received),
     body: received.hasBody ? stream : undefined,
     signal: disconnect.signal,
     upgrade: undefined,
@@ -149,13 +149,13 @@ async function serve(
 /** Removes the client's token and the pseudo-headers. Each Impersonate-* header is kept separately. */
 function receivedHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders {
   const { authorization: _secret, ':authority': host, ...otherHeaders } = headers;
-  const shown: Record<string, string | readonly string[] | undefined> = host === undefined ? {} : { host };
+  const safeHeaders: Record<string, string | readonly string[] | undefined> = host === undefined ? {} : { host };
   for (const [name, value] of Object.entries(otherHeaders)) {
     if (name.startsWith(':')) continue;
     const isValue = (_: string, index: number) => index % 2 === 1 && rawHeaders[index - 1] === name;
-    shown[name] = name.startsWith('impersonate-') ? rawHeaders.filter(isValue).map(utf8Header) : value;
+    safeHeaders[name] = name.startsWith('impersonate-') ? rawHeaders.filter(isValue).map(utf8Header) : value;
   }
-  return shown;
+  return safeHeaders;
 }
 
 /**

@@ -160,7 +160,7 @@ async function serve(
     target,
     socket: request.socket,
     headers: request.headers,
-    shownHeaders: receivedHeaders(request),
+    handlerHeaders: receivedHeaders(request),
     body: client === undefined && hasBody(request) ? request : undefined,
     signal: disconnect.signal,
     upgrade: client?.protocol,
@@ -184,15 +184,15 @@ async function serve(
 /** Removes the client's token. Each value of the Impersonate-* headers is kept separately. */
 function receivedHeaders(request: IncomingMessage): ReceivedHeaders {
   const { headers } = request;
-  const { authorization: _secret, ...shown } = headers;
-  if (shown['sec-websocket-protocol'] !== undefined)
-    shown['sec-websocket-protocol'] = offeredProtocols(request).join(', ');
-  const impersonationNames = Object.keys(shown).filter((name) => name.startsWith('impersonate-'));
-  if (impersonationNames.length === 0) return shown;
+  const { authorization: _secret, ...safeHeaders } = headers;
+  if (safeHeaders['sec-websocket-protocol'] !== undefined)
+    safeHeaders['sec-websocket-protocol'] = offeredProtocols(request).join(', ');
+  const impersonationNames = Object.keys(safeHeaders).filter((name) => name.startsWith('impersonate-'));
+  if (impersonationNames.length === 0) return safeHeaders;
   // Read only if needed, because Node.js computes this property at the first access.
   const { headersDistinct } = request;
   const impersonated = impersonationNames.map((name) => [name, headersDistinct[name]?.map(utf8Header)] as const);
-  return { ...shown, ...Object.fromEntries(impersonated) };
+  return { ...safeHeaders, ...Object.fromEntries(impersonated) };
 }
 
 /** According to RFC 9112, 6.3, a request without these headers has no body. */

@@ -363,12 +363,12 @@ t.test('fields keep their owners in each version', async (t) => {
     });
   const fieldsByManager = (response: ApiResult) => {
     const entries = response.at('metadata.managedFields') as object[];
-    const shown = entries.map((entry) => {
+    const ownerSummaries = entries.map((entry) => {
       const spec = pick(entry, 'fieldsV1.f:spec') as object | undefined;
       const version = String(pick(entry, 'apiVersion')).replace(`${group}/`, '');
       return [pick(entry, 'manager'), `${version} ${Object.keys(spec ?? {}).join(' ')}`];
     });
-    return Object.fromEntries(shown);
+    return Object.fromEntries(ownerSummaries);
   };
   const firstApply = await apply('v1', 'new', { host: 'x', port: '1' });
   t.strictSame(fieldsByManager(firstApply), { new: 'v1 f:host f:port' }, outcome(firstApply));

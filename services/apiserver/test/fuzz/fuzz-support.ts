@@ -73,11 +73,11 @@ function isWatch({ query, path }: FuzzRequest): boolean {
 }
 
 function describe({ method, path, query, headers, body }: FuzzRequest): string {
-  const shown =
+  const bodyPreview =
     body instanceof Uint8Array
       ? Buffer.from(body).toString('base64').slice(0, 2_000)
       : JSON.stringify(body)?.slice(0, 2_000);
-  return `${method} ${path} ${JSON.stringify(query ?? {})} ${JSON.stringify(headers ?? {})} ${shown ?? ''}`;
+  return `${method} ${path} ${JSON.stringify(query ?? {})} ${JSON.stringify(headers ?? {})} ${bodyPreview ?? ''}`;
 }
 
 /** Tests a property. If it fails, the error contains the seed and the smallest example. */

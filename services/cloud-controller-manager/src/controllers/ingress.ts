@@ -22,7 +22,7 @@ import {
   ingressServiceKey,
   publishServer,
   type ServerAddress,
-  shownPorts,
+  displayedPortsOf,
   withdrawServer,
 } from '../ingress/service.js';
 
@@ -180,7 +180,7 @@ class IngressReconciler {
 
   async #reportPorts(ingress: Ingress, { trace }: CallContext): Promise<void> {
     const { cloud, events } = this.#context;
-    for (const { port, alternative } of shownPorts(ingress)) {
+    for (const { port, alternative } of displayedPortsOf(ingress)) {
       const why = await cloud.loadBalancers?.whyUnserved?.(port);
       if (why === undefined) continue;
       const message = `Use port ${alternative} instead of ${port}: ${why}`;

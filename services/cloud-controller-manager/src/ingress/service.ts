@@ -24,7 +24,7 @@ const ports = [
 ] as const;
 
 /** Returns the ports that `kubectl get ingress` shows, each with its unprivileged alternative. */
-export function shownPorts({ spec }: Ingress): { readonly port: number; readonly alternative: number }[] {
+export function displayedPortsOf({ spec }: Ingress): { readonly port: number; readonly alternative: number }[] {
   const [http, https, httpAlt, httpsAlt] = ports;
   const plain = { port: http.port, alternative: httpAlt.port };
   return (spec?.tls ?? []).length === 0

@@ -12,13 +12,13 @@ function stored(): Theme {
 
 export const theme = signal<Theme>(stored());
 /** The theme in use, with `system` resolved. Canvases read their colours again when it changes. */
-export const shownTheme = signal<'light' | 'dark'>('light');
+export const effectiveTheme = signal<'light' | 'dark'>('light');
 
 export function startTheme(): void {
   const apply = () => {
-    const shown = theme.value === 'system' ? (dark.matches ? 'dark' : 'light') : theme.value;
-    document.documentElement.dataset.theme = shown;
-    shownTheme.value = shown;
+    const resolvedTheme = theme.value === 'system' ? (dark.matches ? 'dark' : 'light') : theme.value;
+    document.documentElement.dataset.theme = resolvedTheme;
+    effectiveTheme.value = resolvedTheme;
   };
   dark.addEventListener('change', apply);
   theme.subscribe(apply);

@@ -213,8 +213,8 @@ export class Model {
       bounded.sort((a, b) => sign * (sortKey(a) < sortKey(b) ? -1 : sortKey(a) > sortKey(b) ? 1 : 0));
     }
     const kvs = limit > 0 ? bounded.slice(0, limit) : bounded;
-    const shown = keysOnly ? kvs.map((kv) => ({ ...kv, value: new Uint8Array(0) })) : kvs;
-    return { type: 'range', kvs: shown, more: kvs.length < bounded.length, count: allKvs.length };
+    const returnedKvs = keysOnly ? kvs.map((kv) => ({ ...kv, value: new Uint8Array(0) })) : kvs;
+    return { type: 'range', kvs: returnedKvs, more: kvs.length < bounded.length, count: allKvs.length };
   }
 }
 

@@ -90,9 +90,9 @@ export const nodeFacilities: readonly Behaviour[] = [
       await collector.ready();
       const readLogs = () => collector.exec('sh', '-c', `cat ${logFiles.join(' ')}`);
       await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await readLogs()));
-      const shown = (await collector.exec('ls', '-A', '/host')).split('\n');
+      const visibleEntries = (await collector.exec('ls', '-A', '/host')).split('\n');
       for (const entry of await readdir('/var/log', { withFileTypes: true }))
-        if (entry.isDirectory()) assert.ok(shown.includes(entry.name), `the machine’s ${entry.name}`);
+        if (entry.isDirectory()) assert.ok(visibleEntries.includes(entry.name), `the machine’s ${entry.name}`);
       await talker.delete(0);
       await eventually(
         async () => !(await collector.exec('ls', '/containers', '/host/pods')).includes('talker'),

@@ -36,7 +36,7 @@ function createPrinter(task: Task, options: Options, label: readonly string[]) {
   let afterContextLeft = 0;
   return (texts: readonly string[], isMatch: boolean) => {
     lineNumber += 1;
-    const shown = texts.map((text) =>
+    const outputLines = texts.map((text) =>
       [...label, ...(options.has('n') ? [lineNumber] : []), text].join(isMatch ? ':' : '-'),
     );
     if (isMatch || afterContextLeft > 0) {
@@ -46,9 +46,9 @@ function createPrinter(task: Task, options: Options, label: readonly string[]) {
         context('A') + context('B') > 0
       )
         task.stdout('--\n');
-      printLines(task, [...leadingContext.splice(0), ...shown]);
+      printLines(task, [...leadingContext.splice(0), ...outputLines]);
       lastPrintedLine = lineNumber;
-    } else if (leadingContext.push(...shown) > context('B')) leadingContext.shift();
+    } else if (leadingContext.push(...outputLines) > context('B')) leadingContext.shift();
     afterContextLeft = isMatch ? context('A') : afterContextLeft - 1;
     return afterContextLeft;
   };

@@ -65,8 +65,8 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
   const { lines, exitCode } = await evaluate(task, filter, { input, flags });
   // Raw output (-r) is implemented here, because the library would trim whitespace from unquoted strings.
   const isRaw = options.has('r') || options.has('j');
-  const shown = lines.map((line) => (isRaw && line.startsWith('"') ? JSON.parse(line) : line));
-  task.stdout(shown.map((text) => (options.has('j') ? text : `${text}\n`)).join(''));
+  const outputLines = lines.map((line) => (isRaw && line.startsWith('"') ? JSON.parse(line) : line));
+  task.stdout(outputLines.map((text) => (options.has('j') ? text : `${text}\n`)).join(''));
   return exitCode;
 }
 

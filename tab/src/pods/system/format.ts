@@ -65,11 +65,11 @@ function convert(conversion: Conversion, args: FormatArguments): string {
     );
   }
   const text = args.nextText(letter);
-  const shown = text.slice(0, letter === 'c' ? 1 : precision);
-  if ((letter === 'c' || precision !== undefined) && Buffer.byteLength(shown) !== shown.length) {
+  const truncatedText = text.slice(0, letter === 'c' ? 1 : precision);
+  if ((letter === 'c' || precision !== undefined) && Buffer.byteLength(truncatedText) !== truncatedText.length) {
     throw new UnsupportedError('truncating text that is not ASCII');
   }
-  return pad(conversion, shown);
+  return pad(conversion, truncatedText);
 }
 
 function convertInteger(conversion: Conversion, value: bigint, radix: number): string {

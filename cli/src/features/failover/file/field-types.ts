@@ -61,10 +61,10 @@ export function optional<T>(
 export function withDefault<T>(
   field: Field<T | undefined>,
   value: NoInfer<T>,
-  shown = String(value),
+  defaultText = String(value),
 ): Field<T> {
   return {
-    schema: { ...field.schema, description: `${field.schema.description} Default: ${shown}.` },
+    schema: { ...field.schema, description: `${field.schema.description} Default: ${defaultText}.` },
     read: (map, name) => field.read(map, name) ?? value,
   };
 }

@@ -98,18 +98,18 @@ function patchStatus(
 
 /** The metrics of each row that was rerun, before and after the patches. Empty without reruns. */
 export function comparisonTable({ cases, fixes }: TestReport): string[][] {
-  const shown = (cells: readonly string[]): string[] =>
+  const visibleCells = (cells: readonly string[]): string[] =>
     cells.filter((_cell, index) => !['Fault', 'Replicas', 'p99'].includes(headings[index] ?? ''));
   const rows = cases.flatMap((originalRow) => {
     const rerunRow = fixes?.reruns.find(({ id }) => id === originalRow.id);
     if (rerunRow === undefined) return [];
-    const rerunCells = shown(cellsOf(rerunRow));
-    const cells = shown(cellsOf(originalRow)).map((originalCell, index) =>
+    const rerunCells = visibleCells(cellsOf(rerunRow));
+    const cells = visibleCells(cellsOf(originalRow)).map((originalCell, index) =>
       originalCell === '-' && rerunCells[index] === '-' ? originalCell : `${originalCell} -> ${rerunCells[index]}`,
     );
     return [[originalRow.id, ...cells.map((cell) => cell.replace(/ \(\S+%\)/g, ''))]];
   });
-  return rows.length === 0 ? [] : [['With patches', ...shown(headings)], ...rows];
+  return rows.length === 0 ? [] : [['With patches', ...visibleCells(headings)], ...rows];
 }
 
 export function trialSummary({ cases, fixes }: TestReport): string[] {

@@ -96,13 +96,13 @@ function bar(
   { base, height, title }: { base: number; height: number; title: string },
 ): Markup {
   if (height === 0) return '';
-  const shown = Math.max(height, 1.5);
+  const visibleHeight = Math.max(height, 1.5);
   const width = Math.max(2, x(toMs) - x(fromMs) - 1);
   const box = {
     x: x(fromMs).toFixed(1),
-    y: (base - shown).toFixed(1),
+    y: (base - visibleHeight).toFixed(1),
     width: width.toFixed(1),
-    height: shown.toFixed(1),
+    height: visibleHeight.toFixed(1),
   };
   return element('rect', { class: `chart-${name}`, ...box }, element('title', {}, title));
 }

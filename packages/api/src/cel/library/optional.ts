@@ -25,8 +25,8 @@ function element(container: Value, key: Value): Value | undefined {
 function elementOrError(container: Value, key: Value): Value {
   const item = element(container, key);
   if (item !== undefined) return item;
-  const shown = key instanceof Uint ? String(key.value) : String(key);
-  throw new EvaluationError(`${isList(container) ? 'index out of bounds' : 'no such key'}: ${shown}`);
+  const keyText = key instanceof Uint ? String(key.value) : String(key);
+  throw new EvaluationError(`${isList(container) ? 'index out of bounds' : 'no such key'}: ${keyText}`);
 }
 
 function optionalElement(container: Value, key: Value): Optional {

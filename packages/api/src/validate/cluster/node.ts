@@ -44,7 +44,7 @@ function checkTaints(taints: Cursor<Taint[]>): void {
     taint.at('value').format(taintValue);
     taint.need('effect')?.oneOf(taintEffects);
     if (repeats(seen, `${taint.fields.key}:${taint.fields.effect}`))
-      taint.duplicate(taint.shown, 'taints must be unique by key and effect pair');
+      taint.duplicate(taint.printedValue, 'taints must be unique by key and effect pair');
   }
 }
 

@@ -159,11 +159,11 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
     new Set<string>(),
   ];
   // Kubernetes' error prints each part of the device ID as an empty struct.
-  const shown = { Driver: {}, Pool: {}, Device: {}, ShareID: {} };
+  const printedDeviceId = { Driver: {}, Pool: {}, Device: {}, ShareID: {} };
   for (const device of status.each('devices')) {
     checkDeviceName(device);
     if (!allocated.has(idOf(device.fields)))
-      device.invalid('must be an allocated device in the claim', shown);
+      device.invalid('must be an allocated device in the claim', printedDeviceId);
     device.at('conditions').maxItems(8);
     checkConditions(device.at('conditions'));
     device.ifSet('data')?.check(checkRawObject);
@@ -174,6 +174,6 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
       max: 16,
       key: (address) => address,
     });
-    if (repeats(seen, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(shown);
+    if (repeats(seen, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
   }
 }

@@ -22,7 +22,7 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
     const spec = serviceCidr.at('spec');
     const [cidrs, oldCidrs] = [spec.at('cidrs'), old?.spec?.cidrs ?? []];
     spec.need('cidrs', 'at least one CIDR required');
-    if (cidrs.length > 2) cidrs.invalid('may only hold up to 2 values', spec.shown);
+    if (cidrs.length > 2) cidrs.invalid('may only hold up to 2 values', spec.printedValue);
     else {
       for (const cidr of cidrs.items()) cidr.format(strictCidr);
       if (

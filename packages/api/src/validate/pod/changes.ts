@@ -57,7 +57,7 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
     }
   }
   if (deepEqual(withoutAllowedChanges, old.value)) return;
-  const difference = goDifference(old.shown, spec.holding(withoutAllowedChanges).shown);
+  const difference = goDifference(old.printedValue, spec.holding(withoutAllowedChanges).printedValue);
   // The diff is empty if the specs differ only in fields that an earlier kubelab release stored.
   if (difference !== '')
     spec.forbidden(`pod updates may not change fields other than ${mutableText}\n${difference}`);
@@ -110,7 +110,7 @@ export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: P
     const text = `existing ephemeral containers "${oldContainer.fields.name}" may not be`;
     if (newContainer === undefined) list.forbidden(`${text} removed\n`);
     else if (!deepEqual(newContainer.value, oldContainer.value))
-      list.forbidden(`${text} changed\n${goDifference(oldContainer.shown, newContainer.shown)}`);
+      list.forbidden(`${text} changed\n${goDifference(oldContainer.printedValue, newContainer.printedValue)}`);
   }
 }
 

@@ -53,7 +53,7 @@ function checkSeccomp(profile: Cursor<SeccompProfile>): void {
   profile.need('type', 'type is required when seccompProfile is set')?.oneOf(profileTypes);
   const path = profile.ifSet('localhostProfile');
   if (profile.fields.type !== 'Localhost')
-    path?.invalid('can only be set when seccomp type is Localhost', profile.shown);
+    path?.invalid('can only be set when seccomp type is Localhost', profile.printedValue);
   else if (path === undefined) profile.need('localhostProfile', 'must be set when seccomp type is Localhost');
   else path.format(descendingPath);
 }

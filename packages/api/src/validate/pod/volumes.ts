@@ -151,8 +151,8 @@ const certificatePathFields = ['credentialBundlePath', 'keyPath', 'certificateCh
 function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
   projected.ifSet('defaultMode')?.check(checkMode);
   const seenPaths = new Set<string>();
-  const checkUniquePath = ({ path = '' }, shown = path) => {
-    if (path !== '' && repeats(seenPaths, path)) projected.invalid('conflicting duplicate paths', shown);
+  const checkUniquePath = ({ path = '' }, printedValue = path) => {
+    if (path !== '' && repeats(seenPaths, path)) projected.invalid('conflicting duplicate paths', printedValue);
   };
   for (const source of projected.each('sources')) {
     for (const keys of [source.ifSet('secret'), source.ifSet('configMap')]) {

@@ -115,7 +115,7 @@ function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: Persistent
   if (!deepEqual(newSpec, oldSpec)) {
     const text =
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
-    spec.forbidden(`${text}\n${goDifference(spec.holding(oldSpec).shown, spec.holding(newSpec).shown)}`);
+    spec.forbidden(`${text}\n${goDifference(spec.holding(oldSpec).printedValue, spec.holding(newSpec).printedValue)}`);
   }
   if (
     compareQuantities(size, oldSize) < 0 &&

@@ -72,7 +72,7 @@ function checkGeneratedSelector(
       continue;
     const label = labels.at(key);
     if (label.value === undefined) label.required(`must be '${value}'`);
-    else if (label.value !== value) label.invalid(`must be '${value}'`, labels.shown);
+    else if (label.value !== value) label.invalid(`must be '${value}'`, labels.printedValue);
   }
   if (!matchesSelector(spec.at('selector').fields, expected))
     spec.at('selector').invalid('`selector` not auto-generated');

@@ -13,7 +13,7 @@ import {
 import { fromJson } from '@kubelab/api/cel';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
-import { shownName } from '../shown-name.js';
+import { nameForError } from '../shown-name.js';
 import { type Bound, BoundPolicies } from './bound-policies.js';
 import { convertObject } from './equivalents.js';
 import { type CelVariables, ExpressionError } from './expressions.js';
@@ -130,13 +130,13 @@ async function invoke(
   const { policy, params } = invocation;
   const [kind, as] = [bodyKind ?? attributes.kind, bodyKind ?? invocation.as];
   const { matchConditions = [], variables = [], mutations = [] } = policy.spec ?? {};
-  const shown = await convertRequestObjects(attributes, as);
-  let currentObject = decodeObject(as, deepClone(shown.object)).object;
+  const convertedObjects = await convertRequestObjects(attributes, as);
+  let currentObject = decodeObject(as, deepClone(convertedObjects.object)).object;
   const variablesFor = (currentObject: KubeObject): VariablesFactory => {
     const celVariables = {
       ...values,
       object: fromJson(currentObject),
-      oldObject: fromJson(shown.oldObject),
+      oldObject: fromJson(convertedObjects.oldObject),
       params: fromJson(params),
     };
     return (budget) => withVariables(variables, celVariables, budget);
@@ -166,7 +166,7 @@ async function invoke(
 function refusal(kind: KindInfo, { metadata }: KubeObject, failures: readonly Failure[]): Error {
   const [firstFailure] = failures;
   const causes = failures.map(({ message }) => ({ message }));
-  const { details } = statusErrors.forbidden(kind, shownName(metadata), '', causes).status;
+  const { details } = statusErrors.forbidden(kind, nameForError(metadata), '', causes).status;
   return apiError(firstFailure?.reason ?? 'Forbidden', firstFailure?.message ?? '', {
     ...(details === undefined ? {} : { details }),
     code: 403,

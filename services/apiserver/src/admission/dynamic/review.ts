@@ -75,11 +75,11 @@ export async function convertRequestObjects(
     const { metadata: _target, ...options } = object;
     return { object: options, oldObject: null };
   }
-  const shown = bodyKind ?? as;
+  const targetKind = bodyKind ?? as;
   const typed = async (original: KubeObject) => ({
-    ...(await convertObject(original, bodyKind ?? kind, shown)),
-    apiVersion: groupVersionOf(shown),
-    kind: shown.kind,
+    ...(await convertObject(original, bodyKind ?? kind, targetKind)),
+    apiVersion: groupVersionOf(targetKind),
+    kind: targetKind.kind,
   });
   return {
     object: operation === 'DELETE' ? null : await typed(object),

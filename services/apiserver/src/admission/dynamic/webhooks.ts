@@ -26,7 +26,7 @@ import type {
   ReviewedAttributes,
 } from '../contract.js';
 import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
-import { shownName } from '../shown-name.js';
+import { nameForError } from '../shown-name.js';
 import { convertObject, Equivalents } from './equivalents.js';
 import { authorizerValues, ExpressionError, Expressions } from './expressions.js';
 import { selectedKind } from './match.js';
@@ -114,7 +114,7 @@ class Webhooks {
       if (!(error instanceof ExpressionError)) throw error;
       if (hook.failurePolicy === 'Ignore') return undefined;
       const { kind, object: subject } = attributes;
-      throw statusErrors.forbidden(kind, shownName(subject.metadata), error.message);
+      throw statusErrors.forbidden(kind, nameForError(subject.metadata), error.message);
     }
   }
 
@@ -284,8 +284,8 @@ async function patchInPlace(
   const originalObject = { ...object };
   let mutatedObject: KubeObject;
   try {
-    const shown = await convertObject(kind === as ? object : deepClone(object), kind, as);
-    const patched = jsonPatch(shown, patch, ({ why }) => new Error(why));
+    const converted = await convertObject(kind === as ? object : deepClone(object), kind, as);
+    const patched = jsonPatch(converted, patch, ({ why }) => new Error(why));
     mutatedObject = await convertObject(decodeObject(as, patched).object, as, kind);
   } catch (error) {
     throw statusErrors.internal(messageOf(error).replace(/^.*? cannot be handled[^:]*: /, ''));

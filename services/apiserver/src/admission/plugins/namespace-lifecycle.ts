@@ -1,7 +1,7 @@
 import { namespaceKind, statusErrors } from '@kubelab/api';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
-import { shownName } from '../shown-name.js';
+import { nameForError } from '../shown-name.js';
 
 /** Namespaces that the apiserver creates. */
 export const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
@@ -18,7 +18,7 @@ export function namespaceLifecycle({ storage }: PluginDependencies): AdmissionPl
     operations: ['CREATE', 'DELETE'],
     admit: async ({ operation, kind, object }) => {
       const { namespace = '' } = object.metadata;
-      const name = shownName(object.metadata);
+      const name = nameForError(object.metadata);
       if (operation !== 'CREATE' || !kind.namespaced) return;
       const namespaceObject = await lookup.get(namespaceKind, '', namespace);
       if (namespaceObject === undefined) throw statusErrors.notFound(namespaceKind, namespace);

@@ -2,7 +2,7 @@ import { type Pod, type PriorityClass, podKind, statusErrors } from '@kubelab/ap
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { priorityClassKind } from '../kinds.js';
-import { shownName } from '../shown-name.js';
+import { nameForError } from '../shown-name.js';
 
 /**
  * Admission plugin that copies the value of the PriorityClass into the pod, so that the scheduler need not
@@ -38,7 +38,7 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
       if (className !== '' && priorityClass === undefined)
         throw statusErrors.forbidden(
           kind,
-          shownName(metadata),
+          nameForError(metadata),
           `no PriorityClass with name ${className} was found`,
         );
       if (priorityClass !== undefined) spec.priorityClassName = priorityClass.metadata.name;
@@ -46,11 +46,11 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
       const policy = priorityClass?.preemptionPolicy ?? 'PreemptLowerPriority';
       if (spec.priority !== undefined && spec.priority !== value) {
         const why = `the integer value of priority (${spec.priority}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`;
-        throw statusErrors.forbidden(kind, shownName(metadata), why);
+        throw statusErrors.forbidden(kind, nameForError(metadata), why);
       }
       if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== policy) {
         const why = `the string value of PreemptionPolicy (${spec.preemptionPolicy}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`;
-        throw statusErrors.forbidden(kind, shownName(metadata), why);
+        throw statusErrors.forbidden(kind, nameForError(metadata), why);
       }
       spec.priority = value;
       spec.preemptionPolicy = policy;

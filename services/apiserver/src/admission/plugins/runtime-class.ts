@@ -13,7 +13,7 @@ import {
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
-import { shownName } from '../shown-name.js';
+import { nameForError } from '../shown-name.js';
 
 /** Copies the overhead, node selector and tolerations of the RuntimeClass into the pod (KEP-688, KEP-894). */
 export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
@@ -25,7 +25,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
     if (podClass !== undefined) return podClass;
     throw statusErrors.forbidden(
       podKind,
-      shownName(metadata),
+      nameForError(metadata),
       `pod rejected: RuntimeClass "${name}" not found`,
     );
   };
@@ -42,7 +42,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       if (subresource !== '') return;
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
-      const refuse = (why: string) => statusErrors.forbidden(kind, shownName(metadata), why);
+      const refuse = (why: string) => statusErrors.forbidden(kind, nameForError(metadata), why);
       const podClass = await classOf(object);
       if (podClass === undefined) return;
       const overhead = podClass.overhead?.podFixed;

@@ -13,7 +13,7 @@ import {
 import type { Timers } from '@kubelab/world';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
-import { shownName } from '../shown-name.js';
+import { nameForError } from '../shown-name.js';
 import { mountToken } from './token-volume.js';
 
 const defaultAccount = 'default';
@@ -76,7 +76,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
   };
 }
 
-const refusal = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKind, shownName(metadata), why);
+const refusal = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKind, nameForError(metadata), why);
 
 function checkMirror(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec): void {
   if (serviceAccountName) throw refusal(pod, 'a mirror pod may not reference service accounts');

@@ -13,9 +13,9 @@ const advice =
 
 function overBudgetMessage(subject: string, cost: number, limit: number): string {
   const factor = cost / limit;
-  const shown =
+  const factorText =
     factor > 100 ? 'more than 100x' : factor < 1.5 ? `${factor.toFixed(6)}x` : `${factor.toFixed(1)}x`;
-  return `${subject} exceeds budget by factor of ${shown} ${advice}`;
+  return `${subject} exceeds budget by factor of ${factorText} ${advice}`;
 }
 
 /**

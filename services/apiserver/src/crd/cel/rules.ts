@@ -372,8 +372,8 @@ class RuleEvaluator {
   #evaluateRule(compiled: CompiledRule, context: Context, typeName: string, position: Position): void {
     const { rule, program, fieldPath, usesOldSelf } = compiled;
     const { path } = position;
-    const shown = path === '' ? '<nil>' : path;
-    const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(shown, typeName, why));
+    const errorPath = path === '' ? '<nil>' : path;
+    const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(errorPath, typeName, why));
     const ruleLabel = (rule.message ?? '').trim() === '' ? rule.rule.trim() : (rule.message ?? '').trim();
     try {
       if (this.#evaluate(program, context) === true) return;

@@ -10,11 +10,11 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
   useEffect(() => {
     listRef.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
   }, [stepNumbers.length]);
-  const { shown, folded } = stepRowsOf(run, stepNumbers);
+  const { visibleRows, folded } = stepRowsOf(run, stepNumbers);
   return (
     <>
       <ol class="lab-steps" aria-live="polite" ref={listRef}>
-        {shown.map((row) => (
+        {visibleRows.map((row) => (
           <Row key={row.number} row={row} />
         ))}
       </ol>

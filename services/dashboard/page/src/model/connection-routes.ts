@@ -50,13 +50,13 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   const routes: ConnectionRoute[] = [];
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
   const addRoute = (end: Stop | undefined, isFailed: boolean) => {
-    const shown = [...stops, end].filter((stop) => stop !== undefined);
-    const legs = shown.map((stop, index) =>
-      detourAround(chart.downMachines, cornersBetween(shown[index - 1], stop, chart)),
+    const visibleStops = [...stops, end].filter((stop) => stop !== undefined);
+    const legs = visibleStops.map((stop, index) =>
+      detourAround(chart.downMachines, cornersBetween(visibleStops[index - 1], stop, chart)),
     );
     const corners = legs.flat();
     const arrowheads = legs.map(arrowheadOf).join('');
-    const lastStop = shown.at(-1);
+    const lastStop = visibleStops.at(-1);
     if (lastStop && corners.length > 1)
       routes.push({ route: rounded(corners), arrowheads, isFailed, mark: markOf(lastStop) });
   };

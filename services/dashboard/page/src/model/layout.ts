@@ -192,7 +192,7 @@ function partsOf({
   hasOtherNodes,
   foreignNodes = [],
 }: Contents): Omit<Parts, 'isCompact'> {
-  const shown = [clientName, ...names].filter((name) => shows(show, partsOfComponent(name)));
+  const visibleNames = [clientName, ...names].filter((name) => shows(show, partsOfComponent(name)));
   const cardsOf = new Map<string, string[]>();
   if (showsNodes(show)) {
     // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
@@ -206,14 +206,14 @@ function partsOf({
       if (machine !== undefined)
         cardsOf.set(
           machine,
-          shown.filter((name) => homes.get(name) === machine),
+          visibleNames.filter((name) => homes.get(name) === machine),
         );
   }
   if (cardsOf.size === 0 && rows?.length) cardsOf.set(noMachine, []);
-  const balancer = hasVisitors && shown.includes(balancerName) ? balancerName : undefined;
+  const balancer = hasVisitors && visibleNames.includes(balancerName) ? balancerName : undefined;
   const below = new Set([balancer, ...[...cardsOf.values()].flat()]);
   // Without the apiservers, an idle load balancer would be alone in the upper part.
-  const above = shown.filter(
+  const above = visibleNames.filter(
     (name) => !below.has(name) && (name !== balancerName || shows(show, ['apiserver'])),
   );
   const zones = above.map((name) =>

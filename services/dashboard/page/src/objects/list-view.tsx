@@ -15,7 +15,7 @@ import {
   type Order,
   type Row,
   rowOf,
-  shownColumns,
+  selectColumns,
   wordsOf,
 } from './model/table.js';
 import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from './parts.js';
@@ -140,12 +140,12 @@ function Rows(props: {
   const version = feed.version.value;
   const allColumns = feed.columns.value;
   const layout = { isWide: props.wide, isPhone: isPhone.value, showNamespace };
-  const shown = useMemo(() => shownColumns(allColumns, layout), [allColumns, ...Object.values(layout)]);
-  const columns = useMemo(() => shown.map(({ column }) => column), [shown]);
+  const visibleColumns = useMemo(() => selectColumns(allColumns, layout), [allColumns, ...Object.values(layout)]);
+  const columns = useMemo(() => visibleColumns.map(({ column }) => column), [visibleColumns]);
   const rows = useMemo(() => {
     const words = wordsOf(props.searchText);
     const projected = feed.items.items().map((row) => {
-      return { ...row, cells: shown.map(({ cellOf }) => cellOf(row)) };
+      return { ...row, cells: visibleColumns.map(({ cellOf }) => cellOf(row)) };
     });
     const matchingRows = words.length === 0 ? projected : projected.filter((row) => matchesWords(row, words));
     return order.column === -1 ? matchingRows : matchingRows.sort(compareRows(columns, order));

@@ -102,7 +102,7 @@ function Decisions({ pod }: { readonly pod: string }) {
       </Notice>
     );
   if (decisions === undefined) return <Spinner subject="decisions" />;
-  const shown = dryRunDecision ?? decisions[attemptIndex];
+  const shownDecision = dryRunDecision ?? decisions[attemptIndex];
   return (
     <>
       <div class="o-bar">
@@ -130,14 +130,14 @@ function Decisions({ pod }: { readonly pod: string }) {
         </button>
         <a href={`${podLink(pod.split('/')[0] ?? '', pod.split('/')[1] ?? '')}`}>Open the pod</a>
       </div>
-      {shown === undefined ? (
+      {shownDecision === undefined ? (
         <Notice title="The scheduler has no record of this pod">
           The active scheduler keeps its own last 1,000 decisions, and history-0, if it is running, keeps
           earlier ones. Static pods are not scheduled at all. “Try again now” shows what the scheduler would
           decide now.
         </Notice>
       ) : (
-        <DecisionCard decision={shown} isQuestion={dryRunDecision !== undefined} />
+        <DecisionCard decision={shownDecision} isQuestion={dryRunDecision !== undefined} />
       )}
     </>
   );

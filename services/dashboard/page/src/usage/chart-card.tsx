@@ -3,14 +3,14 @@ import { type Signal, useSignalEffect } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type uPlot from 'uplot';
 import { momentText } from '../logs/times.js';
-import { shownTheme } from '../theme.js';
+import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
 import type { Period } from './model/address.js';
 import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
 import { axisOf, createPlot, dataOf, swatchOf } from './plot.js';
 
 /** The cursor's tooltip shows this many of the highest values. */
-const valuesShown = 8;
+const tooltipValuesMax = 8;
 
 /** The time at which all charts show their values, and the chart that the user points at. */
 export interface Cursor {
@@ -99,7 +99,7 @@ function usePlot(props: Props) {
       plot.current = undefined;
       created.destroy();
     };
-  }, [width, shownTheme.value, chart.lines.map(({ series }) => series).join()]);
+  }, [width, effectiveTheme.value, chart.lines.map(({ series }) => series).join()]);
   useEffect(() => plot.current?.setData(dataOf(chart, answer)), [answer]);
   useSignalEffect(() => {
     const series = highlighted.value;
@@ -146,14 +146,14 @@ function CursorLine({ chart, answer, cursor }: Props) {
         <div class={`g-values ${percent > 50 ? 'g-values-left' : 'g-values-right'}`}>
           <strong>{momentText(timeMs)}</strong>
           {values.length === 0 ? <p>No sample</p> : null}
-          {values.slice(0, valuesShown).map(({ line, value }) => (
+          {values.slice(0, tooltipValuesMax).map(({ line, value }) => (
             <p key={line.series}>
               <span class={swatchOf(line.series)} />
               <span class="g-name">{line.label}</span>
               <span class="number">{valueText(usageMetrics[chart.figure].unit, value)}</span>
             </p>
           ))}
-          {values.length > valuesShown ? <p>and {values.length - valuesShown} lower ones</p> : null}
+          {values.length > tooltipValuesMax ? <p>and {values.length - tooltipValuesMax} lower ones</p> : null}
         </div>
       ) : null}
     </>

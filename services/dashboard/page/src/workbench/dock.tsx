@@ -37,12 +37,12 @@ export function Dock() {
     return () => enter('Terminal');
   }, [isEditing]);
   useKeys({ t: () => enter('Terminal'), e: () => enter('Editor'), m: () => enter('Messages') });
-  const shown = pane.value;
-  const Content = shown === undefined ? undefined : contents[shown].Content;
+  const activePane = pane.value;
+  const Content = activePane === undefined ? undefined : contents[activePane].Content;
   return (
     <section
       class={`dock ${isTall.value ? 'dock-tall' : ''}`}
-      data-pane={shown}
+      data-pane={activePane}
       aria-label="Tools"
       ref={dock}
     >
@@ -53,15 +53,15 @@ export function Dock() {
             class="dock-tab"
             key={name}
             title={`Key: ${contents[name].key}`}
-            aria-expanded={shown === name}
-            onClick={() => enter(shown === name ? undefined : name)}
+            aria-expanded={activePane === name}
+            onClick={() => enter(activePane === name ? undefined : name)}
           >
             <Icon path={contents[name].icon} size={16} />
             {name}
           </button>
         ))}
-        <span class="dock-options">{shown === 'Messages' ? <MessageFilters /> : null}</span>
-        {shown === undefined ? null : (
+        <span class="dock-options">{activePane === 'Messages' ? <MessageFilters /> : null}</span>
+        {activePane === undefined ? null : (
           <>
             <button
               type="button"

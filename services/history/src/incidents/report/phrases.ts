@@ -5,11 +5,11 @@ const namesMax = 3;
 
 /** Returns `a, b and c`, or `a, b and 5 others`. */
 export function listText(names: readonly string[]): string {
-  const shown =
+  const shownNames =
     names.length > namesMax
       ? [...names.slice(0, namesMax - 1), `${names.length - namesMax + 1} others`]
       : names;
-  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
+  return shownNames.length < 2 ? shownNames.join('') : `${shownNames.slice(0, -1).join(', ')} and ${shownNames.at(-1)}`;
 }
 
 export function durationText(spans: readonly Span[], nowMs: number): string {

@@ -70,16 +70,16 @@ export interface StepRow {
 }
 
 /** Splits the steps into those to show and the routine checks that have passed. */
-export function stepRowsOf(run: LabRun, stepNumbers: readonly number[]): { shown: StepRow[]; folded: StepRow[] } {
-  const shown: StepRow[] = [];
+export function stepRowsOf(run: LabRun, stepNumbers: readonly number[]): { visibleRows: StepRow[]; folded: StepRow[] } {
+  const visibleRows: StepRow[] = [];
   const folded: StepRow[] = [];
   for (const [number, { state, text }] of run.steps) {
     if (!stepNumbers.includes(number)) continue;
     // A number after the last step stands for a problem in the cleanup or in the final correctness check.
     const { sentence = 'The lab cleans up and checks the result.', isRoutine = false } =
       run.lab.outline[number - 1] ?? {};
-    const rows = isRoutine && state === 'passed' ? folded : shown;
+    const rows = isRoutine && state === 'passed' ? folded : visibleRows;
     rows.push({ number, state, sentence, ...(state === 'failed' && { error: text }) });
   }
-  return { shown, folded };
+  return { visibleRows, folded };
 }

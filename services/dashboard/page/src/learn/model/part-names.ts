@@ -30,8 +30,8 @@ export function findDiagramPart(word: string, { show, highlight = [] }: Scene): 
   if (objectPart !== undefined || partNamePattern.exec(word)?.[0] !== word) return objectPart;
   const part = word.startsWith('node-') ? `node/${word}` : (partsByWord.get(word.replace(/s$/, '')) ?? word);
   const candidateParts = part.startsWith('node') ? ['nodes', 'kubelet', 'kube-proxy'] : partsOfComponent(part);
-  const isShown = (shown: string) => candidateParts.includes(shown) || partsOfComponent(shown).includes(part);
-  return show === undefined || show.some(isShown) ? part : undefined;
+  const coversPart = (shownPart: string) => candidateParts.includes(shownPart) || partsOfComponent(shownPart).includes(part);
+  return show === undefined || show.some(coversPart) ? part : undefined;
 }
 
 /** Splits a text at the names of diagram parts. `part` is set only on the first mention of each part. */

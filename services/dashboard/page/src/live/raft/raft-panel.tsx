@@ -234,7 +234,7 @@ function Events(props: {
   readonly choose: ((ms: number) => void) | undefined;
 }) {
   const { history, momentMs, choose } = props;
-  const shown = history.events.toReversed();
+  const eventsNewestFirst = history.events.toReversed();
   const { elections = [], error = '' } = props.earlier ?? {};
   const olderElections = elections.filter(({ atMs }) => atMs < (history.span()?.fromMs ?? 0));
   return (
@@ -243,11 +243,11 @@ function Events(props: {
         <h2>Elections and outages</h2>
       </div>
       {error === '' ? null : <p class="card-body muted">Earlier elections could not be loaded: {error}</p>}
-      {shown.length + olderElections.length === 0 ? (
+      {eventsNewestFirst.length + olderElections.length === 0 ? (
         <p class="card-body muted">No election has been recorded. Killing the leader starts one.</p>
       ) : (
         <ul>
-          {shown.map(({ atMs, member, text, tone }) => (
+          {eventsNewestFirst.map(({ atMs, member, text, tone }) => (
             <li key={`${atMs} ${member} ${text}`} class={atMs > momentMs ? 'raft-future' : ''}>
               <button type="button" disabled={choose === undefined} onClick={() => choose?.(atMs)}>
                 <span class="number muted">{clockText(atMs)}</span>

@@ -3,7 +3,7 @@ import { bytesText, clockText } from '../../model/format.js';
 import { groupOf } from '../../model/kinds.js';
 import type { Playback } from '../../model/playback.js';
 
-const shownMax = 300;
+const rowsMax = 300;
 const lookBackMs = 10_000;
 
 /** Lists a recording's messages from the 10 seconds before the playback position, latest first. */
@@ -25,7 +25,7 @@ export function RecordedMessages(props: {
       (b === undefined ? sender === a || receiver === a : (sender === a && receiver === b) || (sender === b && receiver === a));
     return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(filterText);
   });
-  const shown = matches.slice(-shownMax).reverse();
+  const visibleMessages = matches.slice(-rowsMax).reverse();
   return (
     <section class="card recorded" aria-label="Messages">
       <div class="card-head">
@@ -44,13 +44,13 @@ export function RecordedMessages(props: {
         )}
         <span class="muted number">{matches.length} in the last 10 s</span>
       </div>
-      {shown.length === 0 ? (
+      {visibleMessages.length === 0 ? (
         <p class="card-body muted">There are no messages at this moment.</p>
       ) : (
         <table class="table">
           <tbody>
-            {shown.map((record, index) => (
-              <tr key={`${record.timeMs} ${shown.length - index}`}>
+            {visibleMessages.map((record, index) => (
+              <tr key={`${record.timeMs} ${visibleMessages.length - index}`}>
                 <td class="trace-time number">{clockText(record.timeMs)}</td>
                 <td class="recorded-route">
                   {record.from} → {record.to}

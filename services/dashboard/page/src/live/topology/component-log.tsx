@@ -7,7 +7,7 @@ import { poll } from '../../objects/clock.js';
 import { queryHistory } from '../../past.js';
 import { setQuery } from '../../router.js';
 
-const linesShown = 6;
+const linesMax = 6;
 const pollMs = 2_000;
 
 /**
@@ -21,7 +21,7 @@ export function ComponentLog({ name }: { readonly name: string }) {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        const query = { component: name, limit: linesShown };
+        const query = { component: name, limit: linesMax };
         lines.value = (await queryHistory<LogResponse>('logs', query, unmounted.signal)).lines.toReversed();
         problem.value = '';
       } catch (error) {

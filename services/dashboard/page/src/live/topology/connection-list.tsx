@@ -38,7 +38,7 @@ export function ConnectionList(props: {
   const freeze = () => (frozen.value ??= connections.value);
   const unfreeze = () => (frozen.value = undefined);
   const selectedConnections = (frozen.value ?? connections.value).filter(isSelectedBy(props.selected));
-  const shown = (onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections)
+  const visibleConnections = (onlyFailures.value ? selectedConnections.filter(hasProblem) : selectedConnections)
     .filter((connection) =>
       `${connection.id} ${connection.service} ${routeText(connection)}`.includes(searchText.value.trim()),
     )
@@ -76,7 +76,7 @@ export function ConnectionList(props: {
         onFocusIn={freeze}
         onFocusOut={unfreeze}
       >
-        {shown.map((connection) => (
+        {visibleConnections.map((connection) => (
           <li key={connection.id}>
             <button type="button" onClick={() => props.select(`connection/${connection.id}`)}>
               <ResultBadge connection={connection} /> <strong>{shortKey(connection.service)}</strong>

@@ -15,11 +15,11 @@ const failureMs = 120_000;
 export function ConnectionsStrip({ select }: { readonly select: (selection: string) => void }) {
   const [latest, failure] = [connections.value.at(-1), failures.value.at(-1)];
   if (latest === undefined) return null;
-  const shown = failure && lastSeenMs(latest) - lastSeenMs(failure) < failureMs ? failure : latest;
+  const shownConnection = failure && lastSeenMs(latest) - lastSeenMs(failure) < failureMs ? failure : latest;
   const rate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
-  const isBad = hasProblem(shown);
+  const isBad = hasProblem(shownConnection);
   // A connection that had a problem but is now open is shown as rerouted.
-  const result = isBad && resultOf(shown) === 'open' ? 'rerouted' : resultOf(shown);
+  const result = isBad && resultOf(shownConnection) === 'open' ? 'rerouted' : resultOf(shownConnection);
   const problemLabel = result === 'rerouted' ? 'Last retry' : 'Last failure';
   return (
     <section class="connections-strip" aria-label="Connections">
@@ -29,15 +29,15 @@ export function ConnectionsStrip({ select }: { readonly select: (selection: stri
       <button
         type="button"
         class={`latest-connection ${isBad ? 'is-failed' : ''}`}
-        onClick={() => select(`connection/${shown.id}`)}
+        onClick={() => select(`connection/${shownConnection.id}`)}
       >
         <span class="muted">
-          {isBad ? problemLabel : 'Latest'}, {clockText(shown.startMs).slice(0, 8)}
+          {isBad ? problemLabel : 'Latest'}, {clockText(shownConnection.startMs).slice(0, 8)}
         </span>{' '}
         <strong>
-          {shortKey(shown.service)} {result}:
+          {shortKey(shownConnection.service)} {result}:
         </strong>{' '}
-        {isBad ? remarkOn(shown) : routeText(shown)}
+        {isBad ? remarkOn(shownConnection) : routeText(shownConnection)}
       </button>
     </section>
   );

@@ -17,7 +17,7 @@ import { type RecentIncidents, useIncidents } from './incidents.js';
 import { ServiceAlerts } from './service-alerts.js';
 import { useUserChanges } from './user-changes.js';
 
-const incidentsShown = 2;
+const incidentLinksMax = 2;
 const stateTones = { ongoing: 'bad', recovered: 'warn', resolved: 'good', unknown: 'warn' } as const;
 
 const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id));
@@ -124,7 +124,7 @@ function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
     <nav class="stories" aria-label="Latest incidents">
       {incidents
         .toSorted((a, b) => Number(a.open.length > 0) - Number(b.open.length > 0))
-        .slice(-incidentsShown)
+        .slice(-incidentLinksMax)
         .reverse()
         .map((incident) => (
           <a class="story-link" key={incident.id} href={incidentLink(incident)} title={incident.title}>

@@ -19,21 +19,21 @@ const showMs = 250;
 
 /** Follows the messages of a link, latest first. */
 function useMessages(edge: readonly [string, string], isFrozen: () => boolean): readonly ListedMessage[] {
-  const shown = useSignal<readonly ListedMessage[]>([]);
+  const visibleMessages = useSignal<readonly ListedMessage[]>([]);
   useEffect(() => {
-    let receivedMessages = shown.peek();
+    let receivedMessages = visibleMessages.peek();
     const stop = watchEdge(edge, (newMessages) => {
       receivedMessages = withMessages(receivedMessages, newMessages);
     });
     const timer = setInterval(() => {
-      if (!isFrozen() || shown.peek().length === 0) shown.value = receivedMessages;
+      if (!isFrozen() || visibleMessages.peek().length === 0) visibleMessages.value = receivedMessages;
     }, showMs);
     return () => {
       stop();
       clearInterval(timer);
     };
   }, [edge.join()]);
-  return shown.value;
+  return visibleMessages.value;
 }
 
 /**
@@ -61,7 +61,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
       opened.peek() !== undefined ||
       (matchMedia('(hover)').matches && listRef.current?.matches(':hover') === true),
   );
-  const shown = messageRows(records, kind.value);
+  const visibleMessages = messageRows(records, kind.value);
   return (
     <>
       <SidePanelHeader close={close}>
@@ -87,10 +87,10 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
         <Check label="Capture contents, without secrets" isOn={mayCapture.value} set={allowCapture} />
       </div>
       <ul ref={listRef} class="messages" aria-label={`Messages between ${a} and ${b}`}>
-        {shown.length === 0 ? (
+        {visibleMessages.length === 0 ? (
           <li class="muted">{records.length === 0 ? 'There are no messages yet.' : 'No message matches.'}</li>
         ) : null}
-        {shown.map((record) => (
+        {visibleMessages.map((record) => (
           <Message key={record.id} record={record} ends={[a, b]} onOpen={() => (opened.value = record)} />
         ))}
       </ul>

@@ -8,7 +8,7 @@ import type { MessageGroup } from '../../model/kinds.js';
 import { type Layout, runsInContainers } from '../../model/layout.js';
 import type { LinkRate } from '../../model/rates.js';
 import { plannedLinks } from '../../model/routes.js';
-import { shownTheme } from '../../theme.js';
+import { effectiveTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
 import { brokenLinks } from './broken-links.js';
 import { FlowCanvas, type SparkClock } from './flow-canvas.js';
@@ -65,7 +65,7 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
     const flow = new FlowCanvas(element, context, clock);
     drawing.current = flow;
     const stopFlow = onFlow((flows) => flow.flow(flows));
-    const stopTheme = shownTheme.subscribe(() => requestAnimationFrame(() => flow.recolour()));
+    const stopTheme = effectiveTheme.subscribe(() => requestAnimationFrame(() => flow.recolour()));
     // scripts/measurements/dashboard.mjs reads the number of drawn frames, which is not exposed otherwise.
     Object.defineProperty(element, 'framesDrawn', { get: () => flow.frames });
     return () => {

@@ -3,7 +3,7 @@ import { objectLink } from '../../objects/places.js';
 import { link } from '../../router.js';
 import { emptyServices } from '../service-health.js';
 
-const shownMax = 2;
+const alertsMax = 2;
 
 /**
  * Lists the Services without ready endpoints. Each entry links to the incident report or, if there is none,
@@ -21,7 +21,7 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
   if (services.length === 0) return null;
   return (
     <ul class="service-alerts" aria-label="Services without endpoints">
-      {services.slice(0, shownMax).map((service) => {
+      {services.slice(0, alertsMax).map((service) => {
         const [namespace = '', name = ''] = service.split('/');
         const incident = incidentOf(service);
         return (
@@ -38,7 +38,7 @@ export function ServiceAlerts({ incidents }: { readonly incidents: readonly Inci
           </li>
         );
       })}
-      {services.length > shownMax ? <li title={services.join(', ')}>and {services.length - shownMax} more</li> : null}
+      {services.length > alertsMax ? <li title={services.join(', ')}>and {services.length - alertsMax} more</li> : null}
     </ul>
   );
 }

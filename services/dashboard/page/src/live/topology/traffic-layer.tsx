@@ -31,9 +31,9 @@ export function TrafficLayer(props: {
     if (frame.current === null) return;
     const dots = new ConnectionDots(frame.current, (connection) => latest.current.open(connection));
     const stop = newConnections.subscribe((reported) => {
-      const shown = reported.filter(isSelectedBy(latest.current.selected));
+      const visibleConnections = reported.filter(isSelectedBy(latest.current.selected));
       dots.add(
-        shown.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markMs),
+        visibleConnections.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markMs),
         latest.current.ways,
       );
     });

@@ -95,10 +95,10 @@ export function formatLogLine(line: LogLine): ReadableLine {
     traceId: _id,
     ...extraFields
   } = fields;
-  const shown = (value: unknown) =>
+  const formatValue = (value: unknown) =>
     typeof value === 'string' && /^[^\s"]+$/.test(value) ? value : JSON.stringify(value);
-  const words = [String(msg), ...Object.entries(extraFields).map(([name, value]) => `${name}=${shown(value)}`)];
-  const stack = error === undefined ? '' : `\n${propertiesOf(error).stack ?? shown(error)}`;
+  const words = [String(msg), ...Object.entries(extraFields).map(([name, value]) => `${name}=${formatValue(value)}`)];
+  const stack = error === undefined ? '' : `\n${propertiesOf(error).stack ?? formatValue(error)}`;
   return { level: String(level), text: `${words.join(' ')}${stack}` };
 }
 

@@ -134,7 +134,7 @@ const typeTones: Readonly<Record<Change['type'], string>> = {
 function PairText({ pair: { before, after }, whole }: { readonly pair: StatePair; readonly whole: boolean }) {
   if (!whole && before !== undefined && after !== undefined)
     return <DiffText before={historyText(before.object, false)} after={historyText(after.object, false)} />;
-  const shown = after?.object ?? before?.object;
+  const shownObject = after?.object ?? before?.object;
   return (
     <>
       {before === undefined ? (
@@ -143,10 +143,10 @@ function PairText({ pair: { before, after }, whole }: { readonly pair: StatePair
         </p>
       ) : null}
       {after === undefined ? <p class="o-note">The later state is missing.</p> : null}
-      {after !== undefined && after.object === undefined && shown !== undefined ? (
+      {after !== undefined && after.object === undefined && shownObject !== undefined ? (
         <p class="o-note">The object was deleted. This is its last state.</p>
       ) : null}
-      {shown === undefined ? null : <YamlText text={historyText(shown, true)} />}
+      {shownObject === undefined ? null : <YamlText text={historyText(shownObject, true)} />}
     </>
   );
 }

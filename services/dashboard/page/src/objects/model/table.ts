@@ -101,17 +101,17 @@ const namespaceColumn: Column = { name: 'Namespace', type: 'string', description
 const phoneColumns = ['Name', 'Status', 'Ready'];
 
 /** Selects and orders the columns of a list. Unlike kubectl, it always includes a pod's node. */
-export function shownColumns(
+export function selectColumns(
   allColumns: readonly Column[],
   { isWide, isPhone, showNamespace }: Readonly<Record<'isWide' | 'isPhone' | 'showNamespace', boolean>>,
 ): { readonly column: Column; readonly cellOf: (row: Row) => Cell }[] {
-  const shown = allColumns
+  const visibleColumns = allColumns
     .map((column, index) => ({ column, cellOf: (row: Row) => row.cells[index] ?? null }))
     .filter(({ column }) => isWide || column.priority === 0 || column.name === 'Node');
   const namespace = showNamespace ? [{ column: namespaceColumn, cellOf: (row: Row) => row.namespace }] : [];
-  if (!isPhone) return [...namespace, ...shown];
-  const leadingColumns = phoneColumns.flatMap((name) => shown.filter(({ column }) => column.name === name));
-  return [...new Set([...leadingColumns, ...namespace, ...shown])];
+  if (!isPhone) return [...namespace, ...visibleColumns];
+  const leadingColumns = phoneColumns.flatMap((name) => visibleColumns.filter(({ column }) => column.name === name));
+  return [...new Set([...leadingColumns, ...namespace, ...visibleColumns])];
 }
 
 export interface Order {

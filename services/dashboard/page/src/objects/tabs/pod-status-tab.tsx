@@ -10,8 +10,8 @@ import { podLink } from '../places.js';
 import { EventsTable, useEvents } from './events-tab.js';
 import { PodVolumes } from './pod-volumes.js';
 
-const eventsShown = 5;
-const linesShown = 10;
+const eventsMax = 5;
+const logLinesMax = 10;
 const logBytesMax = 16_384;
 const logPollMs = 3_000;
 
@@ -54,7 +54,7 @@ export function PodStatusTab({ object }: { readonly object: JsonObject }) {
           <p class="muted">Events could not be loaded: {state.error.message}</p>
         ) : null}
         {state?.kind === 'live' && events.length === 0 ? <p class="muted">None in the last hour.</p> : null}
-        {events.length === 0 ? null : <EventsTable lines={events.slice(0, eventsShown)} />}
+        {events.length === 0 ? null : <EventsTable lines={events.slice(0, eventsMax)} />}
       </section>
     </div>
   );
@@ -105,7 +105,7 @@ function LogTail({ path, container }: { readonly path: string; readonly containe
   const [log, setLog] = useState({ text: '', problem: '' });
   useEffect(() => {
     const unmounted = new AbortController();
-    const query = { container: container.name, tailLines: linesShown, limitBytes: logBytesMax };
+    const query = { container: container.name, tailLines: logLinesMax, limitBytes: logBytesMax };
     const refresh = async () => {
       try {
         const text = await (await request(path, { query, accept: '*/*', signal: unmounted.signal })).text();

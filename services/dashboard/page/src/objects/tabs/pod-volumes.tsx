@@ -16,7 +16,7 @@ const attachmentKind = { group: 'storage.k8s.io', resource: 'volumeattachments' 
  */
 export function PodVolumes({ pod }: { readonly pod: Pod }) {
   const { namespace = '', uid } = pod.metadata;
-  const [{ chains, problem }, setShown] = useState<{ chains: ClaimChain[]; problem: string }>({
+  const [{ chains, problem }, setState] = useState<{ chains: ClaimChain[]; problem: string }>({
     chains: [],
     problem: '',
   });
@@ -31,11 +31,11 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
           volumes: await items('/api/v1/persistentvolumes'),
           attachments: await items('/apis/storage.k8s.io/v1/volumeattachments'),
         });
-        setShown({ chains, problem: '' });
+        setState({ chains, problem: '' });
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
-        setShown({ chains: [], problem: `The volumes could not be loaded: ${error.message}` });
+        setState({ chains: [], problem: `The volumes could not be loaded: ${error.message}` });
       }
     };
     const stop = poll(refresh, pollMs);

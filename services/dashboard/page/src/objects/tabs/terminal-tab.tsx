@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { tab } from '../../tab/tab.js';
-import { shownTheme } from '../../theme.js';
+import { effectiveTheme } from '../../theme.js';
 import { Notice } from '../../ui/notice.js';
 import { containersOf } from './logs-tab.js';
 
@@ -111,6 +111,6 @@ function Screen(props: {
       terminal.current = undefined;
     };
   }, [execRequest]);
-  useEffect(() => shownTheme.subscribe(() => terminal.current?.setTheme()), []);
+  useEffect(() => effectiveTheme.subscribe(() => terminal.current?.setTheme()), []);
   return <div class="o-terminal" ref={box} />;
 }

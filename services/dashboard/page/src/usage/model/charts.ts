@@ -76,7 +76,7 @@ export function marksOf(
   rollouts: readonly Rollout[],
   { sinceMs, untilMs }: Period,
 ): Mark[] {
-  const shown = (marks: readonly Mark[]) =>
+  const keepVisible = (marks: readonly Mark[]) =>
     marks.filter(({ fromMs, toMs }) => toMs >= sinceMs && fromMs <= untilMs).slice(-marksMax);
   const ofIncident = ({ id, title, state, startMs, recoveredMs, lastMs }: IncidentSummary): Mark => ({
     kind: 'incident',
@@ -92,7 +92,7 @@ export function marksOf(
     text: `Rollout of ${kind} ${namespace}/${name}`,
     href: `#/history?${new URLSearchParams({ ns: namespace, at: String(revision), until: String(Math.ceil(timeMs)) })}`,
   });
-  return [...shown(incidents.map(ofIncident)), ...shown(rollouts.map(ofRollout))].sort(
+  return [...keepVisible(incidents.map(ofIncident)), ...keepVisible(rollouts.map(ofRollout))].sort(
     (a, b) => a.fromMs - b.fromMs,
   );
 }

@@ -42,7 +42,7 @@ export async function measureFailoverMs(cluster: TestCluster, round: number): Pr
   }
 }
 
-function report(root: string, name: string, measurements: readonly number[], json: boolean): void {
+function printReport(root: string, name: string, measurements: readonly number[], json: boolean): void {
   const about = machine(root);
   const medianMs = Math.round(median(measurements));
   const rounds = measurements.map((value) => Math.round(value));
@@ -65,7 +65,7 @@ export async function benchCluster(
   const measurements: number[] = [];
   if (scenario === 'start') {
     for (let round = 0; round < options.rounds; round += 1) measurements.push(await measureStartupMs(root));
-    return report(root, 'up to ready', measurements, options.json);
+    return printReport(root, 'up to ready', measurements, options.json);
   }
   const cluster = testCluster({ root, port, usesDefaultRuntime: true });
   try {
@@ -77,7 +77,7 @@ export async function benchCluster(
   } finally {
     await cluster.remove();
   }
-  report(
+  printReport(
     root,
     'leader killed to next write (with the time kubectl itself takes)',
     measurements,

@@ -140,13 +140,13 @@ t.test('the supervisor records its start, which resolves the incident for its ex
 });
 
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
-  const [report, stuck] = [createSlowStartReporter(), await client.status()];
-  t.strictSame(report(stuck), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
-  t.strictSame(report(stuck, 'overloaded'), [
+  const [reportSlowStart, stuck] = [createSlowStartReporter(), await client.status()];
+  t.strictSame(reportSlowStart(stuck), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
+  t.strictSame(reportSlowStart(stuck, 'overloaded'), [
     'kubelab is starting slowly: overloaded. Waiting for node-1, kube-proxy-1',
   ]);
-  const lines = report(stuck);
-  t.strictSame(report(stuck), []);
+  const lines = reportSlowStart(stuck);
+  t.strictSame(reportSlowStart(stuck), []);
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
   t.equal(lines.at(-1), 'Check the logs first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);

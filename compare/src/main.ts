@@ -114,7 +114,7 @@ async function main(): Promise<number> {
   for (const signal of ['SIGINT', 'SIGTERM'])
     process.once(signal, () => comparison.close().then(() => process.exit(130)));
   const results: Verdict[] = [];
-  const report = (outcome: Outcome) => {
+  const reportOutcome = (outcome: Outcome) => {
     results.push(verdictOf(outcome, self));
     print(...formatOutcome(outcome, { self, show }));
     if (out !== undefined) writeTranscripts(out, outcome);
@@ -122,14 +122,14 @@ async function main(): Promise<number> {
   const search = async (subject: Subject, seeds: Iterable<number>) => {
     for (const seed of seeds) {
       const { outcome, steps } = await searchSeed(subject, seed, (scenario) => comparison.run(scenario));
-      report(outcome);
+      reportOutcome(outcome);
       print(...steps.map((text, index) => `  step ${index + 1}: ${text}`));
       if (outcome.differences.length > 0)
         print(`  again: npm run compare -- --random 1 --seed ${seed} ${subject.name}`);
     }
   };
   try {
-    await comparison.runAll(scenarios, jobs, report);
+    await comparison.runAll(scenarios, jobs, reportOutcome);
     for (const subject of searched) {
       const seeds = Array.from({ length: sequences }, (_, index) => firstSeed + index).values();
       await Promise.all(Array.from({ length: subject.isSerial ? 1 : jobs }, () => search(subject, seeds)));

@@ -162,7 +162,7 @@ async function check(kubeconfigPath: string, selected: readonly Behaviour[]): Pr
     jobs,
     runId: randomBytes(3).toString('hex'),
     report: (outcome) => json || show(outcome),
-    reportFirst: (outcome) =>
+    onRetry: (outcome) =>
       json || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
     isKnownFailure: (outcome) => findOutcome(previousOutcomes, outcome)?.state === 'fails',
   });

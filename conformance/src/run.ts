@@ -12,7 +12,7 @@ export interface RunOptions {
   readonly runId: string;
   readonly report: (outcome: Outcome) => void;
   /** Called with a failure before the check is retried. */
-  readonly reportFirst?: (outcome: Outcome) => void;
+  readonly onRetry?: (outcome: Outcome) => void;
   /** Whether a failure is expected. Such a check is not retried. */
   readonly isKnownFailure?: (outcome: Outcome) => boolean;
 }
@@ -31,7 +31,7 @@ export async function runBehaviours(
   connection: Connection,
   facts: ClusterFacts,
   behaviours: readonly Behaviour[],
-  { jobs, runId, report, reportFirst, isKnownFailure = () => false }: RunOptions,
+  { jobs, runId, report, onRetry, isKnownFailure = () => false }: RunOptions,
 ): Promise<Outcome[]> {
   const outcomes = new Map<Behaviour, Outcome>();
   const servers = { connection, webhooks: await WebhookServer.start() };
@@ -50,7 +50,7 @@ export async function runBehaviours(
       const outcome = await runAttempt(nextCheck);
       if (outcome.state === 'fails' && !isKnownFailure(outcome)) {
         toRetry.push(nextCheck);
-        reportFirst?.(outcome);
+        onRetry?.(outcome);
       } else report(outcome);
     }
   };

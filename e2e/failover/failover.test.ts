@@ -14,7 +14,7 @@ const filters = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
 const isSelected = (name: string) => filters.some((word) => name.includes(word));
 const exampleNames = Object.keys(expectedFailures).filter(isSelected);
 const corpus = mistakes.filter(({ name }) => isSelected(`corpus/${name}`));
-const { KUBELAB_REPORTS: reports } = process.env;
+const { KUBELAB_REPORTS: reportsFolder } = process.env;
 const archive = join(failoverExamples, 'databases.tar');
 const timeout = 1_000_000;
 
@@ -27,7 +27,7 @@ for (let round = 1; round <= repetitions; round += 1) {
   for (const name of exampleNames) await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
   if (corpus.length > 0)
     await t.test(`corpus, run ${round}`, { timeout: 2 * timeout }, (t) =>
-      checkCorpus(t, corpus, reports && join(reports, String(round))),
+      checkCorpus(t, corpus, reportsFolder && join(reportsFolder, String(round))),
     );
 }
 if (isSelected('guards')) await t.test('guards', { timeout }, checkGuards);

@@ -48,22 +48,22 @@ export async function checkExample(
   flags = ['--scenario', join(failoverExamples, `${name}.yaml`)],
 ): Promise<{ fixes?: unknown }> {
   const folder = await scratchFolder(t);
-  const report = join(folder, 'report');
-  const args = [kubelabEntry, 'test', ...flags, '--directory', folder, '--report', report];
+  const reportFolder = join(folder, 'report');
+  const args = [kubelabEntry, 'test', ...flags, '--directory', folder, '--report', reportFolder];
   const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: 900_000 });
   const expected = expectedFailures[name] ?? {};
   t.comment(stdout);
   t.equal(code, Object.keys(expected).length === 0 ? 0 : 1, 'the exit code', { stderr });
   t.strictSame(await readdir(folder), ['report'], 'the cluster is removed');
   const { cases, fixes }: { cases: ReportedCase[]; fixes?: unknown } = JSON.parse(
-    await readFile(join(report, 'report.json'), 'utf8'),
+    await readFile(join(reportFolder, 'report.json'), 'utf8'),
   );
   for (const result of cases) {
     const reason = expected[result.name];
     t.equal(result.verdict, reason === undefined ? 'passed' : 'failed', `the verdict of ${result.name}`);
     t.match(result.failures.join('\n'), reason ?? /^$/, 'the failure reason');
     if (result.figures !== null)
-      checkMetrics(t, result, await readFile(join(report, `client-${result.name}.log`), 'utf8'));
+      checkMetrics(t, result, await readFile(join(reportFolder, `client-${result.name}.log`), 'utf8'));
   }
   return { fixes };
 }

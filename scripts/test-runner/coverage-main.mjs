@@ -36,8 +36,8 @@ console.log('\nAnnotated sources: coverage/WORKSPACE/lcov-report/index.html');
 
 /** @param {string} workspace */
 function measure(workspace) {
-  const reports = join(root, 'coverage', workspace);
-  rmSync(reports, { recursive: true, force: true });
+  const reportsFolder = join(root, 'coverage', workspace);
+  rmSync(reportsFolder, { recursive: true, force: true });
   const c8 = [
     join(root, 'node_modules/c8/bin/c8.js'),
     '--all',
@@ -46,13 +46,13 @@ function measure(workspace) {
     '--merge-async',
     '--reporter=lcov',
     '--reporter=json-summary',
-    `--reports-dir=${reports}`,
+    `--reports-dir=${reportsFolder}`,
   ];
   const ownTests = tests.filter((test) => workspaceOf(test) === workspace);
   const runner = [process.execPath, 'scripts/test-runner/main.mjs', ...ownTests];
   const { status } = spawnSync(process.execPath, [...c8, ...runner], { cwd: root, stdio: 'inherit' });
-  rmSync(join(reports, 'tmp'), { recursive: true, force: true });
-  const { total } = JSON.parse(readFileSync(join(reports, 'coverage-summary.json'), 'utf8'));
+  rmSync(join(reportsFolder, 'tmp'), { recursive: true, force: true });
+  const { total } = JSON.parse(readFileSync(join(reportsFolder, 'coverage-summary.json'), 'utf8'));
   const row = formatRow(
     workspace,
     metrics.map((name) => `${total[name].pct}%`),

@@ -67,7 +67,7 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
       if (isSelected) results.push(result);
       process.stderr.write(`${formatResult(result)}\n`);
     }
-    report(options, started, results);
+    printReport(options, started, results);
   } finally {
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
@@ -139,7 +139,7 @@ export function describeServers({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeAp
   return `kube-apiserver ${version(kubeApiserver)}, one member of etcd ${version('etcd')}`;
 }
 
-function report(options: ApiBenchOptions, started: StartupTimes, results: readonly Result[]): void {
+function printReport(options: ApiBenchOptions, started: StartupTimes, results: readonly Result[]): void {
   const about = { ...machine(options.root), servers: describeServers(options), seconds: options.seconds };
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ name: 'api', ...about, ...started, results }, undefined, 2)}\n`);

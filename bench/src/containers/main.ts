@@ -36,7 +36,7 @@ export async function benchContainers({ root, directory = root, json }: Containe
     }
     await sleep(settleMs);
     const idle = await idlePercent(project);
-    report(json, { ...machine(root), imageBytes, buildSeconds, processSeconds, composeSeconds, ...idle });
+    printReport(json, { ...machine(root), imageBytes, buildSeconds, processSeconds, composeSeconds, ...idle });
   } finally {
     project.down();
   }
@@ -72,7 +72,7 @@ interface Metrics {
   readonly enginePercent: number;
 }
 
-function report(json: boolean, metrics: Metrics): void {
+function printReport(json: boolean, metrics: Metrics): void {
   if (json) {
     process.stdout.write(`${JSON.stringify(metrics)}\n`);
     return;

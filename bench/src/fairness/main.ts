@@ -39,7 +39,7 @@ export async function benchFairness(options: FairnessOptions): Promise<void> {
     results.push(await measure(cluster, 'with priority and fairness', parallelLists, options.seconds));
     await exemptUsers(cluster);
     results.push(await measure(cluster, 'without it', parallelLists, options.seconds));
-    report(options, results);
+    printReport(options, results);
   } finally {
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
@@ -132,7 +132,7 @@ async function measure(
   };
 }
 
-function report({ json, root, seconds }: FairnessOptions, results: readonly Result[]): void {
+function printReport({ json, root, seconds }: FairnessOptions, results: readonly Result[]): void {
   const about = { ...machine(root), seconds };
   if (json) {
     process.stdout.write(`${JSON.stringify({ name: 'fairness', ...about, results }, undefined, 2)}\n`);

@@ -71,7 +71,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   const about = machine(root);
   const lines = json
     ? [JSON.stringify({ name: 'history', ...about, flood, results }, undefined, 2)]
-    : [`${about.machine}, commit ${about.commit}`, ...floodReport(flood), ...results.flatMap(searchReport)];
+    : [`${about.machine}, commit ${about.commit}`, ...formatFlood(flood), ...results.flatMap(searchReport)];
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
@@ -97,7 +97,7 @@ async function measureSearches(
   return { found, searches: measured, peakResidentMiB: peakKiB / 1024 };
 }
 
-function floodReport(flood: FloodMetrics | undefined): string[] {
+function formatFlood(flood: FloodMetrics | undefined): string[] {
   if (flood === undefined) return [];
   const { written, stored, outOfOrder, quietDelayMs, cpuPercent } = flood;
   const cpu = Object.entries(cpuPercent).map(([name, percent]) => `${name} ${percent.toFixed(1)} %`);

@@ -12,16 +12,16 @@ export const cacheEnvironment = ({ folder }: BenchImage) => ({ KUBELAB_IMAGE_CAC
  */
 export async function measureRerun(checkout: string, image: BenchImage): Promise<Metrics> {
   const metrics: Metrics = new Map();
-  const report = join(image.folder, 'report');
+  const reportDirectory = join(image.folder, 'report');
   for (const source of image.sources) {
-    const args = ['test', '--scenario', await writeScenario(image, source), '--report', report];
+    const args = ['test', '--scenario', await writeScenario(image, source), '--report', reportDirectory];
     const startedMs = Date.now();
     await kubelab(checkout, args, cacheEnvironment(image));
     const exitedMs = Date.now();
     const {
       cases: [row],
     }: { cases: [Record<'fromMs' | 'toMs', number>] } = JSON.parse(
-      await readFile(join(report, 'report.json'), 'utf8'),
+      await readFile(join(reportDirectory, 'report.json'), 'utf8'),
     );
     const setup = (row.fromMs - startedMs) / 1_000;
     const cleanup = (exitedMs - row.toMs) / 1_000;

@@ -61,7 +61,7 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
       for (const cluster of clusters) await fill(cluster, size);
       for (const row of rows) results.push(await compare(row, kubelab, etcd, options));
     }
-    report(results, options, [kubelab, etcd]);
+    printReport(results, options, [kubelab, etcd]);
   } finally {
     await stop();
     rmSync(directory, { recursive: true, force: true });
@@ -139,7 +139,7 @@ function formatResult({ name, unit, goal, kubelab, etcd, ratio }: RowResult): st
   return `${met} ${name.padEnd(36)} ${ratio.toFixed(2).padStart(7)} (goal ${goal})  ${formatMeasurement(kubelab, unit)}  |  ${formatMeasurement(etcd, unit)}`;
 }
 
-function report(
+function printReport(
   results: readonly RowResult[],
   options: StoreBenchOptions,
   clusters: readonly BenchCluster[],

@@ -82,7 +82,7 @@ export async function benchTrace(requestedOptions: TraceBenchOptions): Promise<v
     for (const row of rows)
       if (!stop.signal.aborted)
         measurements.push(...(await measureRow(cluster, row, { rounds: options.rounds, stop: stop.signal })));
-    report(options, measurements);
+    printReport(options, measurements);
   } finally {
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
@@ -174,7 +174,7 @@ function medianWithInterval(values: readonly number[]) {
   return { median: median(values), from: sorted[rank] ?? 0, to: sorted[sorted.length - 1 - rank] ?? 0 };
 }
 
-function report({ root, json }: TraceBenchOptions, figures: readonly Measurement[]): void {
+function printReport({ root, json }: TraceBenchOptions, figures: readonly Measurement[]): void {
   const about = { ...machine(root), rounds: Math.min(...figures.map(({ rounds }) => rounds)) };
   if (json) {
     process.stdout.write(`${JSON.stringify({ name: 'trace', ...about, figures }, undefined, 2)}\n`);

@@ -104,7 +104,7 @@ export async function benchMemory(options: Pick<WorkloadsOptions, 'root' | 'json
   } finally {
     await cluster.remove();
   }
-  report(options, idle, loaded);
+  printMemoryReport(options, idle, loaded);
 }
 
 export async function measureComponents(cluster: BenchCluster, work: () => Promise<void>): Promise<Metrics> {
@@ -124,7 +124,7 @@ export async function measureComponents(cluster: BenchCluster, work: () => Promi
   );
 }
 
-function report(
+function printMemoryReport(
   { root, json }: Pick<WorkloadsOptions, 'root' | 'json'>,
   idle: Metrics,
   loaded: Metrics,

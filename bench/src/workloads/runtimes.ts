@@ -31,7 +31,7 @@ export async function benchStarts({ root, only = '', json }: StartsOptions): Pro
   const outcomes: Outcome[] = [];
   for (const runtime of runtimes)
     if (nameOf(runtime).includes(only)) outcomes.push(await measure(root, runtime));
-  if (!json) return report(outcomes);
+  if (!json) return formatReport(outcomes);
   return outcomes.map(({ runtime, ...metrics }) =>
     JSON.stringify({ name: nameOf(runtime), ...machine(root), ...metrics }),
   );
@@ -107,7 +107,7 @@ const rows: Readonly<Record<string, (starts: PodStarts) => string>> = {
  * Returns a table with a column for each runtime, and an explanation for each runtime that could not be
  * measured.
  */
-function report(outcomes: readonly Outcome[]): string[] {
+function formatReport(outcomes: readonly Outcome[]): string[] {
   const measured = outcomes.flatMap((outcome) => ('notMeasured' in outcome ? [] : [outcome]));
   const formatRow = (title: string, cells: readonly string[]) =>
     title.padEnd(22) + cells.map((cell) => cell.padStart(12)).join('');

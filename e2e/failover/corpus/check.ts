@@ -55,8 +55,8 @@ function scopeOf({ row }: Trial): 'pod' | 'drain' | 'node' | 'cluster' {
   return ['power-off', 'isolation'].includes(row) ? 'node' : 'pod';
 }
 
-/** `reports` is a folder in which to save the scenarios and their reports. */
-export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports?: string): Promise<void> {
+/** `reportsFolder` is a folder in which to save the scenarios and their reports. */
+export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reportsFolder?: string): Promise<void> {
   const pairs = mistakes.flatMap((mistake): Trial[] => [
     { name: mistake.name, row: mistake.row, mistake },
     { name: mistake.twin, row: mistake.row },
@@ -77,7 +77,7 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   await cluster.kubelab('kubectl', 'create', '-f', namespaces);
   const runIn = async (pool: string, queue: Iterable<Trial>) => {
     for (const trial of queue)
-      await checkTrial(t, trial, { cluster, pool, folder: join(reports ?? scratch, idOf(trial)) });
+      await checkTrial(t, trial, { cluster, pool, folder: join(reportsFolder ?? scratch, idOf(trial)) });
   };
   const podTrials = withScope('pod');
   const podQueue = podTrials.values();
@@ -124,15 +124,15 @@ async function checkTrial(
   const { name, row, mistake } = trial;
   const placement = { scenario: { namespace: idOf(trial) }, 'pod/*': { nodeSelector: { [poolKey]: pool } } };
   const scenarioFile = writeScenario(patched(applicationOf(name), placement), folder);
-  const report = join(folder, 'report');
-  const args = ['--data', cluster.dataDirectory, 'scenario', 'run', scenarioFile, '--only', row, '--report', report];
+  const reportFolder = join(folder, 'report');
+  const args = ['--data', cluster.dataDirectory, 'scenario', 'run', scenarioFile, '--only', row, '--report', reportFolder];
   const { code, stdout, stderr } = await run(process.execPath, [kubelabEntry, ...args], {
     timeoutMs: 600_000,
   });
   const output = `${stderr}${stdout}`;
   writeFileSync(join(folder, 'output.txt'), output);
   if (!t.equal(code, mistake ? 1 : 0, `${name} ${mistake ? 'fails' : 'passes'} ${row}`, { output })) return;
-  const { cases }: { cases: ReportedRow[] } = JSON.parse(readFileSync(join(report, 'report.json'), 'utf8'));
+  const { cases }: { cases: ReportedRow[] } = JSON.parse(readFileSync(join(reportFolder, 'report.json'), 'utf8'));
   const result = cases.find(({ id }) => id === row);
   t.equal(result?.verdict, mistake ? 'failed' : 'passed', `${name}: the verdict in the report`);
   if (mistake === undefined) return;

@@ -161,7 +161,7 @@ export class Session {
       frame.type !== 'datagram' && this.#sender.isClear(this.peerName)
         ? this.#batchUp(frame)
         : this.#sendUnbatched(frame, label);
-    if (label !== undefined) this.#report('send', frame, label, bytes, timeMs);
+    if (label !== undefined) this.#recordMessage('send', frame, label, bytes, timeMs);
     if (this.bufferedBytes > limits.connectionBufferBytesMax)
       this.close(closeCodes.overloaded, 'the other side does not read what it is sent');
   }
@@ -218,7 +218,7 @@ export class Session {
 
   /** Reports the frame that is being handled. */
   received(frame: Frame, label: FrameLabel): void {
-    this.#report('receive', frame, label, this.#receivedBytes, this.#context.telemetry.messages.nowMs());
+    this.#recordMessage('receive', frame, label, this.#receivedBytes, this.#context.telemetry.messages.nowMs());
   }
 
   close(code: number, reason: string): void {
@@ -227,7 +227,7 @@ export class Session {
     this.#onClosed(code, reason);
   }
 
-  #report(
+  #recordMessage(
     direction: 'send' | 'receive',
     frame: Frame,
     label: FrameLabel,

@@ -61,7 +61,7 @@ export async function syncTrafficFaults(
   calls: ComponentCalls,
   name: string,
   faults: () => readonly ListedFault[],
-  report: (activities: readonly FaultActivity[]) => Promise<void>,
+  onActivities: (activities: readonly FaultActivity[]) => Promise<void>,
 ): Promise<void> {
   const carrier = carriers.find(({ component }) => component === kindOf(name));
   if (carrier === undefined) throw new Error(`${name} does not support traffic faults`);
@@ -70,8 +70,8 @@ export async function syncTrafficFaults(
     if (isRecord(response) && Array.isArray(response.faults)) return response.faults;
     throw new WireError('internal', `the response to ${method} has no list of faults`);
   };
-  await report(await requestActivities(carrier.methods.list, {}));
-  await report(await requestActivities(carrier.methods.set, { faults: faults() }, setDeadlineMs));
+  await onActivities(await requestActivities(carrier.methods.list, {}));
+  await onActivities(await requestActivities(carrier.methods.set, { faults: faults() }, setDeadlineMs));
 }
 
 /**

@@ -154,16 +154,16 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
   };
   const desiredReplicas = new Map([['ReplicaSet default/web', 2]]);
   const span = { fromMs: 10, toMs: 100, healedMs: 50, judgedToMs: 100, desiredReplicas };
-  const report = () => failoverReport(healed, none, span);
+  const buildReport = () => failoverReport(healed, none, span);
   const meets = (metric: 'reschedule' | 'watchResumeGap') =>
-    checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healed, report: report() })
+    checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healed, report: buildReport() })
       .holds;
-  t.match(report(), { rescheduleMs: 0, watchResumeGapMs: 0 });
+  t.match(buildReport(), { rescheduleMs: 0, watchResumeGapMs: 0 });
   t.ok(meets('reschedule'));
   none.readiness.set(0, desiredReplicas);
   none.readiness.set(20, new Map([['ReplicaSet default/web', 1]]));
   none.watches.begin('watch of all apiservers', 20);
-  t.match(report(), { rescheduleMs: null, watchResumeGapMs: null });
+  t.match(buildReport(), { rescheduleMs: null, watchResumeGapMs: null });
   t.notOk(meets('reschedule'), 'the pods never came back');
   t.notOk(meets('watchResumeGap'));
   t.end();

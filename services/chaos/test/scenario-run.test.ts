@@ -17,7 +17,7 @@ const faultWithHits: FaultRecord = {
   hits: 2,
 };
 
-function report(state: VerdictState): VerdictReport {
+function makeVerdictReport(state: VerdictState): VerdictReport {
   const example = 'an event came twice';
   return {
     state,
@@ -58,12 +58,12 @@ async function runScenario(scenarioYaml: string, during: VerdictState, finalStat
   const verdict = {
     raft: new RaftLog(),
     wroteAfter: () => true,
-    status: () => report(isVerdictRunning ? during : 'off'),
+    status: () => makeVerdictReport(isVerdictRunning ? during : 'off'),
     start: () => {
       isVerdictRunning = true;
-      return report(during);
+      return makeVerdictReport(during);
     },
-    stop: async () => report(finalState),
+    stop: async () => makeVerdictReport(finalState),
   };
   const client = new Client({ request: unused, stream: unused, close: async () => undefined });
   const events: ScenarioEvent[] = [];

@@ -87,12 +87,12 @@ export function createComponentClients(
   components: MayChange<Readonly<Record<string, Address>>>,
 ): ComponentClients {
   const listeners = new Set<(name: string, change: ConnectionChange) => void>();
-  const report = (name: string, change: ConnectionChange) => {
+  const notifyListeners = (name: string, change: ConnectionChange) => {
     for (const listener of listeners) listener(name, change);
   };
   const peers = new PerEntry(components, (name, address) => {
     const hook = (change: ConnectionChange) => () => {
-      if (peers.get(name)?.client === client) report(name, change);
+      if (peers.get(name)?.client === client) notifyListeners(name, change);
     };
     // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
     const onRefused = (_machine: unknown, isTimeout?: boolean) => hook(isTimeout ? 'closed' : 'refused')();
@@ -106,8 +106,8 @@ export function createComponentClients(
     const previousPeers = currentPeers;
     currentPeers = peers.values();
     names = currentPeers.map(({ name }) => name);
-    for (const peer of previousPeers) if (!currentPeers.includes(peer)) report(peer.name, 'removed');
-    for (const peer of currentPeers) if (!previousPeers.includes(peer)) report(peer.name, 'added');
+    for (const peer of previousPeers) if (!currentPeers.includes(peer)) notifyListeners(peer.name, 'removed');
+    for (const peer of currentPeers) if (!previousPeers.includes(peer)) notifyListeners(peer.name, 'added');
   });
   const requireClient = (name: string): WireClient => {
     const client = peers.get(name)?.client;

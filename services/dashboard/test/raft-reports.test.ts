@@ -31,11 +31,11 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
       running: () => ({ role: () => 'follower', ready: () => true }),
       processInfo: () => ({ pid: 1, memoryBytes: 0 }),
     });
-    const report = () => ({
+    const handleRaftStatus = () => ({
       head: { name, ...statusOf(name, context.world.clock.nowMs()) },
       payload: noBytes,
     });
-    const services = [debug, { unary: { 'debug.raft': report } }];
+    const services = [debug, { unary: { 'debug.raft': handleRaftStatus } }];
     return serveWire(context, { address: { host: name, port: 1 }, tls, services });
   });
   const context = contextOn('dashboard-0');

@@ -13,14 +13,14 @@ t.test('a partition after a member has crashed is not reported as another crash'
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'member', organizations: [] } };
   const address = { host: 'b', port: 2_380 };
   const transport = createRaftTransport(contextOf('a'), { id: 'a', tls });
-  let reports = 0;
+  let crashReports = 0;
   transport.onRefused(() => {
-    reports += 1;
+    crashReports += 1;
   });
   const reportsWithin = async (ms: number) => {
-    reports = 0;
+    crashReports = 0;
     await simulation.run({ untilMs: simulation.nowMs + ms });
-    return reports;
+    return crashReports;
   };
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
   t.ok((await reportsWithin(2_000)) > 1, 'each refused connection is reported while b is not listening');

@@ -5,7 +5,7 @@ import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/avai
 import { outcomeText } from '@kubelab/history/incident-words';
 import type { StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, reports, stall, createStep } from './evidence.js';
+import { atSecond, components, incidentReports, stall, createStep } from './evidence.js';
 import { traffic } from './traffic.js';
 
 const primary = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
@@ -28,8 +28,8 @@ const fault = (overrides: Partial<StepRecord>) => [
 const apiOutage = [...pause('etcd-raft-0'), ...stall(0, 8)];
 
 /** Returns the first incident, with its timelines as `STATE SECONDS`. */
-function report(...input: Parameters<typeof reports>) {
-  const [incident] = reports(...input);
+function firstReport(...input: Parameters<typeof incidentReports>) {
+  const [incident] = incidentReports(...input);
   if (incident?.effect === undefined) throw new Error('there is no incident');
   const { noticed, timelines = [] } = incident.effect;
   const states = (target: string, port?: string) =>
@@ -40,21 +40,21 @@ function report(...input: Parameters<typeof reports>) {
 }
 
 t.test('a Service is up only while successes are observed', async (t) => {
-  const idle = report(apiOutage, db());
+  const idle = firstReport(apiOutage, db());
   t.match(idle.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
   t.strictSame(idle.states('service/default/db'), ['not-observed 0']);
-  const fading = report(apiOutage, db({ connections: traffic(-5, 2) }));
+  const fading = firstReport(apiOutage, db({ connections: traffic(-5, 2) }));
   t.match(fading.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
   t.strictSame(fading.states('service/default/db'), ['up 0', 'not-observed 2']);
   t.match(
-    report(apiOutage, db({ connections: traffic(-5, 20) })).noticed,
+    firstReport(apiOutage, db({ connections: traffic(-5, 20) })).noticed,
     /Service db: .*; connections succeeded\. .* does not rule out application errors/,
   );
 });
 
 t.test('a Service is down if client operations fail, even if connections succeed', async (t) => {
   const observations = traffic(2, 9, { method: 'client', failed: 5 });
-  const { noticed, states } = report(apiOutage, db({ connections: traffic(-5, 20), observations }));
+  const { noticed, states } = firstReport(apiOutage, db({ connections: traffic(-5, 20), observations }));
   t.match(noticed, 'Service db had failed requests');
   t.strictSame(states('service/default/db'), ['up 0', 'down 2', 'up 9']);
 });
@@ -64,7 +64,7 @@ t.test('each port has its own states', async (t) => {
     ...traffic(-5, 40, { port: 'metrics' }),
     ...traffic(0, 30, { port: 'sql', failed: 1 }),
   ];
-  const { noticed, states, outcome } = report(fault({}), db({ connections }));
+  const { noticed, states, outcome } = firstReport(fault({}), db({ connections }));
   t.match(noticed, /^Service db \(port sql\) was down for 30\.0 s/);
   t.strictSame(states('service/default/db', 'metrics'), ['up 0']);
   t.match(outcome, /^presumed recovered/, 'another port does not confirm the recovery');
@@ -73,18 +73,18 @@ t.test('each port has its own states', async (t) => {
 t.test('a recovery is only presumed until a successful connection is observed', async (t) => {
   const stalls = traffic(0, 30, { method: 'sockets', failed: 1 });
   const partition = fault({ pods: primary.pods });
-  t.match(report(partition, db({ observations: stalls })), {
+  t.match(firstReport(partition, db({ observations: stalls })), {
     noticed: /^Service db was down for 30\.0 s: TCP connections stalled\./,
     outcome: /^presumed recovered after 30\.0 s: no successful connection/,
   });
   t.equal(
-    report(partition, db({ observations: stalls, connections: traffic(31, 32) })).outcome,
+    firstReport(partition, db({ observations: stalls, connections: traffic(31, 32) })).outcome,
     'recovered after 30.0 s',
   );
 });
 
 t.test('a paused load balancer makes published Services unreachable', async (t) => {
-  const { noticed, states } = report(pause('load-balancer-0'), db({ connections: traffic(-5, 20) }), {
+  const { noticed, states } = firstReport(pause('load-balancer-0'), db({ connections: traffic(-5, 20) }), {
     components: [...components, 'load-balancer-0'],
   });
   t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
@@ -97,7 +97,7 @@ t.test('a disconnected load balancer is assumed to fail midway through the possi
     earliestMs: atSecond(0),
     inferred: true,
   });
-  const { startMs } = report([unresponsive, createStep(10, 'load-balancer-0', 'component.answering')], db(), {
+  const { startMs } = firstReport([unresponsive, createStep(10, 'load-balancer-0', 'component.answering')], db(), {
     components: [...components, 'load-balancer-0'],
   });
   t.equal(startMs, atSecond(0.75));
@@ -105,20 +105,20 @@ t.test('a disconnected load balancer is assumed to fail midway through the possi
 
 t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
   const service = db({ connections: traffic(-5, 40) });
-  t.match(report(pause('node-1'), service).noticed, /^Service db was down for 8\.0 s.* through node-1 hung/);
+  t.match(firstReport(pause('node-1'), service).noticed, /^Service db was down for 8\.0 s.* through node-1 hung/);
   t.match(
-    report(fault({ pods: primary.pods, sendsSignals: true }), service).noticed,
+    firstReport(fault({ pods: primary.pods, sendsSignals: true }), service).noticed,
     /^Service db was down for 30/,
   );
   const command = createStep(0, 'supervisor', 'command.given', { subject: 'command/pause', targets: ['node-1'] });
   t.notMatch(
-    report([command, ...pause('node-1')], service).noticed,
+    firstReport([command, ...pause('node-1')], service).noticed,
     /down|hung/,
     'only the kubelet is paused',
   );
   const serving = db({ observations: traffic(-5, 40, { method: 'sockets' }) });
   t.notMatch(
-    report(pause('node-1'), serving).noticed,
+    firstReport(pause('node-1'), serving).noticed,
     'was down',
     'received data proves that the pod was not frozen',
   );
@@ -127,12 +127,12 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
   const kill = { subject: 'command/kill', targets: ['node-1'], includesPods: true };
   const backends = [primary, { timeMs: atSecond(27), pods: ['default/db-1'], nodes: ['node-2'] }];
-  const { noticed, notes, steps } = report([createStep(0, 'supervisor', 'command.given', kill)], db({ backends }));
+  const { noticed, notes, steps } = firstReport([createStep(0, 'supervisor', 'command.given', kill)], db({ backends }));
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
   t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
   const created = createStep(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
-  const replaced = report([createStep(0, 'supervisor', 'command.given', kill), created], db({ backends }));
+  const replaced = firstReport([createStep(0, 'supervisor', 'command.given', kill), created], db({ backends }));
   t.match(replaced.noticed, /^Service db was down for 27\.0 s/);
   t.notOk(replaced.notes?.length, 'a pod that a rollout has created is not a switchover');
 });
@@ -143,8 +143,8 @@ t.test('the API is down until its endpoint reaches a ready apiserver', async (t)
     createStep(12, name, 'api.served', { subject: `api/${name}/writes` }),
     createStep(20, name, 'component.ready'),
   ]);
-  t.match(report(records), { recoveredMs: atSecond(20), effect: { failure: /so no apiserver was left\.$/ } });
-  const { states } = report(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
+  t.match(firstReport(records), { recoveredMs: atSecond(20), effect: { failure: /so no apiserver was left\.$/ } });
+  const { states } = firstReport(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
   t.strictSame(states('api'), ['down 0', 'up 33']);
 });
 
@@ -153,22 +153,22 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
     createStep(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
   );
   const pauses = [...pause('apiserver-0'), ...pause('apiserver-1')];
-  t.strictSame(report(pauses).states('api'), ['down 0', 'up 8']);
-  const { states, noticed } = report([...pauses, ...waits]);
+  t.strictSame(firstReport(pauses).states('api'), ['down 0', 'up 8']);
+  const { states, noticed } = firstReport([...pauses, ...waits]);
   t.strictSame(states('api'), ['down 0', 'up 10']);
   t.notMatch(noticed, 'slowest');
-  t.strictSame(report([...pause('apiserver-0'), ...waits]).states('api'), ['up 0']);
-  t.strictSame(reports(waits), [], 'clients that send incomplete handshakes cause no incident');
+  t.strictSame(firstReport([...pause('apiserver-0'), ...waits]).states('api'), ['up 0']);
+  t.strictSame(incidentReports(waits), [], 'clients that send incomplete handshakes cause no incident');
 });
 
 t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {
   const crash = [createStep(0, 'etcd-raft-0', 'component.ended')];
   for (const { noticed, states, remedies } of [
-    report([createStep(0, 'history-0', 'component.ended')]),
-    report(pause('history-0')),
-    report(crash, [], { recordingSinceMs: atSecond(50) }),
-    report(crash, [], { notStoringSinceMs: atSecond(-1) }),
-    report(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: atSecond(50) }] }),
+    firstReport([createStep(0, 'history-0', 'component.ended')]),
+    firstReport(pause('history-0')),
+    firstReport(crash, [], { recordingSinceMs: atSecond(50) }),
+    firstReport(crash, [], { notStoringSinceMs: atSecond(-1) }),
+    firstReport(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: atSecond(50) }] }),
   ]) {
     t.match(noticed, /^The impact on API clients is unknown\. Not fully observed: /);
     t.equal(states('api')?.[0], 'not-observed 0');
@@ -182,12 +182,12 @@ t.test('the report of a broken workload names its Service that never had a pod',
     title: 'db is stuck',
   });
   const empty = db({ endpoints: [{ timeMs: atSecond(-4), ready: 0 }], backends: [] });
-  t.match(report([stuck], empty).noticed, 'Service db had no ready pod');
-  t.notMatch(report(apiOutage, empty).noticed, 'Service db');
+  t.match(firstReport([stuck], empty).noticed, 'Service db had no ready pod');
+  t.notMatch(firstReport(apiOutage, empty).noticed, 'Service db');
 });
 
 t.test('a second API stall is reported separately from the first recovery', async (t) => {
-  t.match(report([...fault({ targets: ['etcd-raft-0'] }), ...stall(0, 1), ...stall(10, 14)]), {
+  t.match(firstReport([...fault({ targets: ['etcd-raft-0'] }), ...stall(0, 1), ...stall(10, 14)]), {
     noticed: 'API writes stalled for 1.0 s, and later for another 4.0 s.',
     outcome: 'recovered after 1.0 s, with a later relapse',
   });
@@ -198,7 +198,7 @@ t.test('a timeline that is too long drops successful periods but keeps every out
     traffic(4 * index, 4 * index + 1, index % 2 === 0 ? { failed: 1 } : {}),
   ).flat();
   const intervals =
-    report(fault({}).slice(0, 1), db({ connections })).effect?.timelines?.[1]?.intervals ?? [];
+    firstReport(fault({}).slice(0, 1), db({ connections })).effect?.timelines?.[1]?.intervals ?? [];
   const stateAt = ({ fromMs }: ConnectionCount) =>
     intervals.findLast((interval) => interval.fromMs <= fromMs)?.state;
   t.ok(intervals.length <= 20);
@@ -206,7 +206,7 @@ t.test('a timeline that is too long drops successful periods but keeps every out
 });
 
 t.test('with a full disk, the recovery is unknown, and the report suggests no restart', async (t) => {
-  const { state, outcome, remedies } = report([createStep(0, 'etcd-raft-0', 'component.ended')], [], {
+  const { state, outcome, remedies } = firstReport([createStep(0, 'etcd-raft-0', 'component.ended')], [], {
     notStoringSinceMs: atSecond(-1),
   });
   t.strictSame([state, outcome], ['ongoing', 'unknown, because history-0 cannot store new steps']);
@@ -219,7 +219,7 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
     observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
   };
   const impact = (...pods: string[]) =>
-    report(fault({ pods: primary.pods }), db({ ...samples, backends: [{ ...primary, pods }] })).noticed;
+    firstReport(fault({ pods: primary.pods }), db({ ...samples, backends: [{ ...primary, pods }] })).noticed;
   t.match(impact('default/db-0'), /^Service db was down/);
   t.match(impact('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
@@ -236,10 +236,10 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
     backends: [primary, { timeMs: atSecond(0.1), pods: [], nodes: [] }, { ...primary, timeMs: atSecond(19.1) }],
     connections: traffic(-20, 0),
   });
-  const { noticed, effect } = report(records, service);
+  const { noticed, effect } = firstReport(records, service);
   t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);
   t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: atSecond(-6), toMs: atSecond(0.1) }]);
-  const earlier = report([createStep(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
+  const earlier = firstReport([createStep(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
   t.strictSame(earlier.states(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
   t.match(earlier.noticed, 'Service db had no ready pod for 19.0 s (not attributed to this incident).');
 });
@@ -255,8 +255,8 @@ t.test('a Service that waits for a missing scheduler belongs to the incident of 
     createStep(21, 'history-0', 'app.recovered', { subject }),
   ];
   const endpoints = [-100, 6, 21].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 }));
-  t.equal(reports(records, db({ endpoints })).length, 1);
-  t.match(report(records, db({ endpoints })).noticed, 'Service db was down for 15.0 s');
+  t.equal(incidentReports(records, db({ endpoints })).length, 1);
+  t.match(firstReport(records, db({ endpoints })).noticed, 'Service db was down for 15.0 s');
 });
 
 t.test('an endpoint that was replaced does not explain a later outage', async (t) => {
@@ -267,6 +267,6 @@ t.test('an endpoint that was replaced does not explain a later outage', async (t
     createStep(1, 'controller-manager-0', 'endpoint.removed', endpoint),
     createStep(20, 'history-0', 'app.failing', { subject: 'service/default/db' }),
   ];
-  t.equal(reports(loss).length, 1);
-  t.equal(reports([...loss, createStep(5, 'controller-manager-0', 'endpoint.added', endpoint)]).length, 2);
+  t.equal(incidentReports(loss).length, 1);
+  t.equal(incidentReports([...loss, createStep(5, 'controller-manager-0', 'endpoint.added', endpoint)]).length, 2);
 });

@@ -47,7 +47,7 @@ async function startFixture(history: ReturnType<typeof simulatedHistory>) {
   const [a, b] = [await history.startSource('apiserver-0'), await history.startSource('apiserver-1')];
   let { running } = await history.startHistory();
   const { timers, clock } = history.simulation.world('test');
-  const report = (
+  const recordChange = (
     source: Telemetry,
     revision: number,
     { object = {}, ...fields }: Partial<ChangeRecord> = {},
@@ -63,7 +63,7 @@ async function startFixture(history: ReturnType<typeof simulatedHistory>) {
   return {
     a,
     b,
-    report,
+    recordChange,
     restart,
     clock,
     queryHistory: history.queryHistory,
@@ -81,14 +81,14 @@ scenario("a scheduler's decision is found by its pod's uid, also after a restart
 });
 
 scenario('an object keeps its history after deletion, recreation and a restart', async (fixture) => {
-  const { t, a, b, report, settle, queryHistory } = fixture;
-  report(b, 2, { object: { phase: 'Running' } });
-  report(a, 1, { type: 'created', uid: 'first' });
-  report(a, 3, { namespace: 'other', type: 'created' });
-  report(a, 4, { type: 'deleted', previous: 2 });
+  const { t, a, b, recordChange, settle, queryHistory } = fixture;
+  recordChange(b, 2, { object: { phase: 'Running' } });
+  recordChange(a, 1, { type: 'created', uid: 'first' });
+  recordChange(a, 3, { namespace: 'other', type: 'created' });
+  recordChange(a, 4, { type: 'deleted', previous: 2 });
   await settle();
   await fixture.restart();
-  report(b, 5, { type: 'created', uid: 'second', previous: 0 });
+  recordChange(b, 5, { type: 'created', uid: 'second', previous: 0 });
   await settle();
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', web);
   t.strictSame([revisionsOf(records), hasOlder], [[1, 2, 4, 5], false]);
@@ -107,12 +107,12 @@ scenario('an object keeps its history after deletion, recreation and a restart',
 });
 
 scenario('a search finds its changes in blocks of their own, and in shared ones', async (fixture) => {
-  const { t, a, report, settle, queryHistory } = fixture;
+  const { t, a, recordChange, settle, queryHistory } = fixture;
   const writes = [{ user: 'system:scheduler' }, { user: 'alice', namespace: 'shop' }];
-  for (const [index, write] of writes.entries()) report(a, index + 1, write);
+  for (const [index, write] of writes.entries()) recordChange(a, index + 1, write);
   for (const [index, write] of writes.entries()) {
     await settle();
-    report(a, index + 3, write);
+    recordChange(a, index + 3, write);
   }
   await settle();
   const shop = { group: '', resource: 'pods', namespace: 'shop' };
@@ -127,9 +127,9 @@ scenario('a search finds its changes in blocks of their own, and in shared ones'
 
 scenario(
   'heartbeats are merged, and do not count as changes',
-  async ({ t, a, report, settle, queryHistory }) => {
-    report(a, 1, { type: 'created' });
-    for (const revision of [2, 3, 5]) report(a, revision, { heartbeats: 1 });
+  async ({ t, a, recordChange, settle, queryHistory }) => {
+    recordChange(a, 1, { type: 'created' });
+    for (const revision of [2, 3, 5]) recordChange(a, revision, { heartbeats: 1 });
     await settle();
     t.has((await queryHistory<ObjectRevisions>('revisions', web)).records, [
       { revision: 1 },
@@ -142,18 +142,18 @@ scenario(
 );
 
 scenario('changes are filtered, paged by time and followed, also if they arrive late', async (fixture) => {
-  const { t, a, b, report, settle, queryHistory, clock } = fixture;
+  const { t, a, b, recordChange, settle, queryHistory, clock } = fixture;
   const startMs = clock.nowMs();
   const find = async (query: object) =>
     revisionsOf((await queryHistory<ChangeList>('changes', query)).changes);
   for (const revision of [2, 3, 4, 5]) {
     await settle();
     const shop = { group: 'apps', resource: 'deployments', kind: 'Deployment', namespace: 'shop' };
-    report(a, revision, revision === 3 ? { ...shop, isRollout: true } : {});
+    recordChange(a, revision, revision === 3 ? { ...shop, isRollout: true } : {});
   }
   await settle();
   const { position } = await queryHistory<ChangeList>('changes');
-  report(b, 1, { timeMs: startMs });
+  recordChange(b, 1, { timeMs: startMs });
   await settle();
   t.strictSame(await find({ after: position }), [1]);
   const page = await queryHistory<ChangeList>('changes', { limit: 2 });
@@ -171,34 +171,34 @@ scenario('changes are filtered, paged by time and followed, also if they arrive 
   );
   t.strictSame(await queryHistory('rollouts', { namespace: 'default' }), { rollouts: [] });
   // After an etcd restore, revision numbers restart from an earlier value.
-  report(a, 2, { timeMs: clock.nowMs() + 60_000 });
+  recordChange(a, 2, { timeMs: clock.nowMs() + 60_000 });
   await settle();
   t.strictSame(await find({}), [1, 2, 3, 4, 5, 2]);
   await t.rejects(queryHistory('changes', { limit: 2_001 }), { code: 'invalidArgument' });
 });
 
-scenario('an answer with large objects is cut', async ({ t, a, report, settle, queryHistory }) => {
+scenario('an answer with large objects is cut', async ({ t, a, recordChange, settle, queryHistory }) => {
   for (let revision = 1; revision <= 6; revision += 1) {
-    report(a, revision, { object: { text: 'x'.repeat(2 ** 20) } });
+    recordChange(a, revision, { object: { text: 'x'.repeat(2 ** 20) } });
     await settle();
   }
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', web);
   t.strictSame([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
 });
 
-scenario('Events are found after they have expired', async ({ t, a, report, settle, queryHistory }) => {
+scenario('Events are found after they have expired', async ({ t, a, recordChange, settle, queryHistory }) => {
   const event = (name: string, podUid: string, count: number) => ({
     resource: 'events',
     name,
     uid: name,
     object: { involvedObject: { kind: 'Pod', name: 'web', uid: podUid }, count },
   });
-  report(a, 1, event('pulled', 'first', 1));
+  recordChange(a, 1, event('pulled', 'first', 1));
   await settle();
-  report(a, 2, event('pulled', 'first', 2));
+  recordChange(a, 2, event('pulled', 'first', 2));
   await settle();
-  report(a, 3, event('started', 'second', 7));
-  report(a, 4, { ...event('pulled', 'first', 2), type: 'deleted' });
+  recordChange(a, 3, event('started', 'second', 7));
+  recordChange(a, 4, { ...event('pulled', 'first', 2), type: 'deleted' });
   await settle();
   const queryEventCounts = async (query: object) =>
     (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);
@@ -244,9 +244,9 @@ scenario(
 
 scenario(
   'without an apiserver, only the administrator reads changes',
-  async ({ t, a, report, settle, queryHistory }) => {
-    report(a, 1, { isRollout: true });
-    report(a, 2, { resource: 'events' });
+  async ({ t, a, recordChange, settle, queryHistory }) => {
+    recordChange(a, 1, { isRollout: true });
+    recordChange(a, 2, { resource: 'events' });
     await settle();
     const queries = {
       changes: {},

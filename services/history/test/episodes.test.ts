@@ -4,7 +4,7 @@
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { lastIncident } from '../src/incidents/last-incident.js';
-import { atSecond, reports, createStep, suspects } from './evidence.js';
+import { atSecond, incidentReports, createStep, suspects } from './evidence.js';
 
 /** Returns the steps of a 3 s CPU shortage on etcd-raft-0, during which a follower loses its leader. */
 function overload(second: number, cpuLimit?: number): StepRecord[] {
@@ -15,7 +15,7 @@ function overload(second: number, cpuLimit?: number): StepRecord[] {
   ];
 }
 
-const originsOf = (records: readonly StepRecord[]) => reports(records).map(({ origin }) => origin);
+const originsOf = (records: readonly StepRecord[]) => incidentReports(records).map(({ origin }) => origin);
 
 t.test('repeated or continuous CPU shortages are split into several incidents', async (t) => {
   t.strictSame(originsOf([...overload(0), ...overload(50)]), ['overload', 'overload']);
@@ -26,7 +26,7 @@ t.test('repeated or continuous CPU shortages are split into several incidents', 
 t.test('a container CPU limit is a failure, and not part of an overload episode', async (t) => {
   const records = [...overload(0), ...overload(8, 0.01), ...overload(40, 0.01)];
   t.strictSame(originsOf(records), ['overload', 'failure']);
-  t.equal(reports(records)[1]?.steps[1]?.causes[0]?.rule, 'cpu-limit');
+  t.equal(incidentReports(records)[1]?.steps[1]?.causes[0]?.rule, 'cpu-limit');
   const otherThrottling = ['dns-0', 'node-1', 'node-2'].map((name) =>
     createStep(0, name, 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 2 }),
   );
@@ -62,7 +62,7 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
 t.test('lastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
   const fault = [createStep(0, 'apiserver-0', 'component.ended'), createStep(5, 'apiserver-0', 'component.ready')];
   const lastIncidentOrigin = (later: StepRecord[]) =>
-    lastIncident(reports([...fault, ...later]).map((report, id) => ({ id, ...report })))?.origin;
+    lastIncident(incidentReports([...fault, ...later]).map((report, id) => ({ id, ...report })))?.origin;
   t.equal(lastIncidentOrigin(overload(20)), 'failure');
   t.equal(lastIncidentOrigin(overload(20).slice(1)), 'failure');
   t.equal(lastIncidentOrigin(overload(100)), 'overload');
@@ -74,10 +74,10 @@ t.test('a component that is killed again before it is ready has one incident', a
     createStep(second + 5, 'apiserver-0', 'component.started', { causes: [failureOf('apiserver-0')] }),
   ]);
   t.strictSame(
-    reports(kills).map(({ down }) => down),
+    incidentReports(kills).map(({ down }) => down),
     [['apiserver-0']],
   );
-  const repaired = reports([...kills, createStep(150, 'apiserver-0', 'component.ready')]);
+  const repaired = incidentReports([...kills, createStep(150, 'apiserver-0', 'component.ready')]);
   t.strictSame(
     repaired.map(({ repairedMs }) => repairedMs),
     [atSecond(150)],
@@ -94,7 +94,7 @@ t.test('a dead node is an ongoing incident until its pods are replaced', async (
     createStep(50, 'supervisor', 'component.exited', { subject: 'component/node-1' }),
   ];
   const stateAt = (second: number) =>
-    reports(
+    incidentReports(
       records.filter(({ timeMs }) => timeMs <= atSecond(second)),
       [],
       { nowMs: atSecond(second) },
@@ -105,7 +105,7 @@ t.test('a dead node is an ongoing incident until its pods are replaced', async (
 t.test('a late stop belongs to the power-off that caused it', async (t) => {
   const fault = { subject: 'fault/f1', targets: ['node-2'], includesPods: true };
   t.equal(
-    reports([createStep(0, 'chaos-0', 'fault.injected', fault), createStep(14, 'node-2', 'component.stopping')]).length,
+    incidentReports([createStep(0, 'chaos-0', 'fault.injected', fault), createStep(14, 'node-2', 'component.stopping')]).length,
     1,
   );
 });
@@ -113,6 +113,6 @@ t.test('a late stop belongs to the power-off that caused it', async (t) => {
 t.test('duplicate crash reports are recognized by their container, not by their text', async (t) => {
   const crash = (container: string, text: string) =>
     createStep(0, 'node-1', 'container.crashed', { subject: 'pod/default/web', group: 'web', container, text });
-  t.equal(reports([crash('app', 'one wording'), crash('app', 'another')])[0]?.stepCount, 1);
-  t.equal(reports([crash('app', 'same'), crash('sidecar', 'same')])[0]?.stepCount, 2);
+  t.equal(incidentReports([crash('app', 'one wording'), crash('app', 'another')])[0]?.stepCount, 1);
+  t.equal(incidentReports([crash('app', 'same'), crash('sidecar', 'same')])[0]?.stepCount, 2);
 });

@@ -56,7 +56,7 @@ export const suspects = (...names: string[]) => ({
 });
 
 /** Returns the incidents at second 200, and asserts their invariants. */
-export function reports(
+export function incidentReports(
   records: readonly StepRecord[],
   services: readonly ServiceAvailability[] = [],
   overrides: Partial<Evidence> = {},

@@ -5,7 +5,7 @@ import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, reports, stall, createStep } from './evidence.js';
+import { atSecond, components, incidentReports, stall, createStep } from './evidence.js';
 import { traffic } from './traffic.js';
 
 /** Returns a Service with one ready pod, NAME-N, on node-N for each N in `nodes`. */
@@ -24,8 +24,8 @@ function createService(
   };
 }
 
-function report(...input: Parameters<typeof reports>) {
-  const [incident] = reports(...input);
+function firstReport(...input: Parameters<typeof incidentReports>) {
+  const [incident] = incidentReports(...input);
   const { impact, caveats } = incident?.effect ?? {};
   if (!incident || !impact || !caveats) throw new Error('there is no incident');
   return { id: 1, gaps: [], ...incident, impact, caveats };
@@ -46,7 +46,7 @@ const node1 = { targets: ['node-1'], includesPods: true };
 
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
   const endpoints = [2, 1].map((ready, index) => ({ timeMs: atSecond(10 * index - 5), ready }));
-  const incident = report(fault({}), [
+  const incident = firstReport(fault({}), [
     createService('fine', [1], { connections: traffic(-5, 40) }),
     createService('idle', [1, 2]),
     createService('halved', [1, 2], { endpoints }),
@@ -71,7 +71,7 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
 
 t.test('no endpoint counts as ready while the whole cluster is down', async (t) => {
   const crash = createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
-  const { impact } = report(
+  const { impact } = firstReport(
     [crash, ...components.flatMap((name) => outage(name, 100))],
     [createService('web', [], { endpoints: [{ timeMs: atSecond(-100), ready: 2 }] })],
   );
@@ -80,21 +80,21 @@ t.test('no endpoint counts as ready while the whole cluster is down', async (t) 
 
 t.test('the number of lines is bounded', async (t) => {
   const many = Array.from({ length: 25 }, (_, index) => createService(`s${index}`, [1], failing(0, 25 - index)));
-  t.match(report(fault({}), many).impact, {
+  t.match(firstReport(fault({}), many).impact, {
     length: 12,
     10: 'Also down: Service s10, Service s11 and 13 others.',
   });
 });
 
 t.test('inference rules are shown only in the report with all steps', async (t) => {
-  const incident = report(outage('dns-0', 5));
+  const incident = firstReport(outage('dns-0', 5));
   t.match(renderIncidentHtml(incident, { all: true }), '(inferred: closes-condition)');
   t.notMatch(renderIncidentHtml(incident, { all: false }), 'closes-condition');
 });
 
 t.test('a lossy link is named, and its impact is unknown', async (t) => {
   const services = [createService('db', [1], { connections: traffic(-5, 40) })];
-  t.match(report(fault({ pods: ['default/db-1'] }), services).impact, [
+  t.match(firstReport(fault({ pods: ['default/db-1'] }), services).impact, [
     'but the fault disrupted the network of the pod; the impact on clients is unknown.',
   ]);
 });
@@ -110,16 +110,16 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
       'Service back: its only endpoint stayed ready;',
     ],
   };
-  t.match(report(kill, services), expected);
-  t.match(report(kill, services, { isCompose: false, hasNodeNetworks: true }), expected);
-  t.match(report([createStep(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services), expected);
-  t.equal(report(kill.slice(0, 1), services).state, 'ongoing');
+  t.match(firstReport(kill, services), expected);
+  t.match(firstReport(kill, services, { isCompose: false, hasNodeNetworks: true }), expected);
+  t.match(firstReport([createStep(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services), expected);
+  t.equal(firstReport(kill.slice(0, 1), services).state, 'ongoing');
   const partition = [...fault({ targets: ['kube-proxy-1'] }), createStep(1, 'kube-proxy-1', 'component.silent')];
   for (const [reason, incidents] of Object.entries({
-    'another kube-proxy takes over': reports(kill, services, { isCompose: false }),
-    'the kernel forwards': reports(kill, services, { isProxyInKernel: true }),
-    'the pods are dead too': reports([...kill, ...outage('node-1', 24)], services),
-    'the kube-proxy is running': reports(partition, services),
+    'another kube-proxy takes over': incidentReports(kill, services, { isCompose: false }),
+    'the kernel forwards': incidentReports(kill, services, { isProxyInKernel: true }),
+    'the pods are dead too': incidentReports([...kill, ...outage('node-1', 24)], services),
+    'the kube-proxy is running': incidentReports(partition, services),
   })) {
     t.notMatch(incidents.map(({ effect }) => effect?.noticed).join(), 'DNS', reason);
   }
@@ -132,16 +132,16 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
   ];
   const booted = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
   const web = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
-  t.equal(report(restart, web(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
-  t.equal(report(booted, web()).recoveredMs, atSecond(70));
-  t.equal(report(booted, web(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
+  t.equal(firstReport(restart, web(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
+  t.equal(firstReport(booted, web()).recoveredMs, atSecond(70));
+  t.equal(firstReport(booted, web(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
   t.equal(
-    report(booted, web({ connections: traffic(60, 80) })).recoveredMs,
+    firstReport(booted, web({ connections: traffic(60, 80) })).recoveredMs,
     atSecond(60),
     'the pod listens earlier',
   );
   const balanced = { components: [...components, 'load-balancer-0'] };
-  t.match(report([...booted, ...outage('load-balancer-0', 76)], web(), balanced), {
+  t.match(firstReport([...booted, ...outage('load-balancer-0', 76)], web(), balanced), {
     recoveredMs: atSecond(76),
     impact: ['Published Services were unreachable for 1 min 16 s.', 'Service web was down for 1 min 10 s'],
   });
@@ -153,14 +153,14 @@ t.test('failures of a partitioned client do not count as an outage of the Servic
     createService('remote', [2], failing(0, 10)),
     createService('local', [1], failing(0, 5)),
   ];
-  t.strictSame(report(fault(node1), services).impact, [
+  t.strictSame(firstReport(fault(node1), services).impact, [
     'Service local was down for 5.0 s: at least 5 connections failed.',
     'Connections from node-1 to the API (Service kubernetes) failed for 20.0 s.',
     'Connections from node-1 to Service remote failed for 10.0 s; its endpoints stayed ready.',
     'The API stayed up.',
   ]);
   t.match(
-    report(fault({ pods: ['default/local-1'] }), services).impact[2],
+    firstReport(fault({ pods: ['default/local-1'] }), services).impact[2],
     'from pod local-1 to Service remote',
   );
 });
@@ -172,7 +172,7 @@ t.test('an injected power-off is described as such, not as the signals that simu
     createStep(1, 'node-1', 'component.ended', { text: 'goes down: its connections close' }),
     createStep(20, 'kube-proxy-1', 'proxy.removed', { subject: 'endpoint/default/web/web-1', causes }),
   ];
-  t.match(report(records, [], { isCompose: false }), {
+  t.match(firstReport(records, [], { isCompose: false }), {
     effect: { failure: 'without closing their connections' },
     steps: [{}, { text: /^is powered off: .* no response$/ }, { text: 'for the other nodes' }],
   });
@@ -186,15 +186,15 @@ t.test('the report advises replacing, not restarting, an etcd member that lost i
     createStep(5, 'etcd-raft-1', 'component.failed', loss),
   ];
   for (const later of [[], [createStep(9, 'etcd-raft-1', 'component.ended')]]) {
-    const { title, remedies, effect } = report([...records, ...later]);
+    const { title, remedies, effect } = firstReport([...records, ...later]);
     t.strictSame([title, remedies], [loss.title, [loss.remedy]]);
     t.match(effect?.failure, `went down. The restart failed, because ${loss.title}.`);
   }
-  t.strictSame(report([...records, createStep(60, 'etcd-raft-1', 'component.ready')]).remedies, []);
+  t.strictSame(firstReport([...records, createStep(60, 'etcd-raft-1', 'component.ready')]).remedies, []);
 });
 
 t.test('a component that returns long after the recovery is mentioned', async (t) => {
-  t.match(report([...outage('etcd-raft-0', 58), ...stall(0, 2)]), {
+  t.match(firstReport([...outage('etcd-raft-0', 58), ...stall(0, 2)]), {
     recoveredMs: atSecond(2),
     notes: ['etcd-raft-0 was ready again after 58.0 s.'],
   });
@@ -202,14 +202,14 @@ t.test('a component that returns long after the recovery is mentioned', async (t
 
 t.test('a pending operation is not counted as failed', async (t) => {
   const observations = traffic(0, 5, { method: 'client', failed: 1, stalled: 1 });
-  t.match(report(fault({}), [createService('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
+  t.match(firstReport(fault({}), [createService('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
 });
 
 t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
   const services = [createService('idle', [2]), createService('remote', [2], failing(0, 10))];
   const withCrashAt = (second: number) => {
     const crash = createStep(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
-    return report([...fault(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));
+    return firstReport([...fault(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));
   };
   t.strictSame(withCrashAt(20), []);
   t.equal(withCrashAt(60).length, 2, 'a later crash changes nothing');
@@ -224,12 +224,12 @@ const stop = (second: number, name: string) => [
 
 t.test('a command with several targets is one incident', async (t) => {
   const stops = (gap: number) => [...stop(0, 'apiserver-0'), ...stop(gap, 'apiserver-1')];
-  t.match(report(stops(0.01)), {
+  t.match(firstReport(stops(0.01)), {
     title: 'apiserver-0 and apiserver-1 were stopped',
     state: 'ongoing',
     impact: [/^API reads and writes stalled for .* so far\.$/],
   });
-  t.equal(reports(stops(3)).length, 2);
+  t.equal(incidentReports(stops(3)).length, 2);
 });
 
 t.test('a fault that freezes the pods of a stopped kubelet does not pause the kubelet', async (t) => {
@@ -238,7 +238,7 @@ t.test('a fault that freezes the pods of a stopped kubelet does not pause the ku
     command(10.1, 'pause', 'node-1', { ...node1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
   ];
   const openAfter = (...records: StepRecord[]) =>
-    reports([...stop(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;
+    incidentReports([...stop(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;
   t.strictSame(openAfter(), ['fault f2 is active']);
   t.strictSame(openAfter(createStep(9, 'node-1', 'component.started')), ['fault f2 is active', 'node-1 is paused']);
 });

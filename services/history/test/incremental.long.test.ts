@@ -45,7 +45,7 @@ function createReplay({ arrivals, surroundings }: Schedule) {
       return update.recordCount;
     },
     incidents: () => incidents.map(({ incident }) => incident),
-    reports: () => jsonOf(incidents),
+    incrementalReports: () => jsonOf(incidents),
     rebuilt: () => jsonOf(explain({ ...surroundings({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
     pauses: () => pauses,
   };
@@ -62,11 +62,11 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
       largest < 100 && schedule.arrivals.length > 300,
       `${largest} of ${schedule.arrivals.length} records`,
     );
-    t.strictSame(replay.reports(), replay.rebuilt());
+    t.strictSame(replay.incrementalReports(), replay.rebuilt());
 
     const restarted = createReplay(schedule);
     await restarted.updateAt(2_030);
-    t.strictSame(restarted.reports(), restarted.rebuilt(), 'a backlog gives the same reports');
+    t.strictSame(restarted.incrementalReports(), restarted.rebuilt(), 'a backlog gives the same reports');
     t.ok(restarted.pauses() > 0, 'queries can run while the backlog is processed');
   });
 
@@ -75,7 +75,7 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
       const replay = createReplay(randomSchedule(lasting, { seed, count: 25, lateShare: 0.05 }));
       for (let second = 20; second <= 800; second += 20) {
         await replay.updateAt(second);
-        if (second % 200 === 0) t.strictSame(replay.reports(), replay.rebuilt(), `seed ${seed}, second ${second}`);
+        if (second % 200 === 0) t.strictSame(replay.incrementalReports(), replay.rebuilt(), `seed ${seed}, second ${second}`);
       }
     }
   });
@@ -163,7 +163,7 @@ for (const [name, exitSteps] of Object.entries(downtimes)) {
         recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }),
       );
       for (const second of seconds) await replay.updateAt(second);
-      t.strictSame(replay.reports(), replay.rebuilt());
+      t.strictSame(replay.incrementalReports(), replay.rebuilt());
     }
   });
 }
@@ -179,6 +179,6 @@ for (const file of readdirSync(recordings).filter((name) => name.endsWith('.json
     const replay = createReplay(schedule);
     for (let second = Math.min(...seconds); second < Math.max(...seconds) + 200; second += 20)
       await replay.updateAt(second);
-    t.strictSame(replay.reports(), replay.rebuilt());
+    t.strictSame(replay.incrementalReports(), replay.rebuilt());
   });
 }

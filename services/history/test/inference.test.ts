@@ -3,7 +3,7 @@
 
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, members, reports, stall, createStep, suspects } from './evidence.js';
+import { atSecond, components, members, incidentReports, stall, createStep, suspects } from './evidence.js';
 
 /** The etcd leader exits at second 0, and API writes resume at second 6. */
 const failover = [
@@ -15,7 +15,7 @@ const failover = [
 
 t.test('an election long after a kill is a separate incident with an unknown cause', async (t) => {
   const later = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
-  t.match(reports([...failover, ...later]), [
+  t.match(incidentReports([...failover, ...later]), [
     {
       recoveredMs: atSecond(6),
       effect: { noticed: 'API writes stalled for 6.0 s. No Service traffic was observed.' },
@@ -26,7 +26,7 @@ t.test('an election long after a kill is a separate incident with an unknown cau
 });
 
 t.test('a partition just after the restart of a killed leader is a separate incident', async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     ...failover,
     createStep(7, 'etcd-raft-0', 'component.ready'),
     createStep(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: members }),
@@ -40,7 +40,7 @@ t.test('a partition just after the restart of a killed leader is a separate inci
 });
 
 t.test('symptoms on a machine that is short of CPU time form one CPU shortage incident', async (t) => {
-  const incidents = reports(
+  const incidents = incidentReports(
     [0, 30, 60].flatMap((seconds) => [
       createStep(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(seconds + 3) }),
       createStep(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
@@ -52,7 +52,7 @@ t.test('symptoms on a machine that is short of CPU time form one CPU shortage in
     ['the machine was short of CPU time'],
   );
   t.strictSame(
-    reports([createStep(0, 'node-1', 'machine.overloaded', { untilMs: atSecond(3) })]),
+    incidentReports([createStep(0, 'node-1', 'machine.overloaded', { untilMs: atSecond(3) })]),
     [],
     'a CPU shortage alone is not an incident',
   );
@@ -60,14 +60,14 @@ t.test('symptoms on a machine that is short of CPU time form one CPU shortage in
 
 t.test('a machine failure is one incident, however its components were detected as down', async (t) => {
   const unresponsive = [createStep(0, 'node-1', 'component.silent'), createStep(1, 'kube-proxy-1', 'component.silent')];
-  t.match(reports(unresponsive), [
+  t.match(incidentReports(unresponsive), [
     { title: /^machine-1 stopped responding/, effect: { failure: /the reason is unknown/ } },
   ]);
   for (const records of [
     [...unresponsive, createStep(60, 'node-1', 'component.ended'), createStep(61, 'kube-proxy-1', 'component.ended')],
     [createStep(0, 'kube-proxy-1', 'component.ended'), createStep(1, 'node-1', 'component.silent')],
   ]) {
-    const incidents = reports(records);
+    const incidents = incidentReports(records);
     t.strictSame(
       incidents.map(({ steps }) => steps.map(({ kind }) => kind)),
       [['machine.ended', 'component.ended', 'component.ended']],
@@ -80,7 +80,7 @@ t.test('a machine failure is one incident, however its components were detected 
 
 t.test('a machine that was removed afterwards keeps its incident', async (t) => {
   const records = [createStep(0, 'node-7', 'component.ended'), createStep(0, 'kube-proxy-7', 'component.ended')];
-  t.match(reports(records), [{ title: /^machine-7 went down/ }]);
+  t.match(incidentReports(records), [{ title: /^machine-7 went down/ }]);
 });
 
 t.test('a Service that keeps a pod recovers after its last failed connection', async (t) => {
@@ -99,7 +99,7 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
     connections: [connectionCount],
   };
   const records = [createStep(0, 'node-2', 'component.silent'), createStep(86, 'node-2', 'component.answering')];
-  t.match(reports(records, [{ service: 'default/web', endpoints, connections: [connectionCount] }, broken]), [
+  t.match(incidentReports(records, [{ service: 'default/web', endpoints, connections: [connectionCount] }, broken]), [
     {
       recoveredMs: atSecond(2),
       effect: {
@@ -110,7 +110,7 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
 });
 
 t.test('the API is down without its endpoint, but not without one of its apiservers', async (t) => {
-  const noticed = (...records: StepRecord[]) => reports(records)[0]?.effect?.noticed;
+  const noticed = (...records: StepRecord[]) => incidentReports(records)[0]?.effect?.noticed;
   t.match(
     noticed(createStep(0, 'endpoint-0', 'component.ended'), createStep(2, 'endpoint-0', 'component.ready')),
     /^API reads and writes stalled for 2\.0 s/,
@@ -131,7 +131,7 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
 });
 
 t.test('an apiserver that recovers later, and a list that hangs, are reported too', async (t) => {
-  const [incident] = reports([
+  const [incident] = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(9) }),
     ...stall(0.1, 1.8, ['apiserver-0']),
     ...stall(0.8, 2.9, ['apiserver-1']),
@@ -144,7 +144,7 @@ t.test('an apiserver that recovers later, and a list that hangs, are reported to
 });
 
 t.test('briefly following a paused leader due to buffered messages opens no second incident', async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(4) }),
     createStep(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
     createStep(2, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0')),
@@ -158,13 +158,13 @@ t.test('connections that fail just before a node failure is detected belong to i
     title: 'web fails',
   });
   t.strictSame(
-    reports([symptom, createStep(0.05, 'node-1', 'component.ended')]).map(({ title }) => title),
+    incidentReports([symptom, createStep(0.05, 'node-1', 'component.ended')]).map(({ title }) => title),
     ['node-1 went down'],
   );
 });
 
 t.test('a busy machine is not blamed while a pause may still be detected', async (t) => {
-  const [incident] = reports([
+  const [incident] = incidentReports([
     createStep(190, 'node-1', 'machine.overloaded', { untilMs: atSecond(193) }),
     createStep(196, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
     createStep(197, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
@@ -173,7 +173,7 @@ t.test('a busy machine is not blamed while a pause may still be detected', async
 });
 
 t.test('a component that stays down after a cluster outage is part of that incident', async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
     createStep(40, 'node-1', 'component.silent', { inferred: true }),
   ]);
@@ -181,7 +181,7 @@ t.test('a component that stays down after a cluster outage is part of that incid
 });
 
 t.test('a leader that steps down does not blame a member that exits a second later', async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
     createStep(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
     createStep(2, 'etcd-raft-1', 'component.ended'),
@@ -191,7 +191,7 @@ t.test('a leader that steps down does not blame a member that exits a second lat
 
 t.test('a member that has rejoined counts for the majority before history-0 reaches it', async (t) => {
   const losesMajority = (seconds: number, kind: StepKind) =>
-    reports([
+    incidentReports([
       createStep(0, 'etcd-raft-0', 'component.silent'),
       createStep(seconds, 'etcd-raft-0', kind, { subject: 'term/7' }),
       createStep(23, 'etcd-raft-2', 'component.ended'),
@@ -212,7 +212,7 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
       { timeMs: atSecond(seconds), ready: 1 },
     ];
     const connections = [{ fromMs: atSecond(0.1), toMs: atSecond(0.1), succeeded: 0, failed: 1 }];
-    return reports(
+    return incidentReports(
       [createStep(0, 'history-0', 'app.failing', fields), createStep(seconds, 'history-0', 'app.recovered', fields)],
       isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
     )[0]?.effect?.noticed;
@@ -226,7 +226,7 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
 });
 
 t.test("a partitioned leader's step-down belongs to the partition, not to a later failure", async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
     createStep(1, 'etcd-raft-1', 'component.ended'),
     createStep(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
@@ -235,7 +235,7 @@ t.test("a partitioned leader's step-down belongs to the partition, not to a late
 });
 
 t.test('losing contact with a leader that has stepped down is not a new incident', async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.ended'),
     createStep(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)),
     createStep(9, 'etcd-raft-2', 'raft.followed', { subject: 'term/6' }),
@@ -246,7 +246,7 @@ t.test('losing contact with a leader that has stepped down is not a new incident
 
 t.test('a node that recovers before it is tainted resolves its incident', async (t) => {
   const fields = { subject: 'node/node-1', ...suspects('node-1') };
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'node-1', 'component.ended'),
     createStep(5, 'controller-manager-0', 'node.lost', fields),
     createStep(9, 'controller-manager-0', 'node.notReady', fields),
@@ -257,7 +257,7 @@ t.test('a node that recovers before it is tainted resolves its incident', async 
 
 t.test('a scheduling failure is ignored for a bound pod, but counts if the pod was recreated', async (t) => {
   const openProblems = (...kinds: StepKind[]) =>
-    reports([
+    incidentReports([
       createStep(0, 'node-1', 'component.ended'),
       ...(['node.lost', 'node.tainted'] as const).map((kind) =>
         createStep(0.5, 'controller-manager-0', kind, { subject: 'node/node-1', ...suspects('node-1') }),
@@ -272,7 +272,7 @@ t.test('a scheduling failure is ignored for a bound pod, but counts if the pod w
 
 t.test('a stall just after a quick failover does not change the recovery time', async (t) => {
   const subject = 'lease/kube-scheduler';
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'scheduler-0', 'component.ended'),
     createStep(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureOf('scheduler-0')] }),
     createStep(0.1, 'scheduler-1', 'lease.acquired', { subject }),
@@ -284,7 +284,7 @@ t.test('a stall just after a quick failover does not change the recovery time', 
 
 t.test('with nftables, a node failure is not reported as harmless', async (t) => {
   const noticed = (records: StepRecord[]) =>
-    reports(records, [], { isCompose: false, isProxyInKernel: true })[0]?.effect?.noticed;
+    incidentReports(records, [], { isCompose: false, isProxyInKernel: true })[0]?.effect?.noticed;
   t.match(noticed([createStep(0, 'node-1', 'component.ended')]), /No Service traffic was observed/);
   t.match(noticed(failover), /No Service traffic was observed/);
 });
@@ -295,7 +295,7 @@ t.test('a split vote is named, and inferred links name their rules', async (t) =
     .map((name) => createStep(1, name, 'raft.campaign', { subject: `vote/2/${name}` }));
   const lost = createStep(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
   const won = (term: number) =>
-    reports([
+    incidentReports([
       ...failover,
       lost,
       ...campaigns,
@@ -314,7 +314,7 @@ t.test('a topology change affects no earlier incident', async (t) => {
     ...victims.map((name) => createStep(seconds + 10, name, 'component.ready')),
   ];
   const firstIncident = (records: StepRecord[], present: string[]) =>
-    reports(records, [], { components: present })[0];
+    incidentReports(records, [], { components: present })[0];
   const addedComponents = ['etcd-raft-3', 'etcd-raft-4', 'apiserver-2', 'scheduler-2'];
   const allComponents = [...components, ...addedComponents];
   const each = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
@@ -333,7 +333,7 @@ t.test('a topology change affects no earlier incident', async (t) => {
 });
 
 t.test('a single write between two failures ends the first outage', async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.ended'),
     createStep(3, 'etcd-raft-1', 'component.ended'),
     ...stall(0, 6, ['apiserver-0']),
@@ -345,7 +345,7 @@ t.test('a single write between two failures ends the first outage', async (t) =>
 
 t.test('a failure just after writes have resumed has its own incident', async (t) => {
   const recoveries = (secondFailure: StepRecord) =>
-    reports([
+    incidentReports([
       createStep(0, 'etcd-raft-0', 'component.ended'),
       createStep(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
       ...stall(0, 0.125),
@@ -362,7 +362,7 @@ t.test('a failure just after writes have resumed has its own incident', async (t
 });
 
 t.test('an election that has just succeeded does not explain the next outage', async (t) => {
-  const incidents = reports([
+  const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
     createStep(1.95, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
     createStep(1.99, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
@@ -380,8 +380,8 @@ t.test('an isolated node is an ongoing incident until it is declared lost or hea
     targets: ['node-1'],
     includesPods: true,
   });
-  t.match(reports([isolation]), [{ state: 'ongoing' }]);
-  t.match(reports([isolation, createStep(9, 'chaos-0', 'fault.healed', { subject })]), [
+  t.match(incidentReports([isolation]), [{ state: 'ongoing' }]);
+  t.match(incidentReports([isolation, createStep(9, 'chaos-0', 'fault.healed', { subject })]), [
     { state: 'resolved', recoveredMs: atSecond(9) },
   ]);
 });

@@ -62,20 +62,20 @@ async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand)
  */
 export async function runIncidentsCommand(command: IncidentsCommand): Promise<boolean> {
   const { mode, from, count, step, jobs, planted, json, print } = command;
-  const report = (result: Result) => {
+  const printResult = (result: Result) => {
     if (json || mode === 'worker') print(JSON.stringify(result));
     else for (const text of result.violation ?? []) print(`seed ${result.seed}, ${text}`);
     return result.violation === undefined;
   };
-  if (mode === 'print') return report(await runSeed(from, command));
+  if (mode === 'print') return printResult(await runSeed(from, command));
   if (mode === 'worker') {
-    for (let seed = from; seed < from + count; seed += step) report(await runSeed(seed, command));
+    for (let seed = from; seed < from + count; seed += step) printResult(await runSeed(seed, command));
     return true;
   }
   const range = { from, count, jobs, planted, flags: ['--stories'] };
   const { passed, failed, crashed, seconds } = await runSeeds<Result>(
     range,
-    (result) => report(result) || planted === undefined,
+    (result) => printResult(result) || planted === undefined,
   );
   const tally = `${(passed + failed) * schedulesPerSeed} schedules in ${seconds.toFixed(0)} s: ${passed} seeds agree with the clients, ${failed} do not`;
   if (!json)

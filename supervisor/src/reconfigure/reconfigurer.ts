@@ -126,9 +126,9 @@ export class Reconfigurer implements Reconfiguration {
   async #runChange(name: string): Promise<void> {
     const isMember = parseInstanceName(name)?.description.kind === 'etcd-raft';
     const startedSteps: string[] = [];
-    const report = (waitsFor?: string) =>
+    const reportProgress = (waitsFor?: string) =>
       this.#progress.set(name, { name, steps: startedSteps, done: false, ...(waitsFor && { waitsFor }) });
-    report();
+    reportProgress();
     const { stepsOf } = await import('./steps.js');
     // The phase changes when a replaced member joins, and when an instance is removed while it joins.
     for (let phase = this.#phaseOf(name); phase && !this.#isStopped; phase = this.#phaseOf(name)) {
@@ -140,7 +140,7 @@ export class Reconfigurer implements Reconfiguration {
         await this.#retryUntilDone(
           isMember ? () => this.#serializeMemberStep(step.run) : step.run,
           isPhaseCurrent,
-          report,
+          reportProgress,
         );
       }
       const finishPhase = () =>
@@ -148,7 +148,7 @@ export class Reconfigurer implements Reconfiguration {
           if (isPhaseCurrent()) await this.#saveTopology(finish(this.#cluster, name));
           return undefined;
         });
-      await this.#retryUntilDone(finishPhase, isPhaseCurrent, report);
+      await this.#retryUntilDone(finishPhase, isPhaseCurrent, reportProgress);
     }
     this.#progress.set(name, { name, steps: startedSteps, done: !this.#isStopped });
     this.#working.delete(name);
@@ -158,12 +158,12 @@ export class Reconfigurer implements Reconfiguration {
   async #retryUntilDone(
     run: () => Promise<string | undefined>,
     isPhaseCurrent: () => boolean,
-    report: (waitsFor?: string) => void,
+    reportProgress: (waitsFor?: string) => void,
   ): Promise<void> {
-    report();
+    reportProgress();
     for (let delayMs = retryMinMs; isPhaseCurrent(); delayMs = Math.min(retryMaxMs, delayMs * 1.2)) {
       const waitsFor = await run().catch(messageOf);
-      report(waitsFor);
+      reportProgress(waitsFor);
       if (waitsFor === undefined) return;
       await this.#options.context.world.timers.sleep(delayMs);
     }

@@ -56,7 +56,7 @@ export class ServicePublisher {
   onRefused(address: PublishedAddress, code: string): void {
     const key = keyOf(address);
     this.#requested.delete(key);
-    this.#report(address, code);
+    this.#reportFailure(address, code);
     this.#retry ??= this.#options.world.timers.setTimeout(() => {
       this.#retry = undefined;
       this.#update();
@@ -85,7 +85,7 @@ export class ServicePublisher {
     }
   }
 
-  #report(address: PublishedAddress, code: string): void {
+  #reportFailure(address: PublishedAddress, code: string): void {
     const key = keyOf(address);
     const service = this.#services.list().find((candidate) => objectKey(candidate) === address.service);
     if (service === undefined || this.#reported.get(key) === code) return;

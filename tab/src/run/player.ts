@@ -52,7 +52,7 @@ export class Player {
     return this.#enqueue(() =>
       Promise.resolve()
         .then(work)
-        .finally(() => this.#report()),
+        .finally(() => this.#reportTime()),
     );
   }
 
@@ -137,11 +137,11 @@ export class Player {
     // At normal speed, reports only once a second: the dashboard can extrapolate the time, and each report
     // causes a redraw.
     if (this.#rate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
-      this.#report();
+      this.#reportTime();
     this.#schedule();
   }
 
-  #report(): void {
+  #reportTime(): void {
     const { cluster, nowUs, readyAtUs, messages } = this.#run;
     const { paused, speed } = this.#settings;
     const times = {

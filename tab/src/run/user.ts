@@ -25,17 +25,17 @@ interface Stream {
 export class User {
   readonly #context: ShellContext;
   readonly #shell: Shell;
-  readonly #report: (event: ShellEvent) => void;
+  readonly #emitEvent: (event: ShellEvent) => void;
   readonly #clients: ComponentClients;
   readonly #cancels = new Map<number, () => void>();
   readonly #edits = new Map<number, (text: string | undefined) => void>();
   readonly #keyboards = new Map<number, Tty>();
   readonly #streams = new Map<number, Stream>();
 
-  constructor(context: ShellContext, shell: Shell, report: (event: ShellEvent) => void) {
+  constructor(context: ShellContext, shell: Shell, emitEvent: (event: ShellEvent) => void) {
     this.#context = context;
     this.#shell = shell;
-    this.#report = report;
+    this.#emitEvent = emitEvent;
     this.#clients = createComponentClients(context.wire, context.tls, wireAddressesOf([chaosHost]));
   }
 
@@ -52,7 +52,7 @@ export class User {
         return this.#finishEdit(input.of, input.text ?? undefined);
       case 'typed': {
         const echo = input.text.replace(keys.endOfInput, '\n');
-        this.#report({ id: input.of, type: 'output', stream: 'stdout', text: echo });
+        this.#emitEvent({ id: input.of, type: 'output', stream: 'stdout', text: echo });
         return this.#keyboards.get(input.of)?.write(input.text);
       }
       case 'file':
@@ -101,20 +101,20 @@ export class User {
   async #runCommand(id: number, line: string): Promise<void> {
     const interrupt = new AbortController();
     const stdin = new Tty({
-      reading: (isReading) => this.#report({ id, type: 'reading', isReading }),
-      clear: () => this.#report({ id, type: 'clear' }),
+      reading: (isReading) => this.#emitEvent({ id, type: 'reading', isReading }),
+      clear: () => this.#emitEvent({ id, type: 'clear' }),
     });
     stdin.onInterrupt(() => interrupt.abort());
     this.#keyboards.set(id, stdin);
     this.#cancels.set(id, () => stdin.write(keys.interrupt));
     const writer = (stream: 'stdout' | 'stderr') => (text: string) =>
-      this.#report({ id, type: 'output', stream, text });
+      this.#emitEvent({ id, type: 'output', stream, text });
     const edit = (name: string, text: string) =>
       new Promise<string | undefined>((resolve) => {
         this.#edits.set(id, resolve);
-        this.#report({ id, type: 'edit', name, text });
+        this.#emitEvent({ id, type: 'edit', name, text });
       });
-    this.#report({ id, type: 'command', line });
+    this.#emitEvent({ id, type: 'command', line });
     const io = { stdin, stdout: writer('stdout'), stderr: writer('stderr'), signal: interrupt.signal, edit };
     const code = await this.#shell.run(line, io).catch((error: unknown) => {
       io.stderr(`${String(error)}\n`);
@@ -122,12 +122,12 @@ export class User {
     });
     this.#cancels.delete(id);
     this.#keyboards.delete(id);
-    this.#report({ id, type: 'exit', code });
+    this.#emitEvent({ id, type: 'exit', code });
   }
 
   #finishEdit(id: number, text: string | undefined): void {
     this.#edits.get(id)?.(text);
-    if (this.#edits.delete(id)) this.#report({ id, type: 'edited' });
+    if (this.#edits.delete(id)) this.#emitEvent({ id, type: 'edited' });
   }
 
   #openStream(id: number, { component, method, head }: OpenStream, reader: Replier | undefined): void {

@@ -47,7 +47,7 @@ export class DashboardServer {
     const playing = await this.#playing;
     await playing.player.inTurn(() => {
       playing.run.user.detach();
-      this.#report(playing);
+      this.#streamHistory(playing);
     });
     this.#setPhase(this.#phase.type === 'failed' ? this.#phase : { type: 'ready' });
   }
@@ -117,7 +117,7 @@ export class DashboardServer {
         ? { copy: await startRunWithTranscript(site, beginning.seed), notice: undefined }
         : await this.#replay(site, decodeMoment(beginning.moment), replayer);
     const { run } = copy;
-    this.#report(copy);
+    this.#streamHistory(copy);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
       changed: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
       ended: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
@@ -131,7 +131,7 @@ export class DashboardServer {
   }
 
   /** Sends all past inputs and terminal output to the dashboard, and subscribes it to future ones. */
-  #report({ run, transcript }: RunWithTranscript): void {
+  #streamHistory({ run, transcript }: RunWithTranscript): void {
     run.onInput = (mark) => this.#post({ type: 'input', mark });
     for (const mark of run.marks()) run.onInput(mark);
     this.#unfollowTranscript = transcript.follow((event) => this.#post({ type: 'shell', event }));

@@ -94,9 +94,9 @@ export async function superviseContainers(
   const interrupted = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );
-  const report = createSlowStartReporter();
+  const describeSlowStart = createSlowStartReporter();
   const slowStartTimer = world.timers.setInterval(async () => {
-    for (const line of report(await supervisor.status(), await describeOverload(world))) terminal.print(line);
+    for (const line of describeSlowStart(await supervisor.status(), await describeOverload(world))) terminal.print(line);
   }, reportIntervalMs);
   terminal.print('kubelab is starting; a dashboard link will follow');
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {

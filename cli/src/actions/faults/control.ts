@@ -59,7 +59,7 @@ export async function control(
   const knownCluster = await clusterOf(host, dataDirectory);
   const client = connectSupervisor(host.wireContext('kubelab'), knownCluster.cluster, knownCluster.tls);
   try {
-    const report =
+    const killReport =
       request.action === 'kill' && wait && names.length === 1
         ? await withWaitNotice(
             host,
@@ -72,7 +72,7 @@ export async function control(
       host,
       `the supervisor to ${request.action} ${subject}`,
       names.length === 1
-        ? client.control(report?.request ?? request)
+        ? client.control(killReport?.request ?? request)
         : controlEach(host, client, request, names),
     );
     const unchanged = affectedComponents.filter(({ before: previousState }) => isNoOp(request, previousState));
@@ -82,9 +82,9 @@ export async function control(
       host.terminal.print(adaptQuotedCommands(host, dataDirectory, noOpMessage(request.action, target)));
     if (changed.length === 0) return;
     const lines =
-      report === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', report.awaitReportLines());
+      killReport === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', killReport.awaitReportLines());
     for (const line of lines) host.terminal.progress(line);
-    if (request.action === 'kill' && wait && report === undefined)
+    if (request.action === 'kill' && wait && killReport === undefined)
       host.terminal.progress("'kubelab incidents last --follow' shows how the cluster responds");
     const undo = undoHint(request, changed);
     if (undo !== undefined) host.terminal.progress(undo);

@@ -62,7 +62,7 @@ const shrinkingShare = 0.15;
 
 /** Rejects with UsageError if the operator or the scenario fails without faults. */
 export function search(options: SearchOptions, tools: SearchTools): Promise<Report> {
-  return new Search(options, tools).report();
+  return new Search(options, tools).run();
 }
 
 class Search {
@@ -83,7 +83,7 @@ class Search {
     this.#baseline = new Baseline(options.stages, [], options.ignores);
   }
 
-  async report(): Promise<Report> {
+  async run(): Promise<Report> {
     const { signal } = this.#tools;
     await this.#explore().catch((error: unknown) => {
       if (error !== signal.reason) throw error;

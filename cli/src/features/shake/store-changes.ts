@@ -34,20 +34,20 @@ export async function followStore(
   signal: AbortSignal,
   { changed, onError }: { changed(change: StoreChange): void; onError(error: unknown): void },
 ): Promise<void> {
-  const report = (type: ChangeType, stored: KeyValue, revision: number) => {
+  const emitChange = (type: ChangeType, stored: KeyValue, revision: number) => {
     const [, , group = '', plural = ''] = decoder.decode(stored.key).split('/');
     const resource = resourceOf({ group: group === 'core' ? '' : group, resource: plural });
     const object: unknown = JSON.parse(decoder.decode(stored.value));
     if (isKubeObject(object)) changed({ type, resource, object, revision });
   };
   const { header, kvs } = await store.range(allObjects);
-  for (const kv of kvs) report('ADDED', kv, header.revision);
+  for (const kv of kvs) emitChange('ADDED', kv, header.revision);
   const watch = store.watch({ ...allObjects, startRevision: header.revision + 1, prevKv: true }, { signal });
   const follow = async () => {
     for await (const { events } of watch)
       for (const { type, kv, prevKv } of events) {
-        if (type === 'put') report(kv.version === 1 ? 'ADDED' : 'MODIFIED', kv, kv.modRevision);
-        else if (prevKv !== undefined) report('DELETED', prevKv, kv.modRevision);
+        if (type === 'put') emitChange(kv.version === 1 ? 'ADDED' : 'MODIFIED', kv, kv.modRevision);
+        else if (prevKv !== undefined) emitChange('DELETED', prevKv, kv.modRevision);
       }
   };
   follow().catch(onError);

@@ -57,18 +57,18 @@ export const nodeScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a', {
         metadata: { labels: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'arm64' } },
       });
-      const report = (status: string, ...types: string[]) =>
+      const setConditions = (status: string, ...types: string[]) =>
         session.patch(
           'nodes/a/status',
           { status: { conditions: types.map((type) => ({ type, status })) } },
           'strategic',
         );
-      await report('True', 'PIDPressure');
+      await setConditions('True', 'PIDPressure');
       await waitForTaintCount(session, 1);
       await session.kubectl('taint node a own:NoSchedule');
-      await report('True', 'MemoryPressure', 'DiskPressure', 'NetworkUnavailable');
+      await setConditions('True', 'MemoryPressure', 'DiskPressure', 'NetworkUnavailable');
       await session.snapshot('under pressure');
-      await report('False', 'PIDPressure', 'DiskPressure');
+      await setConditions('False', 'PIDPressure', 'DiskPressure');
       await session.snapshot('relieved');
     },
   },

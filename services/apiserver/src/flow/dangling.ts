@@ -13,7 +13,7 @@ export function flowSchemaStatusController(
   apiObjects: ApiObjects,
 ): CheckOnChange {
   const { world, storage } = dependencies;
-  const report = async (schema: FlowSchema, levels: ReadonlySet<string>) => {
+  const updateCondition = async (schema: FlowSchema, levels: ReadonlySet<string>) => {
     const allConditions = withDangling(schema, levels, world.clock.nowMs());
     if (deepEqual(allConditions, schema.status?.conditions)) return;
     const conditions = allConditions.filter(({ type }) => type === 'Dangling');
@@ -31,7 +31,7 @@ export function flowSchemaStatusController(
         .all()
         .map(({ object }) => object.metadata.name),
     );
-    for (const { object } of storage.cache(flowSchemaKind).all()) await report(object, levelNames);
+    for (const { object } of storage.cache(flowSchemaKind).all()) await updateCondition(object, levelNames);
   };
   return new CheckOnChange(dependencies, {
     name: 'flowschemas',

@@ -12,7 +12,7 @@ import {
   isMethod,
   notAllowed,
   readBody,
-  report,
+  recordMessage,
   unauthorized,
 } from './exchange.adapter.js';
 import { revealResponse } from './message-contents.js';
@@ -50,7 +50,7 @@ export async function replyTo(
   const { headers, repeated } = callHeaders(request.handlerHeaders);
   const requestHead = { method, path, query, headers, user };
   const { trace, parent } = deriveTraceContext(headers.traceparent, options, requestHead);
-  const onResponse = reportRequest(options, requestHead, trace);
+  const onResponse = recordRequest(options, requestHead, trace);
   if (user === undefined) {
     if (isMethod(method))
       await options.auditor?.unauthorized({ method, path, query, search, headers, trace, remoteHost });
@@ -80,7 +80,7 @@ export async function replyTo(
 let requestCount = 0;
 
 /** Records a request. The returned function records its response. */
-function reportRequest(
+function recordRequest(
   options: HttpsOptions,
   head: ApiRequestHead,
   trace: string,
@@ -89,13 +89,13 @@ function reportRequest(
   const requestId = requestCount;
   const kind = `${head.method} ${head.path}`;
   const bytes = Number(head.headers['content-length'] ?? 0);
-  report(options, { direction: 'receive', kind, trace, bytes, requestId }, () =>
+  recordMessage(options, { direction: 'receive', kind, trace, bytes, requestId }, () =>
     apiRequestContent(head, noBytes),
   );
   return (reply) => {
     if (reply.lost === true) return reply;
     const sentBytes = reply.body instanceof Uint8Array ? reply.body.byteLength : 0;
-    report(
+    recordMessage(
       options,
       { direction: 'send', kind: `${kind} ${reply.code}`, trace, bytes: sentBytes, answerTo: requestId },
       () => revealResponse(head.path, { contentType: reply.headers['content-type'], ...reply }),

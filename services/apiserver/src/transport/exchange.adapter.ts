@@ -226,7 +226,7 @@ export async function writeStreamedBody(
 ): Promise<void> {
   const write = ({ bytes, trace }: StreamChunk): boolean => {
     if (finite !== true)
-      report(
+      recordMessage(
         options,
         { direction: 'send', kind: 'watch event', trace, bytes: bytes.byteLength },
         () => served && watchContent(served.call.path, bytes),
@@ -271,7 +271,7 @@ function varyWithEncoding(vary: string | undefined): string {
 }
 
 /** Records a message from or to a client of HTTPS. */
-export function report(
+export function recordMessage(
   { name, messages }: HttpsOptions,
   message: Omit<MessageRecord, 'timeMs' | 'from' | 'to' | 'key'>,
   readContent: ReadContent,

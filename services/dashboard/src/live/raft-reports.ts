@@ -25,7 +25,7 @@ interface RaftReport {
 export class RaftReports {
   readonly #world: World;
   readonly #clients: ComponentClients;
-  readonly #report: (report: RaftReport) => void;
+  readonly #onReport: (report: RaftReport) => void;
   readonly #latest = new Map<string, Status>();
   readonly #sent = new Map<string, string>();
   /** A slow member gets no further requests until it has responded. */
@@ -35,7 +35,7 @@ export class RaftReports {
   constructor(world: World, clients: ComponentClients, report: (report: RaftReport) => void) {
     this.#world = world;
     this.#clients = clients;
-    this.#report = report;
+    this.#onReport = report;
   }
 
   /** Makes the next report include every member, for a newly connected browser. */
@@ -63,7 +63,7 @@ export class RaftReports {
       .filter(([name, status]) => this.#updateSent(name, JSON.stringify(status)))
       .map(([, status]) => status);
     const gone = disconnected.filter((name) => this.#updateSent(name, ''));
-    if (members.length + gone.length > 0) this.#report({ atMs: this.#world.clock.nowMs(), members, gone });
+    if (members.length + gone.length > 0) this.#onReport({ atMs: this.#world.clock.nowMs(), members, gone });
   }
 
   #updateSent(name: string, text: string): boolean {

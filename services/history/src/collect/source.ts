@@ -42,16 +42,16 @@ export function dialSources(
 
 function dialSource(context: WireContext, tls: TlsMaterial, name: string, address: Address) {
   const listeners = new Set<Listener>();
-  const report: Listener = (event, machine) => {
+  const notifyListeners: Listener = (event, machine) => {
     for (const listener of listeners) listener(event, machine);
   };
   const client = dialWire(context, {
     addresses: [address],
     tls,
     to: name,
-    opened: () => report('opened'),
-    onRefused: (machine?: string) => report('refused', machine),
-    lost: (_server, how) => report(how),
+    opened: () => notifyListeners('opened'),
+    onRefused: (machine?: string) => notifyListeners('refused', machine),
+    lost: (_server, how) => notifyListeners(how),
   });
   const removal = new AbortController();
   return {

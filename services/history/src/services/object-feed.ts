@@ -39,19 +39,19 @@ export class ObjectFeed {
   readonly #context: RecorderContext;
   readonly #client: Client;
   readonly #knownByKind: ReadonlyMap<KindInfo, Map<string, KnownObject>>;
-  readonly #report: (update: ObjectUpdate) => void;
+  readonly #onUpdate: (update: ObjectUpdate) => void;
   #timer: Timer | undefined;
 
   constructor(
     context: RecorderContext,
     client: Client,
     kinds: readonly KindInfo[],
-    report: (update: ObjectUpdate) => void,
+    onUpdate: (update: ObjectUpdate) => void,
   ) {
     this.#context = context;
     this.#client = client;
     this.#knownByKind = new Map(kinds.map((kind) => [kind, new Map()]));
-    this.#report = report;
+    this.#onUpdate = onUpdate;
   }
 
   /** Resolves when history-0 stops. */
@@ -85,7 +85,7 @@ export class ObjectFeed {
     const stub = { apiVersion: object.apiVersion, kind: object.kind, metadata: { name, namespace, labels } };
     knownObjects.delete(keyOf(object));
     if (!isDeleted && knownObjects.size < objectsMax) knownObjects.set(keyOf(object), { revision, timeMs, stub });
-    this.#report(update);
+    this.#onUpdate(update);
   }
 
   #listSoon(): void {

@@ -98,7 +98,7 @@ export class DataFolder {
       this.problem = undefined;
       return true;
     } catch (error) {
-      this.#report(error);
+      this.#recordWriteError(error);
       return false;
     }
   }
@@ -117,14 +117,14 @@ export class DataFolder {
   }
 
   async tidy(): Promise<void> {
-    for (const part of this.#parts.values()) await part.tidy().catch((error) => this.#report(error));
+    for (const part of this.#parts.values()) await part.tidy().catch((error) => this.#recordWriteError(error));
   }
 
   async close(): Promise<void> {
-    for (const part of this.#parts.values()) await part.close().catch((error) => this.#report(error));
+    for (const part of this.#parts.values()) await part.close().catch((error) => this.#recordWriteError(error));
   }
 
-  #report(error: unknown): void {
+  #recordWriteError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
     if (this.problem === undefined) this.#log.error({ error }, 'the history cannot be written');
     const nowMs = this.#world.clock.nowMs();

@@ -76,7 +76,7 @@ export class Binding {
       if (this.#loggedCode === 'EADDRINUSE') this.#recordTakeover();
     } catch (error) {
       if (this.#closed) return;
-      this.#report(error as NodeJS.ErrnoException);
+      this.#reportError(error as NodeJS.ErrnoException);
       this.#retry = world.timers.setTimeout(() => void this.#tryListen(), this.#nextWaitMs());
     } finally {
       this.#trying = false;
@@ -104,7 +104,7 @@ export class Binding {
    * Reports each reason once. An address in use is normal on the loopback network, where
    * one node serves a shared address.
    */
-  #report({ code = '', message }: NodeJS.ErrnoException): void {
+  #reportError({ code = '', message }: NodeJS.ErrnoException): void {
     const { log, address, service, denied } = this.#options;
     if (this.#loggedCode === code || code === 'EAGAIN') return;
     this.#loggedCode = code;

@@ -160,7 +160,7 @@ class UdpListener {
       world,
       flowsMax,
       choose: (client, refusedBackends, report) => this.#choose(client, refusedBackends, report),
-      report: (client) => this.#startReport(client),
+      createReport: (client) => this.#startReport(client),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       started: () => {
         const onFirstResponse = spans?.connection(this.#spec.service);

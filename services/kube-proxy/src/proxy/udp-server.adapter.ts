@@ -19,7 +19,7 @@ export interface UdpServerOptions {
    * datagrams.
    */
   readonly choose: (client: Client, refusedBackends: readonly Backend[], report?: FlowReport) => Backend | undefined;
-  readonly report?: (client: Client) => FlowReport;
+  readonly createReport?: (client: Client) => FlowReport;
   readonly openLink?: UdpFlowOptions['openLink'];
   /** Called when a flow starts. Returns a callback for the flow's first response. */
   readonly started?: () => (backend: Backend) => void;
@@ -83,7 +83,7 @@ export class UdpServer {
     if (this.#flows.size >= flowsMax && oldest !== undefined) this.#closeFlow(oldest);
     this.#sweep ??= world.timers.setInterval(() => this.#closeIdleFlows(), sweepMs);
     const onFirstResponse = started?.();
-    const report = this.#options.report?.(client);
+    const report = this.#options.createReport?.(client);
     return new UdpFlow({
       report,
       client,

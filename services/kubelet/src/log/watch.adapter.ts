@@ -12,11 +12,11 @@ export const watchOnce: WatchOnce = (folder, changed) => {
   if (process.platform !== 'linux') return undefined;
   try {
     const watcher = watch(folder, { persistent: false });
-    const report = () => {
+    const closeAndNotify = () => {
       watcher.close();
       changed();
     };
-    watcher.once('change', report).on('error', report);
+    watcher.once('change', closeAndNotify).on('error', closeAndNotify);
     return () => watcher.close();
   } catch (error) {
     if (error instanceof Error && 'code' in error) return undefined;

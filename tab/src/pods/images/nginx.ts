@@ -21,32 +21,32 @@ export const nginx: Program = (task, args) => {
   const options = new Options(args, 'v|V t T g= c= s=');
   const container = containerOf(task);
   const name = `nginx/${task.env.get('NGINX_VERSION')}`;
-  const report = (text: string) => printLines({ ...task, stdout: task.stderr }, [text]);
-  if (options.has('v')) return report(`nginx version: ${name}`);
+  const printToStderr = (text: string) => printLines({ ...task, stdout: task.stderr }, [text]);
+  if (options.has('v')) return printToStderr(`nginx version: ${name}`);
   const path = options.text('c') ?? mainConfigPath;
   const configPaths: string[] = [];
   readConfig(task, path, configPaths);
   const dump = configPaths.map((file) => `# configuration file ${file}:\n${readFile(task, file)}`);
   if (options.has('T')) printLines(task, dump);
   if (options.has('t') || options.has('T'))
-    return report(`nginx: configuration file ${path} test is successful`);
+    return printToStderr(`nginx: configuration file ${path} test is successful`);
   if (options.has('s')) {
     if (options.text('s') === 'reload') container.reload?.();
     else if (/^(quit|stop)$/.test(options.text('s') ?? '')) container.terminate();
     else throw new ProgramError('-s takes reload, quit or stop');
-    return report('signal process started');
+    return printToStderr('signal process started');
   }
   for (const directive of new Set(
     dump.join().match(/(?<=^[ \t]*)(rewrite|if|deny|auth_basic|fastcgi_pass|stream)\b/gm),
   ))
-    report(`the simulated nginx ignores "${directive}"`);
+    printToStderr(`the simulated nginx ignores "${directive}"`);
   const closers: (() => void)[] = [];
   const load = () => {
     const http = directivesNamed(readConfig(task, path, []), 'http').flatMap(({ block }) => block);
     for (const close of closers.splice(0)) close();
     for (const port of new Set(directivesNamed(http, 'server').flatMap(portsOf))) {
       closers.push(listen(task, port, { http: (request) => respond(task, { http, port, name }, request) }));
-      report(`${name} (simulated) listens on port ${port}`);
+      printToStderr(`${name} (simulated) listens on port ${port}`);
     }
   };
   load();

@@ -91,7 +91,7 @@ export class Interpreter implements RunningShell {
     try {
       return await this.#run(task, parseScript(script));
     } catch (error) {
-      return report(task, error);
+      return printError(task, error);
     }
   }
 
@@ -435,7 +435,7 @@ function exitCodeOfError(error: unknown): number {
 }
 
 /** Prints a ProgramError with the prefix `sh:`, and returns its exit code. Rethrows any other error. */
-function report(task: Task, error: unknown): number {
+function printError(task: Task, error: unknown): number {
   if (!(error instanceof ProgramError)) throw error;
   task.stderr(`sh: ${error.message}\n`);
   return error.exitCode;
@@ -444,5 +444,5 @@ function report(task: Task, error: unknown): number {
 /** Reports the failure of one command. An unsupported feature stops the whole script instead. */
 function reportFailure(task: Task, error: unknown): number {
   if (error instanceof UnsupportedError) throw error;
-  return report(task, error);
+  return printError(task, error);
 }

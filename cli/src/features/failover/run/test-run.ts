@@ -53,11 +53,11 @@ export class TestRun {
           this.#runIn({ ...this.#options, dataDirectory, api, engine, warn: (text) => this.#warn(text) }),
         ),
       );
-      return this.#report(this.#results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'failed');
+      return this.#buildReport(this.#results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'failed');
     } catch (error) {
-      if (signal.aborted) return this.#report('interrupted', 'the test was interrupted');
+      if (signal.aborted) return this.#buildReport('interrupted', 'the test was interrupted');
       if (!isSetupError(error)) throw error;
-      return this.#report('setup-failed', `the setup failed: ${redactText(error.message)}`);
+      return this.#buildReport('setup-failed', `the setup failed: ${redactText(error.message)}`);
     }
   }
 
@@ -131,7 +131,7 @@ export class TestRun {
     return name === 'steps' ? this.#options.command : `${this.#options.command} --only ${id}`;
   }
 
-  #report(verdict: TestReport['verdict'], error?: string): TestReport {
+  #buildReport(verdict: TestReport['verdict'], error?: string): TestReport {
     const { test, host } = this.#options;
     const nowMs = host.world.clock.nowMs();
     const skipped = test.cases.slice(this.#results.length).map(

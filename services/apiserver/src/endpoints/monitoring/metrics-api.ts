@@ -60,7 +60,7 @@ interface Usage {
 }
 
 /** The report of one kubelet; see the kubelet's stats/snapshot.ts. */
-interface Report {
+interface UsageReport {
   readonly timeMs: number;
   readonly windowMs: number;
   readonly nodes: ReadonlyMap<string, Usage>;
@@ -75,7 +75,7 @@ export class MetricsApi {
   readonly #tls: TlsMaterial;
   readonly #cache = new Map<
     string,
-    { readonly atMs: number; readonly report: Promise<Report | undefined> }
+    { readonly atMs: number; readonly report: Promise<UsageReport | undefined> }
   >();
 
   constructor(context: WireContext, tls: TlsMaterial) {
@@ -100,7 +100,7 @@ export class MetricsApi {
     const metricsKind = served?.kinds.find(({ resource }) => resource === info.resourceName);
     if (metricsKind === undefined || !metricsKind.verbs.includes(info.verb)) return undefined;
     const isPods = metricsKind.kind === 'PodMetrics';
-    const reports = await this.#reports(apiObjects);
+    const reports = await this.#collectReports(apiObjects);
     const allMetrics = isPods ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
     const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
     const apiVersion = `${group}/${info.version}`;
@@ -120,21 +120,21 @@ export class MetricsApi {
   }
 
   /** Reports of all kubelets that respond. Several nodes may share a kubelet, which is queried once. */
-  async #reports(apiObjects: ApiObjects): Promise<Report[]> {
+  async #collectReports(apiObjects: ApiObjects): Promise<UsageReport[]> {
     const byAddress = new Map<string, Node>();
     for (const { object } of apiObjects.storage.cache(nodeKind).all()) {
       const address = reportedAddress(object as Node);
       if (address !== undefined) byAddress.set(`${address.host}:${address.port}`, object as Node);
     }
     for (const key of this.#cache.keys()) if (!byAddress.has(key)) this.#cache.delete(key);
-    const reports: (Report | undefined)[] = [];
+    const reports: (UsageReport | undefined)[] = [];
     const pendingNodes = [...byAddress];
     for (let batch = pendingNodes.splice(0, requestsMax); batch.length > 0; batch = pendingNodes.splice(0, requestsMax))
       reports.push(...(await Promise.all(batch.map(([key, node]) => this.#query(key, node)))));
     return reports.filter((report) => report !== undefined);
   }
 
-  #query(key: string, node: Node): Promise<Report | undefined> {
+  #query(key: string, node: Node): Promise<UsageReport | undefined> {
     const nowMs = this.#context.world.clock.monotonicMs();
     const cached = this.#cache.get(key);
     if (cached !== undefined && nowMs - cached.atMs < cacheTtlMs) return cached.report;
@@ -143,7 +143,7 @@ export class MetricsApi {
     return report;
   }
 
-  async #fetchReport(node: Node): Promise<Report | undefined> {
+  async #fetchReport(node: Node): Promise<UsageReport | undefined> {
     const kubelet = await openKubelet(node, { context: this.#context, tls: this.#tls });
     try {
       return readReport(await kubelet.usage(requestMsMax));
@@ -156,7 +156,7 @@ export class MetricsApi {
   }
 }
 
-function nodeMetrics(apiObjects: ApiObjects, reports: readonly Report[]) {
+function nodeMetrics(apiObjects: ApiObjects, reports: readonly UsageReport[]) {
   return apiObjects.storage
     .cache(nodeKind)
     .all()
@@ -173,7 +173,7 @@ function nodeMetrics(apiObjects: ApiObjects, reports: readonly Report[]) {
 function podMetrics(
   apiObjects: ApiObjects,
   info: { readonly namespace: string },
-  reports: readonly Report[],
+  reports: readonly UsageReport[],
 ) {
   const reportsByPod = new Map(
     reports.flatMap((report) => [...report.pods.keys()].map((key) => [key, report] as const)),
@@ -200,7 +200,7 @@ function commonFields(
     readonly namespace?: string;
     readonly labels: Readonly<Record<string, string>>;
   },
-  { timeMs, windowMs }: Report,
+  { timeMs, windowMs }: UsageReport,
 ) {
   const measuredAt = timestamp(timeMs);
   return {
@@ -215,7 +215,7 @@ function quantities({ cpuNanoCores, memoryBytes }: Usage) {
 }
 
 /** Skips unknown parts, because a kubelet of another version may report different fields. */
-function readReport(value: unknown): Report | undefined {
+function readReport(value: unknown): UsageReport | undefined {
   if (!isObject(value) || typeof value.timeMs !== 'number' || typeof value.windowMs !== 'number')
     return undefined;
   const nodes = new Map<string, Usage>();

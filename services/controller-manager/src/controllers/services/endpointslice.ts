@@ -25,7 +25,7 @@ import {
 import { headlessLabel } from './marks.js';
 import { SliceWriter } from './slice-writer.js';
 import type { EndpointGroup } from './slices-plan.js';
-import { HintReports, isTopologyAware, topologyOf, withHints } from './topology-hints.js';
+import { HintEventRecorder, isTopologyAware, topologyOf, withHints } from './topology-hints.js';
 import { TriggerTimes } from './trigger-times.js';
 
 const endpointsMax = 100;
@@ -45,11 +45,11 @@ export const endpointSliceController: Controller = {
     const services = context.informer<Service>(serviceKind);
     const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: serviceKind });
     const times = new TriggerTimes();
-    const reports = new HintReports(context.events);
+    const hintEvents = new HintEventRecorder(context.events);
     services.handle({
       deleted: (service) => {
         times.forget(keyOf(service));
-        reports.forget(service);
+        hintEvents.forget(service);
       },
     });
     return async (key, callContext) => {
@@ -63,7 +63,7 @@ export const endpointSliceController: Controller = {
       if (!followsPods(service)) return undefined;
       const selected = selectedPods(context, service);
       const pods = withoutOrphanedPods(context, service, selected);
-      const groups = groupsOf(context, service, pods, reports);
+      const groups = groupsOf(context, service, pods, hintEvents);
       const labels = {
         ...service.metadata.labels,
         [headlessLabel]: service.spec?.clusterIP === 'None' ? '' : undefined,
@@ -136,7 +136,7 @@ function groupsOf(
   context: ControllerContext,
   service: Service,
   servicePods: readonly Pod[],
-  reports: HintReports,
+  hintEvents: HintEventRecorder,
 ): EndpointGroup[] {
   const nodes = isTopologyAware(service) ? context.informer<Node>(nodeKind).list() : [];
   return serviceFamilies(service).flatMap((addressType) => {
@@ -148,7 +148,7 @@ function groupsOf(
       pods.map((pod) => endpointOf(context, service, pod, addressType)),
     );
     const { endpoints, obstacle } = withHints(service, plain, nodes);
-    reports.update(service, addressType, obstacle);
+    hintEvents.update(service, addressType, obstacle);
     if (groups.length === 0) return [{ addressType, ports: [], endpoints: [] }];
     const remainingEndpoints = [...endpoints];
     return groups.map(({ ports, pods }) => ({ addressType, ports, endpoints: remainingEndpoints.splice(0, pods.length) }));

@@ -37,7 +37,7 @@ export const serviceCidrController: Controller = {
     context.informer(addressKind).handle({ deleted: enqueueAll });
     const isInUse = async (range: ServiceCIDR, callContext: CallContext) => {
       if (isNeeded(context, range)) {
-        await report(context, range, terminating, callContext);
+        await setReadyCondition(context, range, terminating, callContext);
         return true;
       }
       const leftMs =
@@ -49,7 +49,7 @@ export const serviceCidrController: Controller = {
     return async (name, callContext) => {
       await reconcileFinalizer(name, callContext);
       const range = ranges.get(name);
-      if (range !== undefined && isLive(range)) await report(context, range, ready, callContext);
+      if (range !== undefined && isLive(range)) await setReadyCondition(context, range, ready, callContext);
       return undefined;
     };
   },
@@ -74,7 +74,7 @@ function contains({ spec }: ServiceCIDR, text: string): boolean {
   return address !== undefined && cidrs.some((cidr) => containsIp(cidr, address));
 }
 
-async function report(
+async function setReadyCondition(
   { client, world }: ControllerContext,
   range: ServiceCIDR,
   state: typeof ready,

@@ -122,7 +122,7 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
 const enabled = 'Topology Aware Hints has been enabled';
 
 /** Writes an Event when topology-aware hints are enabled or disabled for a Service. */
-export class HintReports {
+export class HintEventRecorder {
   readonly #events: EventRecorder;
   /** By the Service's key and the type of addresses. */
   readonly #reported = new Map<string, string>();

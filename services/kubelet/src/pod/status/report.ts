@@ -18,7 +18,7 @@ import { matchesApiStatus } from './written-status.js';
  * The timeout for a static pod's status write. The write can block restarts of the pod, and the API itself
  * may be down until the pod restarts.
  */
-const staticPodReportMsMax = 3_000;
+const staticPodWriteTimeoutMs = 3_000;
 
 /**
  * A write that has waited this long is cancelled if the status changes. Otherwise, the outdated status would
@@ -129,7 +129,7 @@ export class StatusReporter {
     try {
       const target = { namespace, name, subresource: 'status' };
       const patch = { status: statusPatch(status) };
-      const limit = isStaticPod(pod) ? { deadlineMs: staticPodReportMsMax } : {};
+      const limit = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
       const timeMs = tracer?.nowMs();
       const updated = await client
         .for<Pod>(podKind)

@@ -77,10 +77,10 @@ export class SocketSampler {
 
   #schedule(delayMs: number): void {
     if (this.#isStopped) this.#table.close();
-    else this.#timer = this.#dependencies.timers.setTimeout(() => void this.#report(), delayMs);
+    else this.#timer = this.#dependencies.timers.setTimeout(() => void this.#recordSample(), delayMs);
   }
 
-  async #report(): Promise<void> {
+  async #recordSample(): Promise<void> {
     const { journal, log } = this.#dependencies.telemetry;
     const hadPods = this.#trackers.size > 0;
     try {

@@ -17,7 +17,7 @@ function areMostlySlow(symptoms: readonly Attempt[]): boolean {
 
 export function overloadedMachine(row: Row): Finding[] {
   const { symptoms, result } = row;
-  const report = row.overload ?? result.incidents.find(({ origin }) => origin === 'overload')?.title;
+  const overloadReport = row.overload ?? result.incidents.find(({ origin }) => origin === 'overload')?.title;
   // If the errors stop when a fault is healed, the fault caused them rather than overload.
   const followsFault = result.faults.some(
     (fault) =>
@@ -26,13 +26,13 @@ export function overloadedMachine(row: Row): Finding[] {
       (successRate(row, fault) ?? 0) < 0.6 &&
       (successRate(row, { fromMs: fault.toMs + healthyMs, toMs: result.toMs }) ?? 0) > 0.9,
   );
-  if (report === undefined || followsFault || !areMostlySlow(symptoms)) return [];
+  if (overloadReport === undefined || followsFault || !areMostlySlow(symptoms)) return [];
   return [
     {
       id: 'overload',
       certainty: 'likely',
       explains: symptoms,
-      evidence: `Most of these operations were only too slow, and kubelab reported: ${report}.`,
+      evidence: `Most of these operations were only too slow, and kubelab reported: ${overloadReport}.`,
       advice: 'Rerun the row on a machine with idle CPUs before you change the application.',
     },
   ];

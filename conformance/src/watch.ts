@@ -39,9 +39,9 @@ export class Watch {
         this.#nextIndex += 1;
         if (difference(event, pattern) === undefined) return event;
       } else if (Date.now() > endMs) {
-        const seen = this.events.slice(-5).map(({ type, object }) => `${type} ${object.metadata?.name}`);
+        const recentEvents = this.events.slice(-5).map(({ type, object }) => `${type} ${object.metadata?.name}`);
         throw new Error(
-          `the watch has no event like ${formatValue(pattern)}; last: ${seen.join(', ') || 'none'}`,
+          `the watch has no event like ${formatValue(pattern)}; last: ${recentEvents.join(', ') || 'none'}`,
         );
       } else await sleep(pollMs);
     }

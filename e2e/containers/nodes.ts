@@ -50,9 +50,9 @@ const isolation: ClusterTest = {
     });
     const script = 'grep -E "^(Seccomp|NoNewPrivs):" /proc/self/status; ls /';
     for (const pod of ['plain', 'shared-pids', 'own-users']) {
-      const seen = await cluster.kubectl('exec', pod, '--', 'sh', '-c', script);
-      t.match(seen, /NoNewPrivs:\s0\nSeccomp:\s2\n/, pod);
-      t.notMatch(seen, /^(pki|data|certs\.d)$/m, "the container sees none of its node's folders");
+      const output = await cluster.kubectl('exec', pod, '--', 'sh', '-c', script);
+      t.match(output, /NoNewPrivs:\s0\nSeccomp:\s2\n/, pod);
+      t.notMatch(output, /^(pki|data|certs\.d)$/m, "the container sees none of its node's folders");
     }
   },
 };

@@ -302,7 +302,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   const labelSelector = 'set=resumed';
   const listConfigMaps = () => core().listNamespacedConfigMap({ namespace, labelSelector });
   let lastVersion = (await listConfigMaps()).metadata?.resourceVersion ?? '';
-  const seen: string[] = [];
+  const seenNames: string[] = [];
   let stopped = false;
   let watchController: AbortController | undefined;
   let disconnects = 0;
@@ -310,7 +310,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
     const { items, metadata } = await listConfigMaps();
     const version = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
     const missed = items.filter((item) => version(item) > Number(lastVersion));
-    for (const item of missed.sort((a, b) => version(a) - version(b))) seen.push(item.metadata?.name ?? '');
+    for (const item of missed.sort((a, b) => version(a) - version(b))) seenNames.push(item.metadata?.name ?? '');
     lastVersion = metadata?.resourceVersion ?? '';
   };
   const follow = async () => {
@@ -319,7 +319,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
         { resourceVersion: lastVersion, allowWatchBookmarks: true, labelSelector },
         (phase, { metadata }) => {
           lastVersion = metadata?.resourceVersion ?? '';
-          if (phase !== 'BOOKMARK') seen.push(metadata?.name ?? '');
+          if (phase !== 'BOOKMARK') seenNames.push(metadata?.name ?? '');
         },
         (controller) => {
           watchController = controller;
@@ -334,7 +334,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   };
   const following = follow();
   await writeDuringKills('resumed', 30, killApiserverInRound);
-  await until('all events are seen', async () => seen.length >= 30, { timeoutMs: waitTimeoutMs }).finally(
+  await until('all events are seen', async () => seenNames.length >= 30, { timeoutMs: waitTimeoutMs }).finally(
     () => {
       stopped = true;
       watchController?.abort();
@@ -342,7 +342,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   );
   await following;
   const expectedNames = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
-  t.strictSame(seen, expectedNames, 'in order, without gap and without repetition');
+  t.strictSame(seenNames, expectedNames, 'in order, without gap and without repetition');
   t.ok(disconnects >= 2, 'the watch broke at least twice');
 });
 

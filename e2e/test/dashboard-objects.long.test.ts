@@ -278,12 +278,12 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   await cluster.kubelab('kill', 'dashboard-0');
   const countAtKill = await countLines();
   await until('lines appear after a reconnect', async () => (await countLines()) > countAtKill, waitOptions);
-  const seen = (await page.locator('.o-log-line').allTextContents()).map(
+  const shownLines = (await page.locator('.o-log-line').allTextContents()).map(
     (text) => /line \d+$/.exec(text)?.[0],
   );
-  const [firstLine = ''] = seen;
-  const expectedLines = seen.map((_, index) => `line ${Number(firstLine.slice(5)) + index}`);
-  t.strictSame(seen, expectedLines, 'no line is lost or repeated');
+  const [firstLine = ''] = shownLines;
+  const expectedLines = shownLines.map((_, index) => `line ${Number(firstLine.slice(5)) + index}`);
+  t.strictSame(shownLines, expectedLines, 'no line is lost or repeated');
 
   await page.getByRole('searchbox', { name: 'Find' }).fill('LINE ');
   t.match(await page.locator('mark').first().textContent(), /^line $/, 'the search ignores case');

@@ -76,9 +76,9 @@ t.test('requests without credentials, with a used link or from other origins are
 
 t.test('the session survives reloads, works in other tabs, and is not sent to other ports', async (t) => {
   const { page } = currentDashboard();
-  const seen: IncomingHttpHeaders[] = [];
+  const receivedHeaders: IncomingHttpHeaders[] = [];
   const otherServer = createServer((request, response) => {
-    seen.push(request.headers);
+    receivedHeaders.push(request.headers);
     response.setHeader('content-type', 'text/html');
     response.end('<title>other</title>');
   });
@@ -93,8 +93,8 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
   await tab.goto(`http://127.0.0.1:${port}/`);
   t.equal(await tab.title(), 'other');
   t.equal(await tab.evaluate('localStorage.length'), 0);
-  t.ok(seen.length > 0);
-  for (const headers of seen) t.strictSame([headers.cookie, headers.authorization], [undefined, undefined]);
+  t.ok(receivedHeaders.length > 0);
+  for (const headers of receivedHeaders) t.strictSame([headers.cookie, headers.authorization], [undefined, undefined]);
   await tab.goto(`${origin}/#/objects/pods`);
   await tab.waitForSelector('.nav-user');
   t.equal(await tab.textContent('.nav-user'), 'kubernetes-admin');

@@ -45,8 +45,8 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
   );
   t.match(await shell('kubectl get pod greedy'), 'OOMKilled');
   t.equal(await shell(fetchWeb), 'hello\n\n', 'the NodePort responds');
-  const seen = await shell('kubectl exec web -- cat /proc/self/cgroup /sys/fs/cgroup/{memory,cpu}.max');
-  t.equal(seen, `0::/\n${64 * 2 ** 20}\n50000 100000\n`, 'a pod reads its own limits');
+  const cgroupValues = await shell('kubectl exec web -- cat /proc/self/cgroup /sys/fs/cgroup/{memory,cpu}.max');
+  t.equal(cgroupValues, `0::/\n${64 * 2 ** 20}\n50000 100000\n`, 'a pod reads its own limits');
   await checkCpu(t, shell);
 }
 

@@ -8,15 +8,15 @@ const output = join(root, 'dist/types');
 
 rmSync(output, { recursive: true, force: true });
 const pendingFiles = ['index.d.ts'];
-const seen = new Set(pendingFiles);
+const seenFiles = new Set(pendingFiles);
 for (let file = pendingFiles.pop(); file !== undefined; file = pendingFiles.pop()) {
   const text = readFileSync(join(sourceFolder, file), 'utf8').replace(/^\/\/# sourceMappingURL=.*$/m, '');
   for (const [, imported] of text.matchAll(/^(?:import|export) .*from '([^']+)';$/gm)) {
     if (!imported.startsWith('.'))
       throw new Error(`the types of the library may name no other package: ${file} imports ${imported}`);
     const importedFile = join(dirname(file), imported.replace(/\.js$/, '.d.ts'));
-    if (!seen.has(importedFile)) pendingFiles.push(importedFile);
-    seen.add(importedFile);
+    if (!seenFiles.has(importedFile)) pendingFiles.push(importedFile);
+    seenFiles.add(importedFile);
   }
   mkdirSync(dirname(join(output, file)), { recursive: true });
   // Defines Symbol.asyncDispose, which the `lib` of the user's tsconfig.json may lack.

@@ -79,10 +79,10 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
   });
   const { kvs } = await store.range({ key: toBytes('k') });
   t.equal(Buffer.from(kvs[0]?.value ?? []).toString(), '2');
-  const seen: string[] = [];
+  const watchedValues: string[] = [];
   for await (const { events } of watch) {
-    seen.push(...events.map((event) => Buffer.from(event.kv.value).toString()));
-    if (seen.length >= 2) break;
+    watchedValues.push(...events.map((event) => Buffer.from(event.kv.value).toString()));
+    if (watchedValues.length >= 2) break;
   }
-  t.strictSame(seen.slice(0, 2), ['1', '2']);
+  t.strictSame(watchedValues.slice(0, 2), ['1', '2']);
 });

@@ -105,9 +105,9 @@ function makePod(name: string) {
 const denialChecks: readonly Behaviour[] = [
   check('webhooks refuse creation, change and deletion of custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
-    const seen: AdmissionRequest[] = [];
+    const seenRequests: AdmissionRequest[] = [];
     const answer = (request: AdmissionRequest): Verdict => {
-      seen.push(request);
+      seenRequests.push(request);
       return (request.object ?? request.oldObject)?.refuse === request.operation ? refuse() : {};
     };
     const operations = ['CREATE', 'UPDATE', 'DELETE'];
@@ -123,7 +123,7 @@ const denialChecks: readonly Behaviour[] = [
       lab.replace('labs', 'two', (current) => ({ ...current, refuse: 'UPDATE' })),
     );
     await lab.expectRejected(isErrorCode, denial, lab.remove('labs', 'two'));
-    expect(seen.at(-1), { operation: 'DELETE', oldObject: { metadata: { name: 'two' } } });
+    expect(seenRequests.at(-1), { operation: 'DELETE', oldObject: { metadata: { name: 'two' } } });
     await lab.patch('labs', 'two', { refuse: 'never' });
     await lab.remove('labs', 'two');
   }),

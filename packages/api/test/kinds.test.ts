@@ -123,15 +123,15 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     },
     status: { desiredReplicas: 1, conditions: [{ type: 'AbleToScale', status: 'True' }] },
   });
-  const seen = fromStored(v1, stored);
-  t.match(seen, {
+  const servedHpa = fromStored(v1, stored);
+  t.match(servedHpa, {
     apiVersion: 'autoscaling/v1',
     spec: { targetCPUUtilizationPercentage: 70, maxReplicas: 3 },
   });
-  t.strictSame(JSON.parse(seen.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [
+  t.strictSame(JSON.parse(servedHpa.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [
     { type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } },
   ]);
-  t.strictSame(toStored(v1, seen), stored);
+  t.strictSame(toStored(v1, servedHpa), stored);
   const minimalHpa = decodeWithDefaults(v1, {
     metadata: { name: 'x' },
     spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'D', name: 'd' }, maxReplicas: 3 },

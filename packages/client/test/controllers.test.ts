@@ -52,7 +52,7 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   const put = (name: string) => api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name } });
   const client = new Client(api);
   const base = { client, events: new EventRecorder({ client, component: 'test', ...host }), ...host };
-  const seen: string[] = [];
+  const observations: string[] = [];
   const controller: ControllerOf<ControllerRun> = {
     name: 'test',
     workers: 1,
@@ -60,10 +60,10 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
       const released = informer(podKind);
       t.equal(informer(podKind), released);
       release(podKind);
-      released.handle({ deleted: () => seen.push('released') });
-      informer(podKind).handle({ deleted: () => seen.push('deleted') });
+      released.handle({ deleted: () => observations.push('released') });
+      informer(podKind).handle({ deleted: () => observations.push('deleted') });
       queue.add('key');
-      return async () => void seen.push(`${informer(podKind).size} pods`);
+      return async () => void observations.push(`${informer(podKind).size} pods`);
     },
   };
   for (const name of 'ab') put(name);
@@ -76,5 +76,5 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   await host.finish(Promise.all([controllersDone, runControllers([controller], base, stopping.signal)]));
   api.remove('pods', 'b');
   await host.advanceTime(1);
-  t.strictSame([seen, host.logged], [['2 pods', 'deleted'], []]);
+  t.strictSame([observations, host.logged], [['2 pods', 'deleted'], []]);
 });

@@ -62,8 +62,8 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     const spec = { holderIdentity, leaseDurationSeconds: 15 };
     const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec };
     const { body } = await observed.observe({ method, path }, respond(encode(lease), code));
-    const seen: Lease = JSON.parse(Buffer.from(body).toString());
-    return [observed.role, holderNameOf(seen)];
+    const returnedLease: Lease = JSON.parse(Buffer.from(body).toString());
+    return [observed.role, holderNameOf(returnedLease)];
   };
   t.strictSame(await exchange('PUT', 'another', 'host_1'), ['serving', 'host_1']);
   t.strictSame(await exchange('GET', 'kube-scheduler', 'scheduler-0'), ['standby', 'scheduler-0']);

@@ -167,7 +167,7 @@ class Extensions {
   linkPath: string | undefined;
   sizeBytes: number | undefined;
   sparseMap: string | undefined;
-  readonly #seen = new Set<string>();
+  readonly #seenFlags = new Set<string>();
   readonly #sparseKeys: readonly string[];
 
   constructor(sparse: boolean) {
@@ -177,8 +177,8 @@ class Extensions {
   add(flag: string, header: Buffer, data: Buffer, sizeBytes: number): void {
     // A global header, which contains at most a comment. Container runtimes ignore it too.
     if (flag === 'g') return;
-    if (this.#seen.has(flag)) throw new TarError(`two extension headers of type ${flag} for one entry`);
-    this.#seen.add(flag);
+    if (this.#seenFlags.has(flag)) throw new TarError(`two extension headers of type ${flag} for one entry`);
+    this.#seenFlags.add(flag);
     this.raw.push(header, data);
     const content = data.subarray(0, sizeBytes);
     if (flag === 'x') this.#addPax(content);

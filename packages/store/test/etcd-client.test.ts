@@ -241,16 +241,16 @@ t.test('a progress notification arrives after all earlier events, even with a sl
   for (let n = 0; n < 10; n += 1) {
     await Promise.all(Array.from({ length: 50 }, (_, index) => put(`/p/${n}-${index}`, 'x'.repeat(1_000))));
     const targetRevision = (await put('/not/watched', String(n))).header.revision;
-    const seen = new Set<number>();
+    const seenRevisions = new Set<number>();
     watch.requestProgress();
     const progressTimer = setInterval(() => watch.requestProgress(), 20);
     for (;;) {
       const response = await nextResponse(responses);
-      for (const { kv } of response.events) seen.add(kv.modRevision);
+      for (const { kv } of response.events) seenRevisions.add(kv.modRevision);
       if (response.header.revision >= targetRevision) break;
     }
     clearInterval(progressTimer);
-    t.equal(seen.size, 50);
+    t.equal(seenRevisions.size, 50);
   }
   t.ok(header.revision > 0);
   watch.close();

@@ -105,14 +105,14 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
       slowestMs = Math.max(slowestMs, world.clock.monotonicMs() - sinceMs);
     }
   })();
-  const seen: string[] = [];
+  const watchedValues: string[] = [];
   const revisions: number[] = [started?.header.revision ?? 0];
   const reader = (async () => {
     for (;;) {
       const next = await responses.next();
       if (next.done === true) return;
       for (const { kv } of next.value.events) {
-        seen.push(toText(kv.value));
+        watchedValues.push(toText(kv.value));
         revisions.push(kv.modRevision);
       }
     }
@@ -129,12 +129,12 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
   }
   stop = true;
   await writer;
-  while (seen.length < written) await world.timers.sleep(20);
+  while (watchedValues.length < written) await world.timers.sleep(20);
   await world.timers.sleep(50);
   watch.close();
   await reader;
   t.strictSame(
-    seen,
+    watchedValues,
     Array.from({ length: written }, (_, index) => String(index)),
   );
   t.strictSame(

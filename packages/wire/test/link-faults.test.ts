@@ -82,11 +82,11 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
 t.test('on a lossy link, requests are late but in order; datagrams get lost', async (t) => {
   const hosts = new Hosts(7);
   const [a, b] = [hosts.host('a'), hosts.host('b')];
-  const seen: unknown[] = [];
+  const receivedHeads: unknown[] = [];
   let datagrams = 0;
   const flow: WireService['stream'] = {
     flow: async (stream) => {
-      for await (const { head } of stream) seen.push(head);
+      for await (const { head } of stream) receivedHeads.push(head);
     },
   };
   const datagram: WireService['datagram'] = {
@@ -106,7 +106,7 @@ t.test('on a lossy link, requests are late but in order; datagrams get lost', as
     }
     stream.end();
     for await (const _nothing of stream);
-    t.strictSame(seen, [...Array(40).keys()], 'no stream message is lost or reordered');
+    t.strictSame(receivedHeads, [...Array(40).keys()], 'no stream message is lost or reordered');
     t.ok(datagrams > 10 && datagrams < 40, `${datagrams} of 40 datagrams`);
   });
 });

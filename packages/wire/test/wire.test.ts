@@ -118,12 +118,12 @@ t.test('a request that cannot be encoded fails without affecting other queued re
 t.test('a datagram handler that throws is logged, and the next datagram arrives', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
-  const seen: unknown[] = [];
+  const receivedHeads: unknown[] = [];
   await hosts.run(async () => {
     const datagram = {
       note: ({ head }: Message) => {
         if (head === 'bad') throw new TypeError('bad');
-        seen.push(head);
+        receivedHeads.push(head);
       },
     };
     await hosts.serve(a, [echo, { datagram }]);
@@ -132,18 +132,18 @@ t.test('a datagram handler that throws is logged, and the next datagram arrives'
     client.datagram('note', message('bad'));
     client.datagram('note', message('good'));
     await b.world.timers.sleep(100);
-    t.strictSame(seen, ['good']);
+    t.strictSame(receivedHeads, ['good']);
   });
 });
 
 t.test('frames stay in order on a link with a changing delay', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
-  const seen: unknown[] = [];
+  const receivedHeads: unknown[] = [];
   await hosts.run(async () => {
     const stream: WireService['stream'] = {
       flow: async (incoming) => {
-        for await (const { head } of incoming) seen.push(head);
+        for await (const { head } of incoming) receivedHeads.push(head);
       },
     };
     await hosts.serve(a, [{ stream }]);
@@ -158,7 +158,7 @@ t.test('frames stay in order on a link with a changing delay', async (t) => {
     flow.end();
     for await (const _nothing of flow);
     t.strictSame(
-      seen,
+      receivedHeads,
       Array.from({ length: 50 }, (_, n) => n),
     );
   });
@@ -352,11 +352,11 @@ t.test('both sides report the same message with the same size, also for response
     const client = hosts.dial(b, ['a']);
     await client.request('echo', message({ some: 'head' }, new Uint8Array(100)));
     await t.rejects(client.request('fail', message(null)), { code: 'notFound' });
-    const seen = (host: typeof a) =>
+    const recordedMessages = (host: typeof a) =>
       host.telemetry.messages.recent().map(({ kind, bytes, from, to }) => ({ kind, bytes, from, to }));
-    t.strictSame(seen(a), seen(b));
+    t.strictSame(recordedMessages(a), recordedMessages(b));
     t.strictSame(
-      seen(b).map(({ kind }) => kind),
+      recordedMessages(b).map(({ kind }) => kind),
       ['echo', 'echo ok', 'fail', 'fail notFound'],
     );
   });

@@ -44,7 +44,7 @@ const failures = [...new Set(await Promise.all(dead))];
 // dead-0 has timed out before, so it gets a shorter timeout than a new name.
 const failsFirst = await Promise.race(['dead-new', 'dead-0'].map((name) => reach(name).then(() => name)));
 Object.assign(zone, { 'dead-0': 5, alive: 6 });
-const seen = {
+const results = {
   first: firstResult,
   failures,
   failsFirst,
@@ -54,4 +54,4 @@ const seen = {
   unknown: await reach('typo'),
   fetched: (await fetch('http://alive/')).status,
 };
-process.stdout.write(JSON.stringify(seen), () => process.exit(0));
+process.stdout.write(JSON.stringify(results), () => process.exit(0));

@@ -148,14 +148,14 @@ t.test('a simulated process echoes its input until the input is closed', async (
   const simulation = createSimulation({ seed: 1 });
   const { processes } = simulation.world('a');
   simulation.processes('a').define('cat', { exitCode: 4, echoes: true });
-  let seen: unknown;
+  let result: unknown;
   const talk = async () => {
     const child = await processes.interactive({ command: 'cat', args: [], env: {}, workingDirectory: '/' });
     await child.write(encoder.encode('hello'));
     child.endInput();
-    seen = [await readAll(child.stdout), await child.exited];
+    result = [await readAll(child.stdout), await child.exited];
   };
   void talk();
-  t.ok(await simulation.run({ untilMs: 1_000, until: () => seen !== undefined }));
-  t.strictSame(seen, ['hello', { exitCode: 4, signal: null }]);
+  t.ok(await simulation.run({ untilMs: 1_000, until: () => result !== undefined }));
+  t.strictSame(result, ['hello', { exitCode: 4, signal: null }]);
 });

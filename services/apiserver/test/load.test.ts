@@ -31,19 +31,19 @@ t.test('a slow watcher is disconnected with an error, and its buffered events ar
   const queue = new EventQueue();
   queue.overflow = () => queue.finish(Buffer.from('too slow'));
   for (let index = 0; index <= queueMax; index += 1) queue.push(Buffer.from('event'), undefined);
-  const seen: string[] = [];
-  for await (const { bytes } of queue.drain()) seen.push(Buffer.from(bytes).toString());
-  t.strictSame(seen, ['too slow']);
+  const receivedEvents: string[] = [];
+  for await (const { bytes } of queue.drain()) receivedEvents.push(Buffer.from(bytes).toString());
+  t.strictSame(receivedEvents, ['too slow']);
 });
 
 t.test('events bypass the queue only while its reader waits, so they keep their order', async (t) => {
   const queue = new EventQueue();
-  const seen: string[] = [];
+  const receivedEvents: string[] = [];
   const push = (text: string) => queue.push(Buffer.from(text), undefined);
-  queue.take = ({ bytes }) => `${bytes}` !== 'large' && seen.push(`taken ${bytes}`) > 0;
+  queue.take = ({ bytes }) => `${bytes}` !== 'large' && receivedEvents.push(`taken ${bytes}`) > 0;
   push('early');
   const reading = (async () => {
-    for await (const { bytes } of queue.drain()) seen.push(`read ${bytes}`);
+    for await (const { bytes } of queue.drain()) receivedEvents.push(`read ${bytes}`);
   })();
   await new Promise(setImmediate);
   for (const text of ['first', 'large', 'behind']) push(text);
@@ -51,7 +51,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   push('last');
   queue.finish(undefined);
   await reading;
-  t.strictSame(seen, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
+  t.strictSame(receivedEvents, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
 });
 
 t.test('concurrent reads share a revision request, unless it is already in flight', async (t) => {

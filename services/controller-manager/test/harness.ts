@@ -146,7 +146,7 @@ class FakeKubelet {
   readonly #pods: Informer<Pod>;
   readonly #nodes: Informer<Node>;
   readonly #script: (pod: Pod) => PodScript;
-  readonly #seen = new Set<string>();
+  readonly #scheduledActions = new Set<string>();
   #address = 1;
 
   constructor(
@@ -202,12 +202,12 @@ class FakeKubelet {
   }
 
   #once(actionKey: string, afterMs: number, run: () => Promise<unknown>): void {
-    if (this.#seen.has(actionKey)) return;
-    this.#seen.add(actionKey);
+    if (this.#scheduledActions.has(actionKey)) return;
+    this.#scheduledActions.add(actionKey);
     this.#cluster.world.timers.setTimeout(() => {
       run().catch((error: unknown) => {
         // The object was deleted or changed in the meantime. The action is retried on the pod's next change.
-        this.#seen.delete(actionKey);
+        this.#scheduledActions.delete(actionKey);
         if (!/not found|modified/.test(String(error)))
           this.#cluster.errors.push(`kubelet, ${actionKey}: ${String(error)}`);
       });

@@ -116,9 +116,9 @@ t.test('connections are distributed round robin', async (t) => {
   const port = await freePort();
   proxy.apply([listener(port, backends)]);
   await proxy.settled();
-  const seen: string[] = [];
-  for (let index = 0; index < 9; index += 1) seen.push(await backendNameAt(port));
-  t.strictSame(seen, ['a', 'b', 'c', 'a', 'b', 'c', 'a', 'b', 'c']);
+  const backendNames: string[] = [];
+  for (let index = 0; index < 9; index += 1) backendNames.push(await backendNameAt(port));
+  t.strictSame(backendNames, ['a', 'b', 'c', 'a', 'b', 'c', 'a', 'b', 'c']);
 });
 
 t.test('a client with session affinity stays with its backend', async (t) => {
@@ -146,8 +146,8 @@ t.test('connections skip a backend that refuses them, and are reset if all backe
   const port = await freePort();
   proxy.apply([listener(port, [dead, alive, { ...dead, port: 2 }])]);
   await proxy.settled();
-  const seen = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
-  t.strictSame(new Set(seen), new Set(['alive']));
+  const backendNames = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
+  t.strictSame(new Set(backendNames), new Set(['alive']));
   proxy.apply([listener(port, [dead])]);
   t.equal(await backendNameAt(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
 });

@@ -242,10 +242,10 @@ for (const [nodes, percentage, want] of [
 t.test('the next search starts where the last one ended', async (t) => {
   const nodes = Array.from({ length: 300 }, (_, index) => node(`n${index}`));
   const { decide } = cluster({ nodes });
-  const seen = new Set<string>();
+  const visitedNodes = new Set<string>();
   for (let round = 0; round < 3; round += 1) {
     const decision = decide(makePod(`p${round}`));
-    if (decision.kind === 'fits') for (const { name } of decision.feasible) seen.add(name);
+    if (decision.kind === 'fits') for (const { name } of decision.feasible) visitedNodes.add(name);
   }
-  t.equal(seen.size, 300, 'three searches of 144 nodes each cover all nodes');
+  t.equal(visitedNodes.size, 300, 'three searches of 144 nodes each cover all nodes');
 });

@@ -65,11 +65,11 @@ function mergePeriods(periods: readonly Period[], gapMs: number): Period[] {
 /** Compares the length of each outage as the client saw it and as history-0 reported it. */
 function* compareOutages(
   label: string,
-  seen: readonly Period[],
+  observedPeriods: readonly Period[],
   reported: readonly Period[],
 ): Iterable<string> {
-  for (const outage of mergePeriods([...seen, ...reported], 0)) {
-    const [seenMs = 0, reportedMs = 0] = [seen, reported].map((list) =>
+  for (const outage of mergePeriods([...observedPeriods, ...reported], 0)) {
+    const [seenMs = 0, reportedMs = 0] = [observedPeriods, reported].map((list) =>
       totalMs(list.filter((period) => overlaps(period, outage))),
     );
     if (!isNear(seenMs, reportedMs))
@@ -174,9 +174,9 @@ function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): I
       failingPeriods(truth, name),
       matching.flatMap(({ failing }) => failing.map(toPeriod)),
     );
-    const seen = truth.failures.filter(({ service }) => service === name).length;
+    const observedCount = truth.failures.filter(({ service }) => service === name).length;
     const reported = matching.reduce((sum, { failed }) => sum + failed, 0);
-    if (seen !== reported) yield `${seen} connections to ${name} failed, the stories tell ${reported}`;
+    if (observedCount !== reported) yield `${observedCount} connections to ${name} failed, the stories tell ${reported}`;
   }
 }
 

@@ -31,7 +31,7 @@ export class Watcher {
   /** The last version seen of each object, including deleted ones. */
   readonly #versions = new Map<string, number>();
   /** Number of changes seen. */
-  seen = 0;
+  eventCount = 0;
 
   constructor(dependencies: { world: World; client: Client }, fail: (violation: Violation) => void) {
     const { world, client } = dependencies;
@@ -51,7 +51,7 @@ export class Watcher {
   }
 
   #checkEvent(kind: KindInfo, object: KubeObject, eventType: 'changed' | 'deleted'): void {
-    this.seen += 1;
+    this.eventCount += 1;
     const { uid = '', name, resourceVersion } = object.metadata;
     const version = Number(resourceVersion);
     const lastVersion = this.#versions.get(uid) ?? 0;

@@ -63,7 +63,7 @@ export async function printLogs(
   const usesDefaultTail = follow && filter.sinceMs === undefined;
   const lineLimit = request.tail ?? (usesDefaultTail ? defaultFollowTail : Number.POSITIVE_INFINITY);
   const printer = new LogPrinter(terminal, request.output, world.clock.nowMs());
-  const seen = new SeenGaps();
+  const seenGaps = new SeenGaps();
   let position = '';
   let printed = 0;
   let laterGaps: Gap[] = [];
@@ -73,7 +73,7 @@ export async function printLogs(
     const beginsTail = printed === 0 && (older !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
-    const unprinted = [...laterGaps, ...seen.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
+    const unprinted = [...laterGaps, ...seenGaps.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
     laterGaps = unprinted.filter(({ timeMs }) => timeMs > toMs);
     await printer.print(
       withGaps(
@@ -93,7 +93,7 @@ export async function printLogs(
   if (!follow) return;
   const note = (text: string) => printer.note(text);
   for await (const { lines, gaps } of newPages(queryLogs, filter, position, { timers: world.timers, note }))
-    await printer.print(withGaps(lines, seen.add(gaps)));
+    await printer.print(withGaps(lines, seenGaps.add(gaps)));
 }
 
 /** Expands the prefix of a trace's id, as other commands print it, to the whole id. */

@@ -34,13 +34,13 @@ export function validateNodeSettings(
     if (problem !== undefined) throw createError('labels', `'${key}=${value}': ${problem}`);
     if (key === 'kubernetes.io/hostname') throw createError('labels', `${key} is always the node's name`);
   }
-  const seen = new Set<string>();
+  const seenTaints = new Set<string>();
   for (const text of taints) {
     const taint = parseTaint(text);
     if (typeof taint === 'string') throw createError('taints', taint);
-    if (seen.has(`${taint.key}:${taint.effect}`))
+    if (seenTaints.has(`${taint.key}:${taint.effect}`))
       throw createError('taints', `two taints have the key ${taint.key} and the effect ${taint.effect}`);
-    seen.add(`${taint.key}:${taint.effect}`);
+    seenTaints.add(`${taint.key}:${taint.effect}`);
   }
   const allLabels = zone === undefined ? labels : { ...labels, [zoneLabel]: zone };
   return {

@@ -93,7 +93,7 @@ class ScenarioRun {
   readonly #stopped = new AbortController();
   readonly #awaited = new Set<string>();
   readonly #pausesMs = new Map<number, number>();
-  #seen = { activity: 0, changes: 0 };
+  #lastCounts = { activity: 0, changes: 0 };
   #idleMs = 0;
   #unchangedMs = 0;
   #faultMs = 0;
@@ -193,7 +193,7 @@ class ScenarioRun {
     this.#recorder.begin(step, text);
     this.#exits = 0;
     this.#unchangedMs = 0;
-    this.#seen.changes = 0;
+    this.#lastCounts.changes = 0;
     await this.#injector?.beforeStage();
     while (!this.#hasEverConnected) await this.#tick();
     for (const next of steps) await this.#runStep(next);
@@ -354,17 +354,17 @@ class ScenarioRun {
     this.#releaseFault();
     await this.#supervise();
     const { activity, changeCount, step } = this.#recorder;
-    if (changeCount !== this.#seen.changes) {
+    if (changeCount !== this.#lastCounts.changes) {
       this.#pausesMs.set(step, Math.max(this.#pausesMs.get(step) ?? 0, this.#unchangedMs));
       this.#unchangedMs = 0;
     }
-    if (activity !== this.#seen.activity || this.#startingSinceMs !== undefined) this.#idleMs = 0;
+    if (activity !== this.#lastCounts.activity || this.#startingSinceMs !== undefined) this.#idleMs = 0;
     else {
       const elapsedMs = this.#operator.isBusy() ? busyTickMs : tickMs;
       this.#idleMs += elapsedMs;
       this.#unchangedMs += elapsedMs;
     }
-    this.#seen = { activity, changes: changeCount };
+    this.#lastCounts = { activity, changes: changeCount };
   }
 
   /** Heals a lasting fault once the operator has become idle, or has kept retrying for too long. */
@@ -372,7 +372,7 @@ class ScenarioRun {
     const injector = this.#injector;
     if (!injector?.isActive || injector.outlastsStage || this.#startingSinceMs !== undefined) return;
     const { quietMs, patienceMs } = this.#settings;
-    const idleMs = this.#recorder.activity === this.#seen.activity ? this.#idleMs : 0;
+    const idleMs = this.#recorder.activity === this.#lastCounts.activity ? this.#idleMs : 0;
     const requiredIdleMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
     if (this.#awaited.size === 0) this.#faultMs += this.#operator.isBusy() ? busyTickMs : tickMs;
     if (idleMs >= (this.#awaited.size === 0 ? requiredIdleMs : patienceMs) || this.#faultMs >= 2 * patienceMs)

@@ -152,18 +152,18 @@ async function isServed(
 export function isReady(object: KubeObject): boolean {
   const { kind, metadata, spec, status } = object;
   const specFields = isObject(spec) ? spec : {};
-  const seen = isObject(status) ? status : {};
+  const statusFields = isObject(status) ? status : {};
   const numberOr = (value: unknown, fallback: number) => (typeof value === 'number' ? value : fallback);
-  const observed = numberOr(seen.observedGeneration, 0) >= (metadata.generation ?? 0);
+  const observed = numberOr(statusFields.observedGeneration, 0) >= (metadata.generation ?? 0);
   switch (kind) {
     case 'Deployment':
     case 'StatefulSet':
     case 'DaemonSet':
       return rolloutStage(object) === 'complete';
     case 'ReplicaSet':
-      return observed && numberOr(seen.readyReplicas, 0) >= numberOr(specFields.replicas, 1);
+      return observed && numberOr(statusFields.readyReplicas, 0) >= numberOr(specFields.replicas, 1);
     case 'Pod': {
-      const conditions = Array.isArray(seen.conditions) ? seen.conditions : [];
+      const conditions = Array.isArray(statusFields.conditions) ? statusFields.conditions : [];
       return conditions.some(
         (condition) => isObject(condition) && condition.type === 'Ready' && condition.status === 'True',
       );

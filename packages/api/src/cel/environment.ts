@@ -161,10 +161,10 @@ const literalParsers: Readonly<Record<string, (text: string) => unknown>> = {
 
 function literalProblems(expr: Expr): Problem[] {
   const problems: Problem[] = [];
-  const seen = new Set<Expr>();
+  const visitedExprs = new Set<Expr>();
   const visit = (subexpr: Expr): void => {
-    if (seen.has(subexpr)) return;
-    seen.add(subexpr);
+    if (visitedExprs.has(subexpr)) return;
+    visitedExprs.add(subexpr);
     for (const child of childrenOf(subexpr)) visit(child);
     if (subexpr.node !== 'call' || !Object.hasOwn(literalParsers, subexpr.name)) return;
     const arg = subexpr.target === undefined ? subexpr.args.at(-1) : subexpr.args[0];

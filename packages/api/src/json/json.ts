@@ -101,7 +101,7 @@ export function isDeeperThan(value: unknown, levels: number): boolean {
 export function duplicateFields(text: string): string[] {
   const duplicatePaths: string[] = [];
   const scopes: {
-    readonly seen: Set<string> | undefined;
+    readonly seenKeys: Set<string> | undefined;
     readonly path: string;
     index: number;
     key: string;
@@ -113,15 +113,15 @@ export function duplicateFields(text: string): string[] {
     const childPath = () =>
       scope === undefined
         ? ''
-        : scope.seen === undefined
+        : scope.seenKeys === undefined
           ? `${scope.path}[${scope.index}]`
           : join(scope.path, scope.key);
     switch (text[at]) {
       case '{':
-        scopes.push({ seen: new Set(), path: childPath(), index: 0, key: '' });
+        scopes.push({ seenKeys: new Set(), path: childPath(), index: 0, key: '' });
         break;
       case '[':
-        scopes.push({ seen: undefined, path: childPath(), index: 0, key: '' });
+        scopes.push({ seenKeys: undefined, path: childPath(), index: 0, key: '' });
         break;
       case '}':
       case ']':
@@ -135,11 +135,11 @@ export function duplicateFields(text: string): string[] {
         const raw = string.exec(text)?.[0] ?? '""';
         at += raw.length - 1;
         colon.lastIndex = at + 1;
-        if (scope?.seen === undefined || !colon.test(text)) break;
+        if (scope?.seenKeys === undefined || !colon.test(text)) break;
         const key: unknown = JSON.parse(raw);
         scope.key = String(key);
-        if (scope.seen.has(scope.key)) duplicatePaths.push(join(scope.path, scope.key));
-        scope.seen.add(scope.key);
+        if (scope.seenKeys.has(scope.key)) duplicatePaths.push(join(scope.path, scope.key));
+        scope.seenKeys.add(scope.key);
         break;
       }
       default:

@@ -367,11 +367,11 @@ function repeatedIn(
     }
   }
   if (!Array.isArray(value) || type.is !== 'list' || field?.listType === undefined) return undefined;
-  const seen = new Set<string>();
+  const seenElements = new Set<string>();
   for (const item of value) {
     const element = elementOf(field, item);
-    if (seen.has(element)) return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
-    seen.add(element);
+    if (seenElements.has(element)) return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
+    seenElements.add(element);
     const duplicateMessage = repeatedIn(type.of, undefined, item, [...path, element]);
     if (duplicateMessage !== undefined) return duplicateMessage;
   }

@@ -124,7 +124,7 @@ function* selectableErrors(
     const when = path.includes('[') ? '`version.schema.openAPIV3Schema` is not' : 'validations.schema is';
     return yield fieldErrors.invalid(path, '', `may only be set when ${when} included`);
   }
-  const seen = new Set<string>();
+  const seenPaths = new Set<string>();
   for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
     const field = `${path}[${at}].jsonPath`;
     const invalid = (why: string) => fieldErrors.invalid(field, jsonPath, why);
@@ -137,9 +137,9 @@ function* selectableErrors(
         yield invalid(
           'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.',
         );
-      if (seen.has(jsonPath)) yield fieldErrors.duplicate(field, jsonPath);
-      seen.add(jsonPath);
+      if (seenPaths.has(jsonPath)) yield fieldErrors.duplicate(field, jsonPath);
+      seenPaths.add(jsonPath);
     }
   }
-  if (seen.size > selectableFieldsMax) yield fieldErrors.tooMany(path, seen.size, selectableFieldsMax);
+  if (seenPaths.size > selectableFieldsMax) yield fieldErrors.tooMany(path, seenPaths.size, selectableFieldsMax);
 }

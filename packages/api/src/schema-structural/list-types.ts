@@ -35,13 +35,13 @@ function duplicates(schema: Schema, list: readonly unknown[], path: string): Fie
         'must be an object for an array of list-type map',
       ),
     ];
-  const seen = new Map<string, number>();
+  const countsByKey = new Map<string, number>();
   return list.flatMap((item, at) => {
     const key = type === 'map' ? (isObject(item) ? listKeyOf(schema, item) : undefined) : item;
     if (key === undefined) return [];
     const keyText = equalityText(key);
-    const timesSeen = seen.get(keyText) ?? 0;
-    seen.set(keyText, timesSeen + 1);
+    const timesSeen = countsByKey.get(keyText) ?? 0;
+    countsByKey.set(keyText, timesSeen + 1);
     // Each duplicate is reported once, at its second occurrence.
     return timesSeen === 1 ? [fieldErrors.duplicate(`${path}[${at}]`, key)] : [];
   });

@@ -229,9 +229,9 @@ export class Cursor<T> {
     return values;
   }
 
-  /** Reports a duplicate if the key is already in `seen`. Adds the key to `seen`. */
-  unique(seen: Set<unknown>, key: unknown = this.value ?? ''): boolean {
-    if (!repeats(seen, key)) return true;
+  /** Reports a duplicate if the key is already in `seenKeys`. Adds the key to `seenKeys`. */
+  unique(seenKeys: Set<unknown>, key: unknown = this.value ?? ''): boolean {
+    if (!repeats(seenKeys, key)) return true;
     this.duplicate();
     return false;
   }
@@ -272,7 +272,7 @@ export class Cursor<T> {
   }
 }
 
-/** Adds the key to `seen`, and returns whether it was already there. */
-export function repeats<K>(seen: Set<K>, key: K): boolean {
-  return seen.size === seen.add(key).size;
+/** Adds the key to `seenKeys`, and returns whether it was already there. */
+export function repeats<K>(seenKeys: Set<K>, key: K): boolean {
+  return seenKeys.size === seenKeys.add(key).size;
 }

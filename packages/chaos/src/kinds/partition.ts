@@ -155,10 +155,10 @@ function parseGroup(text: string): string[] {
  * other members. `*` stands for the instances that no group names.
  */
 function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: Resolver): string[][] {
-  const seen = new Set<string>();
+  const assignedInstances = new Set<string>();
   const takeUnassigned = (memberNames: readonly string[]) => {
-    const members = [...new Set(memberNames)].filter((name) => !seen.has(name));
-    for (const name of members) seen.add(name);
+    const members = [...new Set(memberNames)].filter((name) => !assignedInstances.has(name));
+    for (const name of members) assignedInstances.add(name);
     return members;
   };
   const namedMembers = groups.map((group) => {

@@ -139,7 +139,7 @@ class Search<State, Operation> {
   #lowest = 0;
   #highest = -1;
   #remaining: number;
-  readonly #seen = new Set<string>();
+  readonly #visitedConfigurations = new Set<string>();
   readonly #frames: Frame<State>[] = [];
   #state: State;
   #best: { readonly placed: readonly number[]; readonly stuck: number } | undefined;
@@ -192,7 +192,7 @@ class Search<State, Operation> {
   run(): Order<State, Operation> {
     let cursor = this.#firstNode();
     while (this.#remaining > 0) {
-      if (this.#seen.size > this.#configurationsMax) return this.#result('undecided');
+      if (this.#visitedConfigurations.size > this.#configurationsMax) return this.#result('undecided');
       // The cursor has reached the return of an operation that is not placed yet, so this order fails.
       if (cursor > this.#entries.length) {
         this.#recordFailure(cursor - 1 - this.#entries.length);
@@ -235,11 +235,11 @@ class Search<State, Operation> {
     const frame = { entryIndex, state: this.#state, highest: this.#highest, forced };
     this.#lift(entryIndex);
     const configuration = `${this.#placedKey()}|${key}`;
-    if (this.#seen.has(configuration)) {
+    if (this.#visitedConfigurations.has(configuration)) {
       this.#unlift(frame);
       return forced ? 'dead' : 'no';
     }
-    this.#seen.add(configuration);
+    this.#visitedConfigurations.add(configuration);
     this.#frames.push(frame);
     this.#state = nextState;
     return 'yes';
@@ -340,7 +340,7 @@ class Search<State, Operation> {
     });
     return {
       verdict,
-      configurations: this.#seen.size,
+      configurations: this.#visitedConfigurations.size,
       placed,
       stuck:
         verdict === 'violation' && this.#best !== undefined ? this.#entries[this.#best.stuck] : undefined,

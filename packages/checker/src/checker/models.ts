@@ -184,7 +184,7 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
   isWrite: (operation) => operation.puts.length > 0 && operation.succeeded !== false,
   observes: (observer, operation) => {
     if (observer.group !== operation.group) return false;
-    const seen = (key: string, value: Value) =>
+    const wasObserved = (key: string, value: Value) =>
       [...observer.found, ...(observer.succeeded === false ? [] : observer.compare)].some(
         ([otherKey, found]) => otherKey === key && found === value,
       );
@@ -192,7 +192,7 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
       observer.succeeded === false && observer.found.length < observer.compare.length;
     return operation.puts.some(
       ([key, value]) =>
-        seen(key, value) || (failedWithoutReading && observer.compare.some(([otherKey]) => otherKey === key)),
+        wasObserved(key, value) || (failedWithoutReading && observer.compare.some(([otherKey]) => otherKey === key)),
     );
   },
   describe: (operation) => {

@@ -53,16 +53,16 @@ function describeEntry({ client, what, revision, calledAtMs, returnedAtMs }: Rev
  * reads).
  */
 export class MonotonicReads {
-  readonly #seen = new Map<string, number>();
+  readonly #lastRevisionByReader = new Map<string, number>();
 
   /**
    * `reader` identifies a client together with the member process that serves it, so a restarted member
    * counts as a new reader. Returns a description of the violation, or undefined.
    */
   check(reader: string, revision: number): string | undefined {
-    const lastRevision = this.#seen.get(reader) ?? 0;
+    const lastRevision = this.#lastRevisionByReader.get(reader) ?? 0;
     if (revision < lastRevision) return `${reader} read revision ${revision} after ${lastRevision}`;
-    this.#seen.set(reader, revision);
+    this.#lastRevisionByReader.set(reader, revision);
     return undefined;
   }
 }

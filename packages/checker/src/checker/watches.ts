@@ -114,11 +114,11 @@ function findMissingEvent(
   { options, events, complete }: WatchRecord,
   history: readonly { readonly event: WatchedEvent; readonly source: string }[],
 ): string | undefined {
-  const seen = new Set(events.map((event) => `${event.revision} ${event.key}`));
+  const deliveredIds = new Set(events.map((event) => `${event.revision} ${event.key}`));
   for (const { event, source } of history) {
     if (event.revision < options.startRevision || event.revision > complete || !options.matches(event.key))
       continue;
-    if (!seen.has(`${event.revision} ${event.key}`))
+    if (!deliveredIds.has(`${event.revision} ${event.key}`))
       return `${options.name} says it is complete up to ${complete} and has not seen ${describeEvent(event)}, which ${source} knows`;
   }
   return undefined;

@@ -229,7 +229,7 @@ class Client {
     if (outcome === 'refused') return;
     const succeeded = outcome === 'unknown' ? undefined : outcome.answer.succeeded;
     this.#recordWrites(outcome, puts);
-    const seen = succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.answer) : undefined;
+    const currentValues = succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.answer) : undefined;
     recorder.txns.push({
       client: name,
       operation: {
@@ -237,7 +237,7 @@ class Client {
         compare: valuesBefore,
         puts,
         succeeded,
-        found: seen === undefined ? [] : keys.map((key): [string, Value] => [key, seen.get(key)]),
+        found: currentValues === undefined ? [] : keys.map((key): [string, Value] => [key, currentValues.get(key)]),
       },
       calledAtMs,
       returnedAtMs: returnTimeMs(world, outcome),

@@ -90,7 +90,7 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
       { signal: disconnect.signal },
     );
     for await (const { events, header, fragment } of watch) {
-      const seen = events.map(
+      const watchedEvents = events.map(
         ({ type, kv }): WatchedEvent => ({
           type,
           key: decoder.decode(kv.key),
@@ -98,7 +98,7 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
           revision: kv.modRevision,
         }),
       );
-      record.response(fragment === true ? header.revision - 1 : header.revision, seen);
+      record.response(fragment === true ? header.revision - 1 : header.revision, watchedEvents);
     }
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;

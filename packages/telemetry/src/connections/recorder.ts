@@ -55,7 +55,7 @@ export class HopRecorder {
   readonly #options: HopRecorderOptions;
   readonly #skipped = new Map<string, number>();
   #currentSecond = 0;
-  #seen = 0;
+  #countThisSecond = 0;
   #failures = { second: 0, denied: 0, failed: 0 };
   #loadUntilSecond = 0;
 
@@ -70,20 +70,20 @@ export class HopRecorder {
    */
   start(service: string, nowMs: number, describe: () => Omit<HopStart, 'service'>): HopTrace | undefined {
     const second = Math.floor(nowMs / 1_000);
-    if (second !== this.#currentSecond) this.#seen = 0;
+    if (second !== this.#currentSecond) this.#countThisSecond = 0;
     this.#currentSecond = second;
-    this.#seen += 1;
-    if (this.#seen === load.connections) this.#loadUntilSecond = second + load.seconds;
+    this.#countThisSecond += 1;
+    if (this.#countThisSecond === load.connections) this.#loadUntilSecond = second + load.seconds;
     const unwatchedMax = second < this.#loadUntilSecond ? perSecondMax.underLoad : perSecondMax.unwatched;
-    const seen = this.#seen;
+    const sequence = this.#countThisSecond;
     const begin = (skipped: number): HopHeader => {
       this.#skipped.delete(service);
-      const id = hashOf(`${seen} ${second} ${this.#options.telemetry.instance}`);
+      const id = hashOf(`${sequence} ${second} ${this.#options.telemetry.instance}`);
       return { id, skipped, service, startMs: nowMs, ...describe() };
     };
     const skipped = this.#skipped.get(service) ?? 0;
     const hasWatcher = isWatched(this.#options);
-    if (seen <= (hasWatcher ? perSecondMax.watched : unwatchedMax))
+    if (sequence <= (hasWatcher ? perSecondMax.watched : unwatchedMax))
       return new HopTrace(this.#options, nowMs, () => begin(skipped));
     if (this.#skipped.size >= servicesMax) this.#skipped.clear();
     this.#skipped.set(service, skipped + 1);

@@ -22,7 +22,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   await ensurePki(world, directory, [subject]);
   await ensurePki(world, otherCaDirectory, [subject]);
   const readPem = (folder: string, file: string) => readFileSync(join(folder, file), 'utf8');
-  const seen: {
+  const receivedRequests: {
     readonly path: string | undefined;
     readonly host: string | undefined;
     readonly body: string;
@@ -35,7 +35,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
         body += piece;
       });
       request.on('end', () => {
-        seen.push({ path: request.url, host: request.headers.host, body });
+        receivedRequests.push({ path: request.url, host: request.headers.host, body });
         if (request.url === '/slow') return;
         response.writeHead(request.url === '/moved' ? 302 : 200, { location: '/' });
         response.end('{"a":1}');
@@ -63,7 +63,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   let opened = 0;
   server.on('connection', () => (opened += 1));
   t.match(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
-  t.strictSame(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
+  t.strictSame(receivedRequests, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
   for (const path of ['/a', '/b']) await callWebhook(target(path), '{}');
   t.equal(opened, 1, 'the connection is reused');
   await callWebhook(target('/', { endpointsVersion: '2' }), '{}');
@@ -76,7 +76,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   );
   await callWebhook(target('//check', { caPem: readPem(directory, 'hook.crt') }), '{}');
   t.equal(
-    seen.at(-1)?.path,
+    receivedRequests.at(-1)?.path,
     '/check',
     'a double slash is collapsed, and the server certificate works as the CA (envtest needs both)',
   );

@@ -74,7 +74,7 @@ t.test('the request handler never sees the bearer token', async (t) => {
   const tls = server.identities['apiserver-0'];
   if (tls === undefined) throw new Error('no certificate');
   const { messages, log, tracer } = silentTelemetry(server.world, 'apiserver', 'apiserver-9');
-  const seen: ApiCall[] = [];
+  const handledCalls: ApiCall[] = [];
   const https = await serveHttps({
     world: server.world,
     address: { host: '127.0.0.1', port: 0 },
@@ -86,7 +86,7 @@ t.test('the request handler never sees the bearer token', async (t) => {
     log,
     authenticate: async () => anonymous,
     handler: async (call) => {
-      seen.push(call);
+      handledCalls.push(call);
       return { code: 200, headers: {}, body: new Uint8Array(0) };
     },
   });
@@ -100,8 +100,8 @@ t.test('the request handler never sees the bearer token', async (t) => {
     },
   );
   t.equal(response.code, 200);
-  t.equal(seen[0]?.headers['x-other'], 'shown');
-  const { signal: _signal, ...sent } = seen[0] ?? {};
+  t.equal(handledCalls[0]?.headers['x-other'], 'shown');
+  const { signal: _signal, ...sent } = handledCalls[0] ?? {};
   t.notMatch(JSON.stringify(sent), /very-secret/);
 });
 

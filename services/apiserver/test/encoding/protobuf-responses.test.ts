@@ -314,12 +314,12 @@ t.test('a server responds in protobuf', async (t) => {
     await call('POST', configMaps, { body: body('w', { x: '1' }) });
     await call('PUT', `${configMaps}/w`, { body: body('w', { x: '2' }) });
     await call('DELETE', `${configMaps}/w`);
-    const seen: unknown[][] = [];
+    const receivedEvents: unknown[][] = [];
     for await (const { type: event, object } of frames(stream)) {
-      seen.push([event, object.kind, pick(object, 'data.x')]);
+      receivedEvents.push([event, object.kind, pick(object, 'data.x')]);
       if (event === 'DELETED') stop.abort();
     }
-    t.strictSame(seen, [
+    t.strictSame(receivedEvents, [
       ['ADDED', 'ConfigMap', '1'],
       ['MODIFIED', 'ConfigMap', '2'],
       ['DELETED', 'ConfigMap', '2'],

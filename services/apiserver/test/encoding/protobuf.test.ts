@@ -119,11 +119,11 @@ function objectTypeName(type: FieldType): string | undefined {
 }
 
 t.test('every protobuf message has the same fields as its JSON schema, recursively', async (t) => {
-  const seen = new Set<string>();
+  const visitedSchemas = new Set<string>();
   const wrong: string[] = [];
   const walk = (schema: string, key: string) => {
-    if (seen.has(schema)) return;
-    seen.add(schema);
+    if (visitedSchemas.has(schema)) return;
+    visitedSchemas.add(schema);
     const fields = fieldsOf(key);
     for (const [name, { type }] of objectType(schema)) {
       const protobufType = fields.get(name);
@@ -141,7 +141,7 @@ t.test('every protobuf message has the same fields as its JSON schema, recursive
     walk(kind.schema, `${group}/${kind.version}.${kind.kind}`);
   }
   t.strictSame(wrong, []);
-  t.ok(seen.size > 400, `${seen.size} types`);
+  t.ok(visitedSchemas.size > 400, `${visitedSchemas.size} types`);
 });
 
 t.test('the kinds that are not stored can be encoded too', async (t) => {

@@ -128,8 +128,8 @@ t.test('the API surface', async (t) => {
       body: { metadata: { name: 'e' }, involvedObject, message: 'm', reason: 'R' },
     });
     const eventsV1 = '/apis/events.k8s.io/v1/namespaces/default/events';
-    const seen = await call('GET', eventsV1, { query: { fieldSelector: 'regarding.name=p' } });
-    t.match(seen.at('items.0'), { note: 'm', regarding: involvedObject });
+    const eventList = await call('GET', eventsV1, { query: { fieldSelector: 'regarding.name=p' } });
+    t.match(eventList.at('items.0'), { note: 'm', regarding: involvedObject });
     t.equal((await call('GET', eventsV1, { query: { fieldSelector: 'involvedObject.name=p' } })).code, 400);
     t.equal((await call('GET', events, { query: { fieldSelector: 'regarding.name=p' } })).code, 400);
   });

@@ -118,11 +118,11 @@ t.test('an extension apiserver', async (t) => {
       [response.code, response.at('kind'), response.headers['x-flunder']],
       [201, 'Flunder', 'yes'],
     );
-    const seen = extension.seen.at(-1);
-    t.match(seen, { method: 'POST', url: `${flunders}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
-    t.equal(seen?.proxy, 'apiserver-0', 'the certificate is that of the published front proxy');
+    const proxiedRequest = extension.requests.at(-1);
+    t.match(proxiedRequest, { method: 'POST', url: `${flunders}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
+    t.equal(proxiedRequest?.proxy, 'apiserver-0', 'the certificate is that of the published front proxy');
     const header = (key: string) =>
-      seen?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
+      proxiedRequest?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
     t.strictSame(header('x-remote-user'), ['jané']);
     t.strictSame(header('x-remote-group'), ['system:masters', 'a,b']);
     t.strictSame(header('x-remote-extra-example.com%2fteam'), ['one', 'two']);
@@ -130,7 +130,7 @@ t.test('an extension apiserver', async (t) => {
   });
 
   t.test('unauthorized or ambiguous requests do not reach the extension server', async (t) => {
-    const requestsBefore = extension.seen.length;
+    const requestsBefore = extension.requests.length;
     const nobody = { name: 'nobody', groups: ['system:authenticated'] };
     t.equal((await call('GET', flunders, { user: nobody })).code, 403);
     const root = '/apis/wardle.example.com/v1alpha1/namespaces';
@@ -152,7 +152,7 @@ t.test('an extension apiserver', async (t) => {
       403,
       'a group with leading whitespace is rejected, because an HTTP header would lose the whitespace',
     );
-    t.equal(extension.seen.length, requestsBefore);
+    t.equal(extension.requests.length, requestsBefore);
   });
 
   t.test('a redirect is not passed to the client, which would follow it with its credentials', async (t) => {
@@ -194,8 +194,8 @@ t.test('an extension apiserver', async (t) => {
       setTimeout(() => sent.end('"Flunder"}'), 50);
     });
     t.equal(code, 201);
-    t.match(extension.seen.at(-1), { body: '{"kind":"Flunder"}' });
-    t.strictSame(extension.seen.at(-1)?.headers['x-remote-user'], ['kubernetes-admin']);
+    t.match(extension.requests.at(-1), { body: '{"kind":"Flunder"}' });
+    t.strictSame(extension.requests.at(-1)?.headers['x-remote-user'], ['kubernetes-admin']);
   });
 
   t.test('an upgraded connection is forwarded', async (t) => {

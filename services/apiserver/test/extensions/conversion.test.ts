@@ -190,19 +190,19 @@ t.test('watches deliver converted objects in order', async (t) => {
     headers: {},
     signal: stop.signal,
   });
-  const seen: string[] = [];
+  const receivedEvents: string[] = [];
   const finished = (async () => {
     for await (const { bytes } of stream)
       for (const line of Buffer.from(bytes).toString().split('\n').filter(Boolean)) {
         const event: unknown = JSON.parse(line);
-        seen.push(`${pick(event, 'type')} ${pick(event, 'object.spec.hostPort')}`);
+        receivedEvents.push(`${pick(event, 'type')} ${pick(event, 'object.spec.hostPort')}`);
       }
   })();
   for (const port of ['1', '2', '3'])
     await call('PATCH', `${v1}/a`, { body: { spec: { port } }, headers: merge });
   await call('DELETE', `${v1}/a`);
-  await eventually('all events', () => seen.length === 5);
-  t.strictSame(seen, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
+  await eventually('all events', () => receivedEvents.length === 5);
+  t.strictSame(receivedEvents, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
   stop.abort();
   await finished;
 });

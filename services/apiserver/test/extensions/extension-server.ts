@@ -10,7 +10,7 @@ import { ensurePki } from '@kubelab/pki';
 import type { World } from '@kubelab/world';
 import { WebSocketServer } from 'ws';
 
-export interface SeenRequest {
+export interface ReceivedRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingMessage['headersDistinct'];
@@ -23,7 +23,7 @@ export interface TestExtension {
   readonly port: number;
   /** The CA of the serving certificate, as base64 for an APIService's `spec.caBundle`. */
   readonly caBundle: string;
-  readonly seen: SeenRequest[];
+  readonly requests: ReceivedRequest[];
   /** How many responses to `/late` were closed. They start after 200 ms and never end by themselves. */
   lateClosed(): number;
   /** The HTTP status code for discovery requests. Other codes than 200 make the APIService unavailable. */
@@ -75,7 +75,7 @@ export async function startExtension(
   const hosts = ['wardle.default.svc'];
   await ensurePki(world, directory, [{ name: 'wardle', hosts, commonName: 'wardle', organizations: [] }]);
   const readPem = (file: string) => readFileSync(join(directory, file), 'utf8');
-  const seen: SeenRequest[] = [];
+  const requests: ReceivedRequest[] = [];
   const state = { discoveryCode: 200, lateClosed: 0 };
   const respond = async (request: IncomingMessage, response: ServerResponse) => {
     const pieces: Buffer[] = [];
@@ -83,7 +83,7 @@ export async function startExtension(
     const { socket, method = '', url = '', headersDistinct: headers } = request;
     const trusted = socket instanceof TLSSocket && socket.authorized;
     const proxy = trusted ? String(socket.getPeerCertificate().subject.CN) : undefined;
-    seen.push({ method, url, headers, body: Buffer.concat(pieces).toString(), proxy });
+    requests.push({ method, url, headers, body: Buffer.concat(pieces).toString(), proxy });
     const [path = ''] = url.split('?');
     const document = documents[path];
     const code = path === root ? state.discoveryCode : document === undefined ? 404 : 200;
@@ -119,7 +119,7 @@ export async function startExtension(
   return {
     port: typeof address === 'object' && address !== null ? address.port : 0,
     caBundle: Buffer.from(readPem('ca.crt')).toString('base64'),
-    seen,
+    requests,
     lateClosed: () => state.lateClosed,
     get discoveryCode() {
       return state.discoveryCode;

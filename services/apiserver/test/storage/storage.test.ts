@@ -91,12 +91,12 @@ t.test('unused kinds are preloaded, so that a first watch can start at an earlie
   t.ok(cache.loaded);
   cache.assertRetained(startRevision);
   await storage.fresh(configMapKind);
-  const seen: string[] = [];
+  const eventNames: string[] = [];
   cache.subscribe(startRevision, {
-    event: ({ current }) => seen.push(current?.object.metadata.name ?? ''),
+    event: ({ current }) => eventNames.push(current?.object.metadata.name ?? ''),
     gone: () => t.fail('the revision should still be cached'),
   });
-  t.strictSame(seen, ['a']);
+  t.strictSame(eventNames, ['a']);
 });
 
 t.test('all kinds share one watch of the store, and are loaded when they are first used', async (t) => {
@@ -131,14 +131,14 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
     cache.all().map(({ key }) => key.split('/').at(-1)),
     ['a', 'b'],
   );
-  const seen: number[] = [];
+  const eventRevisions: number[] = [];
   cache.subscribe(cache.revision, {
-    event: ({ revision }) => seen.push(revision),
+    event: ({ revision }) => eventRevisions.push(revision),
     gone: () => t.fail('the subscription should not expire'),
   });
   await store.put('ConfigMap', 'c');
-  await eventually('an event', () => seen.length > 0);
-  t.equal(seen.length, 1);
+  await eventually('an event', () => eventRevisions.length > 0);
+  t.equal(eventRevisions.length, 1);
 });
 
 t.test('a kind with many objects is read in pages of one revision', async (t) => {

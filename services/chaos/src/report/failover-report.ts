@@ -58,7 +58,7 @@ export function failoverReport(
     electionMs({ ...incident, steps: during }, raft.leaderAt(fromMs), isCutOff ? injectedMs : undefined);
   const leaderlessMs =
     (raft.leader === undefined ? undefined : exactMs) ?? raft.leaderlessMs(fromMs, toMs) ?? null;
-  const { text: seen, ...metrics } = judgedToMs === undefined ? unmeasured : clientMetrics(measured, span);
+  const { text: clientLines, ...metrics } = judgedToMs === undefined ? unmeasured : clientMetrics(measured, span);
   const leaderless = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
@@ -68,7 +68,7 @@ export function failoverReport(
       .filter(isSuccession)
       .slice(0, successionsMax)
       .map((step) => successionText(step, injectedMs)),
-    ...seen,
+    ...clientLines,
     ...(incident === undefined ? [] : [referenceText(incident)]),
   ];
   const incidentReference = incident === undefined ? {} : { incidentId: incident.id };

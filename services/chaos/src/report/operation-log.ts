@@ -117,11 +117,11 @@ export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOu
   const calledAt = new Map(
     revisions.filter(({ changed }) => changed).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
   );
-  const seen = new Set(
+  const watchedEvents = new Set(
     watches.flatMap(({ events }) => events.map(({ revision, key }) => `${revision} ${key}`)),
   );
   const completeTo = Math.max(0, ...watchesOfAllKeys.map(({ complete }) => complete));
-  const missingWrites = writes.filter(({ revision, key }) => !seen.has(`${revision} ${key}`));
+  const missingWrites = writes.filter(({ revision, key }) => !watchedEvents.has(`${revision} ${key}`));
   const momentsOf = (some: typeof missingWrites) => some.map(({ revision }) => calledAt.get(revision) ?? 0);
   return {
     lost: momentsOf(missingWrites.filter(({ revision }) => revision <= completeTo)),

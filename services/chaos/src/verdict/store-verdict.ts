@@ -216,9 +216,9 @@ export class StoreVerdict {
   #rotateWindow(): void {
     const previousWindow = this.#window;
     if (previousWindow === undefined || this.#stopping.signal.aborted || this.#closingCount >= closingMax) return;
-    const seen = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
+    const highestRevision = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
-    const startRevision = Math.max(seen, this.#latest?.revision ?? 0, 1);
+    const startRevision = Math.max(highestRevision, this.#latest?.revision ?? 0, 1);
     this.#window = this.#openWindow(previousWindow.number + 1, startRevision);
     this.#close(previousWindow);
   }

@@ -146,23 +146,23 @@ interface WatchRecorder {
 
 function watcher(): WatchRecorder {
   const events: StoreEvent[] = [];
-  const seen: WatchRecorder = {
+  const recorder: WatchRecorder = {
     events,
     canceled: '',
     notices: 0,
     sink: {
       deliver: (response) => {
         events.push(...response.events);
-        if (response.events.length === 0) seen.notices += 1;
+        if (response.events.length === 0) recorder.notices += 1;
         return true;
       },
       writable: async () => undefined,
       canceled: ({ compactRevision, message }) => {
-        seen.canceled = `${compactRevision} ${message}`;
+        recorder.canceled = `${compactRevision} ${message}`;
       },
     },
   };
-  return seen;
+  return recorder;
 }
 
 t.test('watches deliver past and new events, and are cancelled at a compacted revision', async (t) => {
@@ -201,11 +201,11 @@ t.test('watches move away from a partitioned member, and miss no events', async 
   await cluster.run(async () => {
     const cutOff = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     const majorityNames = memberNames.filter((name) => name !== cutOff);
-    const seen = new Map<string, string[]>();
+    const valuesByClient = new Map<string, string[]>();
     // Each client connects to a random member, so use enough clients to hit the partitioned member.
     for (const name of ['p', 'q', 'r', 's', 't', 'u', 'v', 'w']) {
       const values: string[] = [];
-      seen.set(name, values);
+      valuesByClient.set(name, values);
       const collectValues = async () => {
         for await (const { events } of cluster.client(name).watch({ key: bytes('k') }))
           values.push(...events.map(({ kv }) => text(kv.value)));
@@ -224,7 +224,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
     await cluster.wait(1_000);
     await cluster.of(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), caller());
     await cluster.wait(3_000);
-    for (const [name, values] of seen) t.strictSame(values, ['before', 'after'], name);
+    for (const [name, values] of valuesByClient) t.strictSame(values, ['before', 'after'], name);
   });
 });
 

@@ -22,9 +22,9 @@ const grantLease = async () => (await member.request(leaseMethods.grant, { ttl: 
  */
 async function waitForCandidates(name: string, count: number): Promise<void> {
   const key = bytes(`${name}/`);
-  for (let seen = 0; seen < 5; ) {
+  for (let matchingPolls = 0; matchingPolls < 5; ) {
     const { kvs } = await member.request(etcdServices.kvMethods.range, { key, rangeEnd: prefixEnd(key) });
-    if (kvs.length === count) seen += 1;
+    if (kvs.length === count) matchingPolls += 1;
   }
 }
 

@@ -162,7 +162,7 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
       for await (const _response of watch);
     })().catch((error: unknown) => (error instanceof StoreError ? error.code : error));
     await writeKey(cluster, 'kept');
-    const seen = (await writeKey(cluster, 'lost')).header.revision;
+    const lastSeenRevision = (await writeKey(cluster, 'lost')).header.revision;
     await cluster.wait(500);
     for (const name of memberNames) await folderOf(cluster, name).fence('x');
     for (const name of memberNames) cluster.crash(name);
@@ -173,8 +173,8 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
     const mistakes = {
       'the state is not that of the snapshot':
         kept === undefined || (await get(cluster.leader(), 'lost')) === 'yes',
-      'a revision repeats': nextRevision <= seen,
-      'the revision of a key goes back': (kept?.modRevision ?? 0) <= seen,
+      'a revision repeats': nextRevision <= lastSeenRevision,
+      'the revision of a key goes back': (kept?.modRevision ?? 0) <= lastSeenRevision,
       'the watcher keeps a key that is gone':
         (await Promise.race([watchError, cluster.wait(5_000)])) !== 'compacted',
     };

@@ -56,13 +56,13 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   const watch = store.watch({ ...lettersRange, startRevision: 2 });
   const big = 'x'.repeat(400 * 1024);
   for (let index = 1; index < 40; index += 1) await write(store, put('b', `${index} ${big}`));
-  const seen: number[] = [];
+  const receivedNumbers: number[] = [];
   for await (const { events } of watch) {
-    seen.push(...events.map(({ kv }) => Number.parseInt(textOf(kv.value), 10)));
-    if (seen.length >= 40) break;
+    receivedNumbers.push(...events.map(({ kv }) => Number.parseInt(textOf(kv.value), 10)));
+    if (receivedNumbers.length >= 40) break;
   }
   t.strictSame(
-    seen,
+    receivedNumbers,
     Array.from({ length: 40 }, (_, index) => index),
   );
 });

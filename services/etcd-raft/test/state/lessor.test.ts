@@ -80,18 +80,18 @@ t.test('leases expire in order, a limited number at a time, also after renewals'
   for (let id = 1n; id <= 1_200n; id += 1n) leases.grant(id, 2 + (Number(id) % 7), 0);
   for (let id = 1n; id <= 600n; id += 1n) leases.renew(id, 1_000);
   for (let again = 0; again < 50; again += 1) leases.renew(5n, 1_000);
-  const seen = new Set<bigint>();
+  const seenIds = new Set<bigint>();
   let lastExpiryMs = 0;
   for (let turn = 0; turn < 4; turn += 1) {
     const due = leases.takeExpired(100_000);
     t.ok(due.length <= leaseLimits.revokesMax);
     for (const id of due) {
-      t.notOk(seen.has(id));
+      t.notOk(seenIds.has(id));
       const atMs = (id <= 600n ? 1_000 : 0) + (2 + (Number(id) % 7)) * 1_000;
       t.ok(atMs >= lastExpiryMs);
       lastExpiryMs = atMs;
-      seen.add(id);
+      seenIds.add(id);
     }
   }
-  t.equal(seen.size, 1_200);
+  t.equal(seenIds.size, 1_200);
 });

@@ -105,16 +105,16 @@ export class ObjectFeed {
   async #list(): Promise<void> {
     for (const [kind, knownObjects] of this.#knownByKind) {
       const { items, resourceVersion } = await this.#client.for<KubeObject>(kind).list();
-      const seen = { timeMs: this.#context.telemetry.tracer.nowMs(), isListed: true };
+      const listFields = { timeMs: this.#context.telemetry.tracer.nowMs(), isListed: true };
       for (const object of items) {
         const revision = Number(object.metadata.resourceVersion);
         if (revision > (knownObjects.get(keyOf(object))?.revision ?? 0))
-          this.#note(knownObjects, revision, { object, isDeleted: false, ...seen });
+          this.#note(knownObjects, revision, { object, isDeleted: false, ...listFields });
       }
       const listed = new Set(items.map(keyOf));
       for (const [key, { revision, stub }] of knownObjects)
         if (!listed.has(key) && revision <= Number(resourceVersion))
-          this.#note(knownObjects, revision, { object: stub, isDeleted: true, ...seen });
+          this.#note(knownObjects, revision, { object: stub, isDeleted: true, ...listFields });
     }
   }
 }

@@ -3,20 +3,20 @@ import { PendingOperations } from '../../src/pod/starts.js';
 
 t.test('close() waits for in-flight operations; later operations never start or settle', async (t) => {
   const operations = new PendingOperations();
-  const seen: string[] = [];
+  const events: string[] = [];
   let finish = () => {};
   const slow = operations.run(async () => {
     await new Promise<void>((done) => {
       finish = done;
     });
-    seen.push('begun before');
+    events.push('begun before');
   });
   const fails = operations.run(() => Promise.reject(new Error('no such image')));
-  const closed = operations.close().then(() => seen.push('closed'));
-  const late = operations.run(async () => seen.push('begun after')).then(() => seen.push('answered'));
+  const closed = operations.close().then(() => events.push('closed'));
+  const late = operations.run(async () => events.push('begun after')).then(() => events.push('answered'));
   await t.rejects(fails, /no such image/);
   finish();
   await Promise.all([slow, closed]);
   await Promise.race([late, new Promise((done) => setImmediate(done))]);
-  t.strictSame(seen, ['begun before', 'closed']);
+  t.strictSame(events, ['begun before', 'closed']);
 });

@@ -32,8 +32,8 @@ t.test('connections to pods and Services use the pod IP as their source address'
     env: { POD_IP: '127.64.9.2', KUBERNETES_SERVICE_HOST: '127.96.0.1' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const seen = (await text(child.stdout)).trim().split('\n').sort();
-  t.strictSame(seen, [
+  const outputLines = (await text(child.stdout)).trim().split('\n').sort();
+  t.strictSame(outputLines, [
     '127.0.0.1 127.0.0.1',
     '127.64.9.3 127.64.9.2',
     '127.96.9.8 127.9.9.9',
@@ -56,6 +56,6 @@ t.test('servers that listen on all addresses are bound to the pod IP', async (t)
     env: { POD_IP: '127.64.9.2' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const seen = (await text(child.stdout)).trim().split('\n').sort();
-  t.strictSame(seen, ['0 127.64.9.2', '1 127.64.9.2', '2 127.64.9.2', '3 127.0.0.1']);
+  const outputLines = (await text(child.stdout)).trim().split('\n').sort();
+  t.strictSame(outputLines, ['0 127.64.9.2', '1 127.64.9.2', '2 127.64.9.2', '3 127.0.0.1']);
 });

@@ -158,20 +158,20 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
   // For an unplanned failure, `explains` holds only the final errors. The text reports all errors that the
   // client saw.
   const isLasting = fault !== undefined && isFailure(fault) && explains.length > row.symptoms.length / 2;
-  const seen = isLasting
+  const reportedErrors = isLasting
     ? attempts.filter((item) => item.toMs >= row.startMs && item.result !== 'ok' && item.result !== 'stall')
     : errors;
   const counts = new Map<string, number>();
-  for (const { message } of seen) counts.set(message, (counts.get(message) ?? 0) + 1);
+  for (const { message } of reportedErrors) counts.set(message, (counts.get(message) ?? 0) + 1);
   const messages = [...counts]
     .filter(([message]) => message !== '')
     .sort(([, a], [, b]) => b - a)
     .slice(0, 2)
     .map(([message, count]) => (counts.size === 1 ? shorten(message) : `${count} x ${shorten(message)}`));
-  const lastMs = (seen.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
+  const lastMs = (reportedErrors.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
   const lastErrorText =
     isLasting && lastMs > 0 ? `, the last one ${humanDuration(lastMs)} after the fault began` : '';
-  return `${counted(seen.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
+  return `${counted(reportedErrors.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
 }
 
 function sentence(text: string): string {

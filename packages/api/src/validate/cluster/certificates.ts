@@ -15,9 +15,9 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
     const spec = request.at('spec');
     if (pemBlocks(spec.at('request').text)[0]?.type !== 'CERTIFICATE REQUEST')
       spec.at('request').invalid('PEM block type must be CERTIFICATE REQUEST');
-    const [usages, seen] = [spec.need('usages')?.items() ?? [], new Set()];
+    const [usages, seenUsages] = [spec.need('usages')?.items() ?? [], new Set()];
     for (const usage of usages) usage.oneOf();
-    for (const usage of usages) usage.unique(seen);
+    for (const usage of usages) usage.unique(seenUsages);
     if (spec.fields.signerName === 'kubernetes.io/legacy-unknown')
       spec.at('signerName').invalid('the legacy signerName is not allowed via this API version');
     spec.need('signerName')?.check(checkSigner);
@@ -76,14 +76,14 @@ export function checkSigner(signer: Cursor<string>): void {
 }
 
 function checkDecisions(request: Cursor<CertificateSigningRequest>, old: CertificateSigningRequest): void {
-  const [conditions, seen] = [request.at('status').at('conditions'), new Set()];
+  const [conditions, seenTypes] = [request.at('status').at('conditions'), new Set()];
   for (const condition of conditions.items()) {
     const type = condition.at('type');
     condition.need('type');
     condition.need('status')?.oneOf(finalTypes.includes(type.text) ? ['True'] : conditionStatuses);
-    if (decisions.includes(type.text) && decisions.some((other) => other !== type.text && seen.has(other)))
+    if (decisions.includes(type.text) && decisions.some((other) => other !== type.text && seenTypes.has(other)))
       type.invalid('Approved and Denied conditions are mutually exclusive');
-    type.unique(seen);
+    type.unique(seenTypes);
   }
   for (const type of finalTypes)
     if (conditionsOfType(request.value, type).length < conditionsOfType(old, type).length)

@@ -46,10 +46,10 @@ export const runtimeClassValidator: Validator<RuntimeClass> = {
     runtime.at('handler').format(dnsLabel);
     checkOverhead(runtime.at('overhead').at('podFixed').reportedAt('overhead'));
     checkLabels(runtime.at('scheduling').at('nodeSelector'));
-    const [tolerations, seen] = [runtime.at('scheduling').at('tolerations'), new Set()];
+    const [tolerations, seenTolerations] = [runtime.at('scheduling').at('tolerations'), new Set()];
     tolerations.reportedAt(tolerations, '.tolerations').items().forEach(checkToleration);
     for (const toleration of tolerations.items())
-      toleration.unique(seen, equalityText({ ...toleration.value, tolerationSeconds: undefined }));
+      toleration.unique(seenTolerations, equalityText({ ...toleration.value, tolerationSeconds: undefined }));
     if (old !== undefined) runtime.at('handler').immutable(old.handler);
   },
 };

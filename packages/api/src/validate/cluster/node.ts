@@ -26,9 +26,9 @@ export const nodeValidator: Validator<Node> = {
   },
   status(node) {
     checkNodeResources(node.at('status'));
-    const seen = new Set();
+    const seenAddresses = new Set();
     for (const address of node.at('status').each('addresses'))
-      address.unique(seen, `${address.fields.type} ${address.fields.address}`);
+      address.unique(seenAddresses, `${address.fields.type} ${address.fields.address}`);
   },
 };
 
@@ -38,12 +38,12 @@ function podCidrsOf({ podCIDR = '', podCIDRs = [] }: NodeSpec = {}): string[] {
 }
 
 function checkTaints(taints: Cursor<Taint[]>): void {
-  const seen = new Set<string>();
+  const seenTaints = new Set<string>();
   for (const taint of taints.items()) {
     taint.at('key').format(qualifiedName);
     taint.at('value').format(taintValue);
     taint.need('effect')?.oneOf(taintEffects);
-    if (repeats(seen, `${taint.fields.key}:${taint.fields.effect}`))
+    if (repeats(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
       taint.duplicate(taint.printedValue, 'taints must be unique by key and effect pair');
   }
 }

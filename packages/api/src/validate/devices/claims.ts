@@ -154,7 +154,7 @@ function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: Re
 
 function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
   const idOf = ({ driver, pool, device }: Partial<DeviceName>) => `${driver} ${pool} ${device}`;
-  const [allocated, seen] = [
+  const [allocated, seenIds] = [
     new Set(status.fields.allocation?.devices?.results?.map(idOf)),
     new Set<string>(),
   ];
@@ -174,6 +174,6 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
       max: 16,
       key: (address) => address,
     });
-    if (repeats(seen, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
+    if (repeats(seenIds, idOf(device.fields))) device.reportedAt(device, '.deviceID').duplicate(printedDeviceId);
   }
 }

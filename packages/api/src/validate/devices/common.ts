@@ -30,11 +30,11 @@ export function checkList<T>(
   check: (item: Cursor<T>) => void,
   { max = deviceListMax, key }: ListRules<T> = {},
 ): void {
-  const [items, seen] = [list.items(), new Set()];
+  const [items, seenKeys] = [list.items(), new Set()];
   for (const item of items) check(item);
   // A list with too many items is reported as "Too long", not as "Too many".
   list.maxBytes(max, list.length);
-  if (key !== undefined) for (const item of items) key(item).unique(seen);
+  if (key !== undefined) for (const item of items) key(item).unique(seenKeys);
 }
 
 /** CEL expressions are not compiled here. The apiserver does that after the object has passed validation. */

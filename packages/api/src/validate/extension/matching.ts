@@ -25,17 +25,17 @@ export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
 }
 
 function checkRuleResources(resources: Cursor<string[]>): void {
-  const seen = new Set<string>();
+  const seenResources = new Set<string>();
   for (const item of resources.items()) {
     const [resource, subresource] = item.text.split('/');
     if (item.text === '') item.required();
     for (const wider of subresource === undefined ? [] : [`${resource}/*`, `*/${subresource}`])
-      if (seen.has(wider)) item.invalid(`if '${wider}' is present, must not specify ${item.text}`);
-    seen.add(item.text);
+      if (seenResources.has(wider)) item.invalid(`if '${wider}' is present, must not specify ${item.text}`);
+    seenResources.add(item.text);
   }
-  if (seen.has('*/*') && resources.length > 1)
+  if (seenResources.has('*/*') && resources.length > 1)
     resources.invalid("if '*/*' is present, must not specify other resources");
-  if (seen.has('*') && resources.value?.filter((name) => /^[^/]+$/.test(name)).at(-1) !== '*')
+  if (seenResources.has('*') && resources.value?.filter((name) => /^[^/]+$/.test(name)).at(-1) !== '*')
     resources.invalid("if '*' is present, must not specify other resources without subresources");
 }
 

@@ -128,14 +128,14 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
     const actions = binding
       .at('spec')
       .need('validationActions', 'at least one validation action is required');
-    const seen = new Set();
+    const seenActions = new Set();
     for (const action of actions?.items() ?? []) {
       action.oneOf();
-      action.unique(seen);
+      action.unique(seenActions);
     }
     const why =
       'repeating the same validation failure information in the API response and headers serves no purpose';
-    if (seen.has('Deny') && seen.has('Warn'))
+    if (seenActions.has('Deny') && seenActions.has('Warn'))
       actions?.invalid(`must not contain both Deny and Warn (${why})`);
   },
 };

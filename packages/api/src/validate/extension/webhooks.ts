@@ -41,9 +41,9 @@ function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
 }
 
 function checkReviewVersions(versions: Cursor<string[]>): void {
-  const seen = new Set<string>();
+  const seenVersions = new Set<string>();
   for (const version of versions.items())
-    if (repeats(seen, version.text)) version.invalid('duplicate version');
+    if (repeats(seenVersions, version.text)) version.invalid('duplicate version');
     else version.format(dns1035Label);
-  if (!seen.has('v1') && !seen.has('v1beta1')) versions.invalid('must include at least one of v1, v1beta1');
+  if (!seenVersions.has('v1') && !seenVersions.has('v1beta1')) versions.invalid('must include at least one of v1, v1beta1');
 }

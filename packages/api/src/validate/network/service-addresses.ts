@@ -33,13 +33,13 @@ export function serviceFamilyErrors(spec: ServiceSpec): FieldError[] {
 export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   const { clusterIP = '', ipFamilies = [] } = spec.fields;
   const addresses = clusterAddresses(spec.fields);
-  const [clusterIps, seen] = [spec.at('clusterIPs').holding(addresses), new Set()];
+  const [clusterIps, seenFamilies] = [spec.at('clusterIPs').holding(addresses), new Set()];
   if (clusterIP === '' && addresses.length > 0)
     clusterIps.invalid('must be empty when `clusterIP` is not specified');
   else if (clusterIP !== '' && addresses[0] !== clusterIP) clusterIps.invalid('first value must match `clusterIP`');
   for (const family of spec.each('ipFamilies')) {
     family.oneOf(['IPv4', 'IPv6']);
-    family.unique(seen);
+    family.unique(seenFamilies);
   }
   spec.ifSet('ipFamilyPolicy')?.oneOf(['PreferDualStack', 'RequireDualStack', 'SingleStack']);
   const isHeadless = addresses[0] === 'None';

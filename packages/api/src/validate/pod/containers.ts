@@ -122,11 +122,11 @@ function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
 }
 
 function checkHostPorts(containers: readonly Cursor<Container>[]): void {
-  const seen = new Set();
+  const seenHostPorts = new Set();
   for (const container of containers)
     for (const port of container.each('ports')) {
       const { hostPort, hostIP = '', protocol } = port.fields;
-      port.ifSet('hostPort')?.holding(`${protocol}/${hostIP}/${hostPort}`).unique(seen);
+      port.ifSet('hostPort')?.holding(`${protocol}/${hostIP}/${hostPort}`).unique(seenHostPorts);
     }
 }
 
@@ -154,9 +154,9 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
 }
 
 function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }: PodContext): void {
-  const seen = new Set();
+  const seenResources = new Set();
   for (const policy of policies.items()) {
-    policy.at('resourceName').reportedAt(policy).unique(seen);
+    policy.at('resourceName').reportedAt(policy).unique(seenResources);
     const resource = policy.at('resourceName').reportedAt(policies);
     const restart = policy.at('restartPolicy').reportedAt(policies);
     if (resource.text === '') resource.required();

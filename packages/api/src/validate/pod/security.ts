@@ -37,11 +37,11 @@ export function checkPodSecurity(spec: Cursor<PodSpec>): void {
 }
 
 function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Partial<PodSpec>): void {
-  const seen = new Set();
+  const seenNames = new Set();
   for (const sysctl of sysctls.items()) {
     const name = sysctl.need('name');
     if (name === undefined) continue;
-    if (name.text.length <= 253 && sysctlRegex.test(name.text)) name.unique(seen);
+    if (name.text.length <= 253 && sysctlRegex.test(name.text)) name.unique(seenNames);
     else name.invalid(`must have at most 253 characters and match regex ${sysctlForm}`);
     if (hostNetwork && /^net[./]/.test(name.text))
       name.invalid("may not be specified when 'hostNetwork' is true");

@@ -60,11 +60,11 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
 }
 
 function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: Pod): void {
-  const [claimNames, seen] = [new Set(spec?.resourceClaims?.map(({ name }) => name)), new Set()];
+  const [claimNames, seenNames] = [new Set(spec?.resourceClaims?.map(({ name }) => name)), new Set()];
   for (const claim of claims.items()) {
     const name = claim.at('name');
     if (!claimNames.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
-    name.unique(seen);
+    name.unique(seenNames);
     claim.ifSet('resourceClaimName')?.reportedAt(name).format(dnsSubdomain);
   }
 }

@@ -68,7 +68,7 @@ function checkParameters(parameters: Cursor<StringMap>): void {
 
 /** Rejects empty and duplicate terms, and duplicate keys or values within a term. */
 function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
-  const seen = new Set<string>();
+  const seenTerms = new Set<string>();
   for (const term of terms.items()) {
     const [expressions, keys] = [term.at('matchLabelExpressions'), new Set()];
     for (const expression of expressions.items()) {
@@ -81,7 +81,7 @@ function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
     const sorted = (expressions.value ?? [])
       .map(({ key, values }) => JSON.stringify([key, [...values].sort()]))
       .sort();
-    if (repeats(seen, sorted.join()) || sorted.length === 0) expressions.duplicate('');
+    if (repeats(seenTerms, sorted.join()) || sorted.length === 0) expressions.duplicate('');
   }
 }
 

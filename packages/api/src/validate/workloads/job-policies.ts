@@ -36,12 +36,12 @@ function checkExitCodes(codes: Cursor<PodFailurePolicyOnExitCodesRequirement>, p
     codes
       .ifSet('containerName')
       ?.invalid('must be one of the container or initContainer names in the pod template');
-  const [codeList, seen] = [codes.at('values'), new Set()];
+  const [codeList, seenCodes] = [codes.at('values'), new Set()];
   if (codeList.length === 0) codeList.invalid('at least one value is required');
   codeList.maxItems(255);
   for (const code of codeList.items()) {
     if (code.value === 0 && operator === 'In') code.invalid('must not be 0 for the In operator');
-    code.unique(seen);
+    code.unique(seenCodes);
   }
   if (values.some((value, at) => value < (values[at - 1] ?? value))) codeList.invalid('must be ordered');
 }

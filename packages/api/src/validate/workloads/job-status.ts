@@ -17,17 +17,17 @@ function reportConditionError(status: Cursor<JobStatus>, text: string): void {
 export function checkJobStatus(job: Cursor<Job>, old: Job): void {
   const [status, spec] = [job.at('status'), job.at('spec').fields];
   status.nonNegative('active', 'succeeded', 'failed', 'ready', 'terminating');
-  const [uncounted, seen] = [status.at('uncountedTerminatedPods'), new Set()];
+  const [uncounted, seenUids] = [status.at('uncountedTerminatedPods'), new Set()];
   for (const uid of [...uncounted.each('succeeded'), ...uncounted.each('failed')])
     if (uid.text === '') uid.invalid('must not be empty');
-    else uid.unique(seen);
+    else uid.unique(seenUids);
   checkOutcome(status);
   const isFinished = hasCondition(status.value, 'Complete') || hasCondition(status.value, 'Failed');
   if (isFinished) {
     status.at('active').atMost(0, 'active>0 is invalid for finished job');
     if (!spec.suspend || spec.completions !== 0)
       status.need('startTime', 'startTime is required for finished job');
-    if (seen.size > 0) uncounted.invalid('must be empty for finished job');
+    if (seenUids.size > 0) uncounted.invalid('must be empty for finished job');
   }
   checkFinishedIndexes(status, spec);
   if (isFinished) status.at('terminating').atMost(0, 'terminating>0 is invalid for finished job');

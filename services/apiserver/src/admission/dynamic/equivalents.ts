@@ -8,7 +8,7 @@ import type { GroupVersion } from '../../request/group-version.js';
 export class Equivalents {
   readonly #groupVersions: () => readonly GroupVersion[];
   /** The served groups and versions for which `#cache` was computed. */
-  #seen: readonly GroupVersion[] = [];
+  #cachedGroupVersions: readonly GroupVersion[] = [];
   #cache = new Map<string, readonly KindInfo[]>();
 
   constructor(groupVersions: () => readonly GroupVersion[]) {
@@ -17,8 +17,8 @@ export class Equivalents {
 
   of(kind: KindInfo): readonly KindInfo[] {
     const groupVersions = this.#groupVersions();
-    if (groupVersions !== this.#seen) this.#cache = new Map();
-    this.#seen = groupVersions;
+    if (groupVersions !== this.#cachedGroupVersions) this.#cache = new Map();
+    this.#cachedGroupVersions = groupVersions;
     const cachedKinds = this.#cache.get(kind.schema);
     if (cachedKinds !== undefined) return cachedKinds;
     const storage = storageOf(kind);

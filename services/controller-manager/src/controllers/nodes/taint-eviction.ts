@@ -82,11 +82,11 @@ export const taintEvictionController: Controller = {
       const taints = noExecute(nodes.get(pod?.spec?.nodeName ?? ''));
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
       const nowMs = context.world.clock.nowMs();
-      const seen = firstSeen.get(pod.spec?.nodeName ?? '');
+      const nodeTaintTimes = firstSeen.get(pod.spec?.nodeName ?? '');
       const seenMs = ({ key: taintKey, timeAdded }: Taint) =>
         Math.max(
           arrivalMs(pod),
-          timeAdded === undefined ? (seen?.get(taintKey) ?? nowMs) : Date.parse(timeAdded),
+          timeAdded === undefined ? (nodeTaintTimes?.get(taintKey) ?? nowMs) : Date.parse(timeAdded),
         );
       const atMs = evictAtMs(pod, taints, seenMs);
       if (atMs === undefined) cancel(pod);

@@ -204,9 +204,9 @@ async function scaleOfOwners(
 
 function budgetStatus(
   budget: Budget,
-  seen: { pods: readonly Pod[]; disrupted: Record<string, string>; expected: Expected; nowMs: number },
+  observedState: { pods: readonly Pod[]; disrupted: Record<string, string>; expected: Expected; nowMs: number },
 ): PodDisruptionBudgetStatus {
-  const { pods, disrupted, expected, nowMs } = seen;
+  const { pods, disrupted, expected, nowMs } = observedState;
   const healthy = pods.filter(
     (pod) =>
       pod.metadata.deletionTimestamp === undefined &&

@@ -58,7 +58,7 @@ export class SliceWriter {
    * when the informer reports the write.
    */
   readonly #written = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
-  #seenVersion = 0;
+  #cacheVersion = 0;
 
   constructor(context: ControllerContext, queue: WorkQueue, options: WriterOptions) {
     this.#context = context;
@@ -67,7 +67,7 @@ export class SliceWriter {
     const keysOf = ({ metadata: { namespace, labels } }: EndpointSlice) =>
       labels?.[managedByLabel] === options.manager ? [`${namespace}/${labels[serviceLabel]}`] : [];
     const onSliceEvent = (slice: EndpointSlice) => {
-      this.#seenVersion = Math.max(this.#seenVersion, Number(slice.metadata.resourceVersion));
+      this.#cacheVersion = Math.max(this.#cacheVersion, Number(slice.metadata.resourceVersion));
       for (const key of keysOf(slice)) queue.add(key, this.#written.get(key)?.trace);
     };
     const informer = context.informer<EndpointSlice>(endpointSliceKind);
@@ -93,7 +93,7 @@ export class SliceWriter {
     const written = this.#written.get(key);
     if (written === undefined) return false;
     const leftMs = written.untilMs - this.#context.world.clock.monotonicMs();
-    if (written.version <= this.#seenVersion || leftMs <= 0) {
+    if (written.version <= this.#cacheVersion || leftMs <= 0) {
       this.#written.delete(key);
       return false;
     }

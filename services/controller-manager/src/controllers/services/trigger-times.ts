@@ -8,24 +8,24 @@ export const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigge
 /** Finds the time of the earliest change that a Service's endpoints do not show yet. */
 export class TriggerTimes {
   /** The time of each pod's last Ready transition, by Service key and pod name. */
-  readonly #seen = new Map<string, ReadonlyMap<string, string>>();
+  readonly #readyTransitions = new Map<string, ReadonlyMap<string, string>>();
 
   /**
    * Returns the earliest Ready transition since the previous call, or the Service's creation time on the
    * first call. Returns undefined if there was no transition, for example if a pod was only deleted.
    */
   computeTriggerTime(service: Service, pods: readonly Pod[]): string | undefined {
-    const previousTimes = this.#seen.get(keyOf(service));
+    const previousTimes = this.#readyTransitions.get(keyOf(service));
     const now = new Map(
       pods.map((pod) => [pod.metadata.name, readyCondition(pod)?.lastTransitionTime ?? '']),
     );
-    this.#seen.set(keyOf(service), now);
+    this.#readyTransitions.set(keyOf(service), now);
     if (previousTimes === undefined) return service.metadata.creationTimestamp;
     const changed = [...now].filter(([name, time]) => time > (previousTimes.get(name) ?? ''));
     return changed.map(([, time]) => time).sort()[0];
   }
 
   forget(key: string): void {
-    this.#seen.delete(key);
+    this.#readyTransitions.delete(key);
   }
 }

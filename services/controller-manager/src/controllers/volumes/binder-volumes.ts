@@ -92,9 +92,9 @@ function unbound(volume: PersistentVolume): PersistentVolume {
   };
 }
 
-async function reclaim(context: ControllerContext, seen: PersistentVolume, callContext: CallContext): Promise<void> {
+async function reclaim(context: ControllerContext, cachedVolume: PersistentVolume, callContext: CallContext): Promise<void> {
   const volume =
-    seen.status?.phase === 'Failed' ? seen : await setPhase(context, seen, { phase: 'Released' }, callContext);
+    cachedVolume.status?.phase === 'Failed' ? cachedVolume : await setPhase(context, cachedVolume, { phase: 'Released' }, callContext);
   const fail = async (reason: string, message: string) => {
     const failedVolume = await setPhase(context, volume, { phase: 'Failed', message }, callContext);
     if (failedVolume !== volume) context.events.record(failedVolume, { type: 'Warning', reason, message });

@@ -172,10 +172,10 @@ class ReplicaManager<T extends Replicated> {
 
   async #writeStatus(
     set: T,
-    seen: { active: readonly Pod[]; available: number; failure: ApiError | undefined; adjusts: boolean },
+    observedState: { active: readonly Pod[]; available: number; failure: ApiError | undefined; adjusts: boolean },
     callContext: CallContext,
   ): Promise<void> {
-    const { active, available, failure, adjusts } = seen;
+    const { active, available, failure, adjusts } = observedState;
     const labels = Object.entries(set.spec?.template?.metadata?.labels ?? {});
     const isFullyLabeled = (pod: Pod) => labels.every(([key, value]) => pod.metadata.labels?.[key] === value);
     const conditions = this.#conditions(set, active.length, failure, adjusts);

@@ -17,7 +17,7 @@ export function ServiceHealth() {
   useEffect(() => {
     const serving = servingOf(feed?.items.items() ?? []);
     emptyServices.value = [...serving.keys()].filter((service) => !serving.get(service));
-    updateActivity((seen) => seen.recordServices(serving, clusterNowMs()));
+    updateActivity((activity) => activity.recordServices(serving, clusterNowMs()));
   }, [feed?.version.value]);
   const { length } = emptyServices.value;
   return length === 0 ? null : (

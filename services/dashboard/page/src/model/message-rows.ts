@@ -13,12 +13,12 @@ export function withMessages(
   existingMessages: readonly ListedMessage[],
   newMessages: readonly ListedMessage[],
 ): ListedMessage[] {
-  const seen = new Set<string | number>();
+  const seenIdentities = new Set<string | number>();
   return [...newMessages, ...existingMessages]
     .sort((a, b) => b.timeMs - a.timeMs || b.id - a.id)
     .filter((message) => {
       const identity = isRoutineMessage(message) ? `${message.from} ${message.kind}` : message.id;
-      return !seen.has(identity) && seen.add(identity);
+      return !seenIdentities.has(identity) && seenIdentities.add(identity);
     })
     .slice(0, retainedMax);
 }

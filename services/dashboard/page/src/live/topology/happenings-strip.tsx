@@ -65,7 +65,7 @@ function useActivityEntries(): ActivityEntry[] {
   const podFeed = usePods('');
   useEffect(() => {
     const cells = podFeed?.items.items() ?? [];
-    if (cells.length > 0) updateActivity((seen) => seen.recordPods(cells, clusterNowMs()));
+    if (cells.length > 0) updateActivity((activityLog) => activityLog.recordPods(cells, clusterNowMs()));
   }, [podFeed?.version.value]);
   return mergeActivity({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }

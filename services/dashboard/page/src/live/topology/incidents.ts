@@ -46,7 +46,7 @@ export function useIncidents(): RecentIncidents {
         if (incident === undefined || version === corrected) return;
         const { steps } = await queryHistory<Incident>('incident', { id: incident.id }, unmounted.signal);
         corrected = version;
-        updateActivity((seen) => seen.correct(steps));
+        updateActivity((activityLog) => activityLog.correct(steps));
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;

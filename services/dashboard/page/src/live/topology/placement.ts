@@ -102,20 +102,20 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
 }
 
 function reportMoves(moves: readonly PodMove[]): void {
-  updateActivity((seen) => {
-    for (const { from, to } of moves) seen.replaced({ from: from.node, to: to.node }, clusterNowMs());
+  updateActivity((activityLog) => {
+    for (const { from, to } of moves) activityLog.replaced({ from: from.node, to: to.node }, clusterNowMs());
   });
 }
 
 function useReadinessReports(nodes: readonly NodeCard[]): void {
   const previousReadiness = useRef(new Map<string, boolean>());
   useEffect(() => {
-    updateActivity((seen) => {
+    updateActivity((activityLog) => {
       for (const { name, ready } of nodes) {
         // Report only known nodes whose readiness has changed.
         if (previousReadiness.current.get(name) !== !ready) continue;
         const [text, tone] = ready ? (['is Ready', 'good'] as const) : (['is NotReady', 'bad'] as const);
-        seen.add({ atMs: clusterNowMs(), name, text, tone });
+        activityLog.add({ atMs: clusterNowMs(), name, text, tone });
       }
     });
     previousReadiness.current = new Map(nodes.map(({ name, ready }) => [name, ready]));

@@ -10,7 +10,7 @@ import { stripAnsiCodes } from '../../objects/model/log-lines.js';
  */
 export class LogRows {
   readonly #max: number;
-  readonly #seen = new SeenGaps();
+  readonly #seenGaps = new SeenGaps();
   #rows: readonly LogEntry[] = [];
   #firstNumber = 0;
   /** Gaps that precede the first line. They are held back until older lines are loaded. */
@@ -50,7 +50,7 @@ export class LogRows {
 
   addOlder({ lines, gaps, older }: LogResponse): void {
     const fromMs = older === undefined ? 0 : (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY);
-    const unshown = [...this.#seen.add(gaps), ...this.#earlierGaps].sort((a, b) => a.timeMs - b.timeMs);
+    const unshown = [...this.#seenGaps.add(gaps), ...this.#earlierGaps].sort((a, b) => a.timeMs - b.timeMs);
     const newRows = withGaps(
       lines,
       unshown.filter(({ timeMs }) => timeMs >= fromMs),
@@ -63,7 +63,7 @@ export class LogRows {
 
   /** Returns whether there are new rows. */
   addNewer({ lines, gaps }: LogResponse): boolean {
-    const newRows = withGaps(lines, this.#seen.add(gaps));
+    const newRows = withGaps(lines, this.#seenGaps.add(gaps));
     if (newRows.length === 0) return false;
     const dropped = Math.max(0, this.#rows.length + newRows.length - this.#max);
     this.#rows = [...this.#rows, ...newRows].slice(dropped);

@@ -24,13 +24,13 @@ export function kindsOf(document: unknown): Kind[] {
   return listOf(document.items).flatMap((group) => {
     const metadata = isObject(group.metadata) ? group.metadata : {};
     const name = textOf(metadata.name);
-    const seen = new Set<string>();
+    const seenResources = new Set<string>();
     return listOf(group.versions).flatMap((version) =>
       listOf(version.resources).flatMap((resource) => {
         const kind = kindOf(name, textOf(version.version), resource);
         // The versions of a group are in the server's order of preference.
-        if (kind === undefined || seen.has(kind.resource)) return [];
-        seen.add(kind.resource);
+        if (kind === undefined || seenResources.has(kind.resource)) return [];
+        seenResources.add(kind.resource);
         return [kind];
       }),
     );

@@ -37,7 +37,7 @@ const folder = t.testdir({ out: {} });
 /** The data directory on the host. */
 const out = join(folder, 'out');
 /** The data directory as the CLI's container sees it. */
-const state = join(folder, 'state');
+const containerDirectory = join(folder, 'state');
 const world = createRealWorld({ host: 'test' });
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
 const kubelab = async (data: string, ...args: readonly string[]) =>
@@ -64,7 +64,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   const portFlags = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
   const setUp = () =>
     kubelab(
-      state,
+      containerDirectory,
       'set-up-containers',
       '--net=172.30.64',
       ...portFlags,
@@ -85,7 +85,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
 t.test('commands use published ports from the machine, and service names inside the network', async (t) => {
   const [machine, tools] = [
     (await loadCluster(`${out}/compose`)).cluster,
-    (await loadCluster(state)).cluster,
+    (await loadCluster(containerDirectory)).cluster,
   ];
   t.strictSame(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
   t.strictSame(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
@@ -100,13 +100,13 @@ t.test('commands use published ports from the machine, and service names inside 
 });
 
 t.test('env prints values for the machine, also in a container', async (t) => {
-  const output = await kubelab(state, 'env', 'etcdctl');
+  const output = await kubelab(containerDirectory, 'env', 'etcdctl');
   t.match(
     output,
     'ETCDCTL_ENDPOINTS=https://127.0.0.1:26504,https://127.0.0.1:26505,https://127.0.0.1:26506\n',
   );
   t.match(output, 'ETCDCTL_KEY="$PWD"/.kubelab/compose/pki/admin.key\n');
-  const { cluster } = await loadCluster(state);
+  const { cluster } = await loadCluster(containerDirectory);
   const kubeconfigPathFor = (checkout: string, data: string) =>
     shellPathOnHost(
       { env: { KUBELAB_HOST_DIRECTORY: checkout } },
@@ -121,7 +121,7 @@ t.test('env prints values for the machine, also in a container', async (t) => {
 t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {
   const scrapeConfigOf = async (data: string) =>
     parse(await kubelab(data, 'env', 'prometheus')).scrape_configs[0];
-  const [onMachine, inContainer] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(state)];
+  const [onMachine, inContainer] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(containerDirectory)];
   t.strictSame(
     onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets,
     ['127.0.0.1:27000'],

@@ -188,25 +188,25 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
 });
 
 t.test('new volumes start with the last topology; a file cannot change existing members', async (t) => {
-  const state = t.testdir({ old: {} });
+  const stateFolder = t.testdir({ old: {} });
   const text = topologyFile(
     baseTopology,
     applyChanges(defaults, addChange('etcd-raft'), remove('etcd-raft-0')),
     parseTopologyServices(baseTopology, ''),
   );
   const env = parseCompose(text).services['set-up'].environment;
-  t.strictSame(await chooseInstances({ world, env }, state, baseTopology), {
+  t.strictSame(await chooseInstances({ world, env }, stateFolder, baseTopology), {
     ...baseTopology,
     numbers: { 'etcd-raft': [1, 2, 3] },
     own: undefined,
   });
-  await writeCluster(world, { ...defaults, dataDirectory: `${state}/old` });
-  t.match(await chooseInstances({ world, env }, `${state}/old`, { nodes: 4 }), {
+  await writeCluster(world, { ...defaults, dataDirectory: `${stateFolder}/old` });
+  t.match(await chooseInstances({ world, env }, `${stateFolder}/old`, { nodes: 4 }), {
     nodes: 4,
     numbers: undefined,
   });
   await t.rejects(
-    chooseInstances({ world, env: {} }, `${state}/old`, { nodes: 2, members: 5 }),
+    chooseInstances({ world, env: {} }, `${stateFolder}/old`, { nodes: 2, members: 5 }),
     /kubelab add member/,
   );
 });

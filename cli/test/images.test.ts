@@ -134,11 +134,11 @@ t.test('pull with the credentials of docker login', async (t) => {
 
 t.test('in a Compose cluster, the image commands go through a kubelet', async (t) => {
   const world = createRealWorld({ host: 'test' });
-  const [state, out] = [join(directory, 'state'), join(directory, 'out')];
+  const [containerDirectory, out] = [join(directory, 'state'), join(directory, 'out')];
   mkdirSync(out);
   const setUp = (port: number) =>
     kubelab(
-      `--data=${state}`,
+      `--data=${containerDirectory}`,
       'set-up-containers',
       '--net=172.30.64',
       '--port=6443',
@@ -158,7 +158,7 @@ t.test('in a Compose cluster, the image commands go through a kubelet', async (t
     proxies: proxySettings({}),
   });
   const context = { world, telemetry: silentTelemetry(world, 'kubelet', 'node-1'), links: createLinks() };
-  const pki = `${state}/pki`;
+  const pki = `${containerDirectory}/pki`;
   const server = await serveWire(context, {
     address: { host: '127.0.0.1', port: 0 },
     tls: await loadTls(world, {

@@ -163,18 +163,18 @@ t.test('a filter without matches suggests values that would match', async (t) =>
 });
 
 t.test('for an object, the latest revision with a known trace is explained', async (t) => {
-  const state = (revision: number, spanId: string, flags: string): StoredState => ({
+  const makeState = (revision: number, spanId: string, flags: string): StoredState => ({
     revision,
     version: revision,
     object: {},
     trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
   });
   const explainRevisions = (...states: readonly StoredState[]) => revisionCauseLines(terminal, states, spans).join('\n');
-  t.match(explainRevisions(state(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
+  t.match(explainRevisions(makeState(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);
   t.match(
-    explainRevisions(state(7, '8', '01'), state(8, 'ff', '00')),
+    explainRevisions(makeState(7, '8', '01'), makeState(8, 'ff', '00')),
     /^What led to revision 7.*\nLater revisions were not traced/s,
   );
-  t.match(explainRevisions(state(7, '8', '01'), state(8, 'ff', '01')), /The spans of revision 8 are missing/);
-  t.match(explainRevisions(state(8, 'ff', '00')), /^Revision 8 was not traced/);
+  t.match(explainRevisions(makeState(7, '8', '01'), makeState(8, 'ff', '01')), /The spans of revision 8 are missing/);
+  t.match(explainRevisions(makeState(8, 'ff', '00')), /^Revision 8 was not traced/);
 });

@@ -54,13 +54,13 @@ export function areaOf(area: string) {
  * `second try`: the check failed while others were running, and passed when it was repeated alone.
  * `not applicable`: the check did not pass, but it requires a later Kubernetes version than the cluster runs.
  */
-export const states = ['passes', 'second try', 'fails', 'not run', 'not applicable'] as const;
-export type State = (typeof states)[number];
+export const outcomeStates = ['passes', 'second try', 'fails', 'not run', 'not applicable'] as const;
+export type OutcomeState = (typeof outcomeStates)[number];
 
 export interface Outcome {
   readonly area: string;
   readonly title: string;
-  readonly state: State;
+  readonly state: OutcomeState;
   /**
    * Why the check failed or did not run. For `second try`, why the first attempt failed. Empty if the first
    * attempt passed.

@@ -9,7 +9,7 @@ import { Connection } from '@kubelab/e2e/connection';
 import { messageOf } from '@kubelab/world/helpers';
 import { startCluster } from 'kubelab';
 import { behaviours } from './areas/index.js';
-import { type Behaviour, type Outcome, states } from './contract.js';
+import { type Behaviour, type Outcome, outcomeStates } from './contract.js';
 import { withKubernetes } from './kubernetes.js';
 import { detectClusterFacts } from './needs.js';
 import {
@@ -220,9 +220,9 @@ function show({ area, title, state, note, tookMs }: Outcome): void {
 function printTable(outcomes: readonly Outcome[]): void {
   const rows = [...countsByArea(outcomes)].map(([area, counts]) => [
     area,
-    ...states.map((state) => String(counts[state])),
+    ...outcomeStates.map((state) => String(counts[state])),
   ]);
-  const sums = states.map((state) => String(outcomes.filter((outcome) => outcome.state === state).length));
-  for (const row of [['area', ...states].map((word) => word.toUpperCase()), ...rows, ['all', ...sums]])
+  const sums = outcomeStates.map((state) => String(outcomes.filter((outcome) => outcome.state === state).length));
+  for (const row of [['area', ...outcomeStates].map((word) => word.toUpperCase()), ...rows, ['all', ...sums]])
     print(row.map((cell, column) => (column === 0 ? cell.padEnd(18) : cell.padStart(16))).join(''));
 }

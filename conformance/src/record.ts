@@ -1,10 +1,10 @@
 // Reads and formats the recorded results of the conformance checks: record.json and two Markdown reports.
 
-import { type Outcome, type State, states } from './contract.js';
+import { type Outcome, type OutcomeState, outcomeStates } from './contract.js';
 
 /** Counts the outcomes of each area, in the order in which areas first occur. */
-export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<State, number>> {
-  const areas = new Map<string, Record<State, number>>();
+export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<OutcomeState, number>> {
+  const areas = new Map<string, Record<OutcomeState, number>>();
   for (const { area, state } of outcomes) {
     const counts = areas.get(area) ?? {
       passes: 0,
@@ -73,10 +73,10 @@ function results(outcomes: readonly Outcome[]): string[] {
 
 function summary(outcomes: readonly Outcome[]): string[] {
   return [
-    row(['area', ...states]),
-    row(['---', ...states.map(() => '---:')]),
+    row(['area', ...outcomeStates]),
+    row(['---', ...outcomeStates.map(() => '---:')]),
     ...[...countsByArea(outcomes)].map(([area, counts]) =>
-      row([area, ...states.map((state) => String(counts[state]))]),
+      row([area, ...outcomeStates.map((state) => String(counts[state]))]),
     ),
   ];
 }
@@ -106,7 +106,7 @@ export function parseRecord(text: string): Outcome[] {
   const resultsByArea: RecordFile = JSON.parse(text);
   return Object.entries(resultsByArea).flatMap(([area, results]) =>
     Object.entries(results).map(([title, result]) => {
-      const state = states.find((known) => result.startsWith(known));
+      const state = outcomeStates.find((known) => result.startsWith(known));
       if (state === undefined) throw new Error(`the record of "${title}" has an unknown state: ${result}`);
       return { area, title, state, note: result.slice(`${state}: `.length), tookMs: 0 };
     }),

@@ -47,14 +47,14 @@ const commandTests = selectedFaults.map(
       const injected = await kubelab('chaos', 'inject', ...args);
       const id = /\b(f\d+):/.exec(injected)?.[1] ?? '';
       // Faults that need no healing end when the affected component is back.
-      const state = needsHealing ? 'active' : 'healed';
+      const expectedState = needsHealing ? 'active' : 'healed';
       const find = async () => {
         const listed: { id: string; state: string; text: string }[] = JSON.parse(
           await kubelab('chaos', 'list', '-o', 'json'),
         );
-        return listed.find((fault) => fault.id === id && fault.state === state);
+        return listed.find((fault) => fault.id === id && fault.state === expectedState);
       };
-      t.match((await until(`'${injected}' is ${state}`, find, { timeoutMs: waitTimeoutMs })).text, text);
+      t.match((await until(`'${injected}' is ${expectedState}`, find, { timeoutMs: waitTimeoutMs })).text, text);
       if (needsHealing) t.match(await kubelab('chaos', 'heal', id), /healed/);
       await cluster.untilReady();
       await untilEchoRuns(cluster);

@@ -74,8 +74,8 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   await kubectl('delete', 'pod', 'node-2', '--force', '--ignore-not-found');
   await until('the second pod writes', async () => writers().length > 1, waitOptions);
   const [, oldPid] = writers()[0]?.split(' ') ?? [];
-  const state = existsSync(`/proc/${oldPid}`) ? readFileSync(`/proc/${oldPid}/stat`, 'utf8') : ') Z';
-  t.match(state, /\) Z/, 'the old writer has exited');
+  const processStat = existsSync(`/proc/${oldPid}`) ? readFileSync(`/proc/${oldPid}/stat`, 'utf8') : ') Z';
+  t.match(processStat, /\) Z/, 'the old writer has exited');
 
   await cluster.kubelab('resume', 'node-2');
   const isFree = async () =>

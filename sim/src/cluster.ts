@@ -230,7 +230,7 @@ export class SimulatedStore {
 
   /* ------------------------------------------------------------ states */
 
-  #states(): { readonly name: string; readonly appliedIndex: number; readonly hash: string }[] {
+  #memberStates(): { readonly name: string; readonly appliedIndex: number; readonly hash: string }[] {
     return this.members().flatMap((name) => {
       const state = this.#members.get(name)?.state;
       const hash = state?.fingerprint();
@@ -242,7 +242,7 @@ export class SimulatedStore {
 
   /** Members that have applied the same entries must have the same state, at whatever time they reach it. */
   compareStates(): void {
-    for (const { name, appliedIndex, hash } of this.#states()) {
+    for (const { name, appliedIndex, hash } of this.#memberStates()) {
       const firstHash = this.#hashes.get(appliedIndex);
       if (firstHash === undefined) this.#hashes.set(appliedIndex, { hash, by: name });
       else if (firstHash.hash !== hash) {
@@ -254,7 +254,7 @@ export class SimulatedStore {
 
   /** Whether all members with an intact log are serving and have the same state. */
   areEqual(): boolean {
-    const states = this.#states();
+    const states = this.#memberStates();
     const expected = this.members().filter((name) => !this.hasCorruptLog(name)).length;
     return (
       states.length >= expected &&
@@ -263,7 +263,7 @@ export class SimulatedStore {
   }
 
   describeStates(): string {
-    const states = this.#states().map(({ name, appliedIndex, hash }) => `${name} ${appliedIndex} ${hash}`);
+    const states = this.#memberStates().map(({ name, appliedIndex, hash }) => `${name} ${appliedIndex} ${hash}`);
     const absent = this.members().filter((name) => !states.some((state) => state.startsWith(`${name} `)));
     return [...states, ...absent.map((name) => `${name} does not serve`)].join(', ');
   }

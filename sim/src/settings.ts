@@ -43,6 +43,6 @@ export function describeSettings(settings: Settings): string {
   const readsText = settings.leaseReads ? 'reads by the lease' : 'reads by ReadIndex';
   const { snapshotEntries, snapshotKeepEntries, faultEveryMsMax } = settings;
   const snapshot = `a snapshot every ${snapshotEntries} entries, ${snapshotKeepEntries} kept behind it`;
-  const state = settings.durableState ? 'state in a database' : 'state in memory';
-  return `${readsText}, ${state}, ${snapshot}, a fault every ${faultEveryMsMax / 2} ms`;
+  const stateText = settings.durableState ? 'state in a database' : 'state in memory';
+  return `${readsText}, ${stateText}, ${snapshot}, a fault every ${faultEveryMsMax / 2} ms`;
 }

@@ -22,9 +22,9 @@ t.test('recording does not change a run, and the recording is complete', async (
   t.ok(new Set(leaders).size > 1, 'the leader changes');
   t.ok(entries.filter((entry) => 'message' in entry && entry.message.kind === 'AppendEntries').length > 50);
   const faults = entries.flatMap((entry) => ('fault' in entry ? [entry.fault] : []));
-  const states = (state: string) => faults.filter((fault) => fault.state === state).map(({ id }) => id);
-  t.ok(states('active').length > 5);
-  t.strictSame(states('healed').sort(), states('active').sort(), 'each fault is healed');
+  const faultIdsIn = (state: string) => faults.filter((fault) => fault.state === state).map(({ id }) => id);
+  t.ok(faultIdsIn('active').length > 5);
+  t.strictSame(faultIdsIn('healed').sort(), faultIdsIn('active').sort(), 'each fault is healed');
   const partition = faults.find(({ fault }) => /partition/.test(JSON.stringify(fault)));
   t.match(partition?.fault, { groups: [[String], [String, String]] }, 'a partition names its sides');
 });

@@ -115,7 +115,7 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
 });
 
 async function checkNoTraffic(t: Test): Promise<void> {
-  const states = async () => (await incidentsIn('refusing')).map(({ state }) => state);
+  const incidentStates = async () => (await incidentsIn('refusing')).map(({ state }) => state);
   const otherNamespaces = Object.keys(whyCases).filter((name) => name !== 'refusing');
   await mustSucceed(
     `kubectl delete namespace --wait=false ${otherNamespaces.join(' ')}; K delete pod client --now`,
@@ -124,10 +124,10 @@ async function checkNoTraffic(t: Test): Promise<void> {
   await advanceTime(run, 35_000);
   t.match(await sh('kubelab why service/web -n refusing'), { code: 1, output: /last observed connection/ });
   await mustSucceed('K set env deployment/web PORT-; sleep 10', 'refusing');
-  t.strictSame(await states(), ['ongoing']);
+  t.strictSame(await incidentStates(), ['ongoing']);
   t.match(await reportsIn('refusing'), 'cannot confirm');
   await mustSucceed('K run once --image=busybox --restart=Never -- wget -qO- web; sleep 8', 'refusing');
-  t.strictSame(await states(), ['resolved']);
+  t.strictSame(await incidentStates(), ['resolved']);
 }
 
 if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', checkNoTraffic);

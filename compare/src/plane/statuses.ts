@@ -91,7 +91,7 @@ function containerStatus(
   const terminated = (code: number, reason: string) => ({
     terminated: { exitCode: code, reason, startedAt: now, finishedAt: now },
   });
-  const states = {
+  const containerStates = {
     pending: { waiting: { reason: 'ContainerCreating' } },
     unready: runningState,
     ready: runningState,
@@ -103,8 +103,8 @@ function containerStatus(
     image,
     imageID: '',
     ready: state === 'ready',
-    started: states[state] === runningState,
+    started: containerStates[state] === runningState,
     restartCount: restarts,
-    state: states[state],
+    state: containerStates[state],
   };
 }

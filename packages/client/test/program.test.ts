@@ -166,9 +166,9 @@ t.test(
       const { api, hosted, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
       api.answer = () => reply({}, code);
       if (code !== undefined) await transport.request({ method: 'GET', path: '/api' });
-      const states: boolean[] = [];
-      for (const pauseMs of [900, 200, 4_000]) states.push(await advanceTime(pauseMs).then(hosted.ready));
-      t.equal(states.join(), expected);
+      const readyStates: boolean[] = [];
+      for (const pauseMs of [900, 200, 4_000]) readyStates.push(await advanceTime(pauseMs).then(hosted.ready));
+      t.equal(readyStates.join(), expected);
     }
   },
 );

@@ -123,14 +123,14 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       gaps(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
     );
   const { timelines = [] } = effect;
-  const inState = (state: StateInterval['state']) => (name: string) =>
+  const intervalsInState = (state: StateInterval['state']) => (name: string) =>
     timelines
       .flatMap(({ target, intervals }) => (target === name ? intervals : []))
       .filter((interval) => interval.state === state && isVisible(interval));
-  const unobserved = inState('not-observed');
+  const unobserved = intervalsInState('not-observed');
   const drawn = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
   const otherDownTargets = [...new Set(timelines.map(({ target }) => target))].filter(
-    (target) => !drawn.includes(target) && inState('down')(target).length > 0,
+    (target) => !drawn.includes(target) && intervalsInState('down')(target).length > 0,
   );
   const partialOutages = effect.servers.flatMap((stall) =>
     gaps([stall], `${stall.server} stalled`, 'partly'),
@@ -156,7 +156,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
         target.replace('service/', 'Service '),
         effect.noticed,
         gaps(unobserved(target), 'unknown', 'unknown'),
-        gaps(inState('down')(target), 'down', 'out'),
+        gaps(intervalsInState('down')(target), 'down', 'out'),
       ),
     ),
     ...effect.services.map(({ service, noPod, failing, failed, succeeded }) =>

@@ -97,7 +97,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
     .beside(step)
     .map(({ text, href }) => element('a', { class: 'story-link', href }, text));
   const remarks = [...causes, ...relatedLinks].flatMap((remark) => [' ', remark]);
-  const states = {
+  const stateClasses = {
     'is-main': step.isMain,
     'is-failure': isFailure(step),
     'is-chosen': links.selectedStep === step.number,
@@ -106,7 +106,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
     'li',
     {
       id: `step-${step.number}`,
-      class: classes('story-step', states),
+      class: classes('story-step', stateClasses),
       'data-family': familyOf(step.instance),
     },
     element('span', { class: 'story-time' }, offsetText(step.timeMs - startMs)),

@@ -123,15 +123,15 @@ async function waitForFailureReason(
 
 /** Returns one clause per reason, such as `etcd-raft-0, etcd-raft-1 are down`. */
 export function describeMissing(missing: readonly MissingComponent[]): string[] {
-  const states = {
+  const reasonTexts = {
     down: 'down or unreachable',
     busy: 'not responding in time, and may only be busy: the machine is overloaded',
     unresponsive: 'not responding in time (busy, paused or disconnected)',
   };
   return [
-    ...Object.entries(states).flatMap(([listedReason, state]) => {
+    ...Object.entries(reasonTexts).flatMap(([listedReason, reasonText]) => {
       const componentNames = missing.filter(({ reason }) => reason === listedReason).map(({ name }) => name);
-      return componentNames.length === 0 ? [] : `${componentNames.join(', ')} ${componentNames.length === 1 ? 'is' : 'are'} ${state}`;
+      return componentNames.length === 0 ? [] : `${componentNames.join(', ')} ${componentNames.length === 1 ? 'is' : 'are'} ${reasonText}`;
     }),
     ...missing.flatMap(({ name, error }) => (error ? `a request to ${name} failed: ${error.message}` : [])),
   ];

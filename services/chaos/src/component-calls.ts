@@ -66,7 +66,7 @@ export class ComponentCalls {
     return (await this.#client(name).request(method, { head, payload: noBytes }, options)).head;
   }
 
-  async state(name: string): Promise<ComponentState> {
+  async fetchState(name: string): Promise<ComponentState> {
     const head = await this.call(name, 'debug.status', {});
     const { role, ready, pid, uptimeMs } = isRecord(head) ? head : {};
     if (typeof role !== 'string' || typeof pid !== 'number' || typeof uptimeMs !== 'number')

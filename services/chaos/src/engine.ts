@@ -398,7 +398,7 @@ export class ChaosEngine {
     const { calls, world, processes } = this.#dependencies;
     // A traffic fault applies to all instances, so its end must not wait for an instance that another fault
     // keeps down.
-    if (effect.kind === 'traffic' && (await processes.state(effect.at).catch(ignoreWireError)) === 'down')
+    if (effect.kind === 'traffic' && (await processes.getState(effect.at).catch(ignoreWireError)) === 'down')
       return true;
     if (effect.kind === 'certificate' && (await this.#awaitsRenewal(effect.at, ending))) return false;
     const otherFaults = this.#store.active.filter(({ record }) => record.id !== id);
@@ -408,7 +408,7 @@ export class ChaosEngine {
       if (isInKernel) return this.#store.get(id)?.activities?.[effect.at] === undefined;
       return ending || effect.kind === 'certificate';
     }
-    const state = await calls.state(effect.at).catch(ignoreWireError);
+    const state = await calls.fetchState(effect.at).catch(ignoreWireError);
     if (state === undefined) return false;
     const isOneTime = effect.kind === 'kill' || effect.kind === 'restart';
     // Node faults survive a kubelet restart, so the kubelet must confirm that it has removed this fault.

@@ -122,7 +122,7 @@ function openScenarioDependencies(
     );
     return states.filter(({ ready }) => !ready).map(({ name }) => name);
   };
-  const silence = (name: string) => calls.state(name).then(() => undefined, wireErrorMessage);
+  const silence = (name: string) => calls.fetchState(name).then(() => undefined, wireErrorMessage);
   const get: ScenarioDependencies['get'] = (target) => httpFailure(target, requestDeadlineMs);
   return {
     dependencies: {
@@ -149,7 +149,7 @@ function wireErrorMessage(error: unknown): string {
 
 async function isComponentReady(calls: ComponentCalls, name: string): Promise<boolean> {
   try {
-    return (await calls.state(name)).ready;
+    return (await calls.fetchState(name)).ready;
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return false;

@@ -20,7 +20,7 @@ export interface ProcessRequest {
  * idempotent. They reject with WireError.
  */
 export interface ProcessControl {
-  state(name: string): Promise<ProcessState>;
+  getState(name: string): Promise<ProcessState>;
   /** Sends SIGKILL. The process is then restarted by the program that had started it. */
   kill(name: string): Promise<void>;
   restart(name: string): Promise<void>;
@@ -90,7 +90,7 @@ export function supervisorControl(
     return componentStatus;
   };
   return {
-    state: async (name) => {
+    getState: async (name) => {
       const componentStatus = await statusOf(name);
       if (componentStatus.state === 'stopped') return 'down';
       return componentStatus.state === 'paused' ? 'asleep' : 'running';

@@ -189,7 +189,7 @@ export class Reconciler {
   async #reconcileProcess({ name, desired, requireCurrent, setTraffic }: Update): Promise<void> {
     const { processes, log } = this.#dependencies;
     if (!this.#owned.get(name)?.process) return;
-    const state = await processes.state(name);
+    const state = await processes.getState(name);
     if (state === desired.process && this.#podsOf(name) === desired.pods) return;
     const affectsPods = this.#podsOf(name) !== 'running' || desired.pods !== 'running';
     if (affectsPods) this.#recordPods(name, undefined);

@@ -101,7 +101,7 @@ async function instanceWithRole(
   role: string,
 ): Promise<string | undefined> {
   const instanceNames = calls.componentNames.filter((name) => kindOf(name) === kind);
-  const states = await Promise.all(instanceNames.map((name) => calls.state(name).catch(ignoreWireError)));
+  const states = await Promise.all(instanceNames.map((name) => calls.fetchState(name).catch(ignoreWireError)));
   return instanceNames.find((_, index) => states[index]?.role === role);
 }
 

@@ -64,12 +64,12 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     const response = await queryHeld(name, 'debug.status', {});
     return isRecord(response) ? response.held : undefined;
   };
-  const state = async (name: string): Promise<ProcessState> => {
+  const getState = async (name: string): Promise<ProcessState> => {
     const held = await heldState(name);
     if (held === 'down' || held === 'asleep') return held;
     if (held === 'expired') return 'running';
     try {
-      await calls.state(name);
+      await calls.fetchState(name);
       return 'running';
     } catch (error) {
       if (error instanceof WireError) return 'unknown';
@@ -115,7 +115,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     await requestAction(name, action);
   };
   return {
-    state,
+    getState,
     kill: (name) => requestIfRunning(name, 'kill'),
     restart: (name) => requestIfRunning(name, 'restart'),
     down: (request) => hold(request, 'stop'),
@@ -123,7 +123,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     setPods: (name, pods) =>
       hold({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
     ensureRunning: async ({ name }) => {
-      const now = await state(name);
+      const now = await getState(name);
       if (now === 'down') await queryHeld(name, 'debug.process', { action: 'start' });
       if (now === 'asleep') await resume(name);
     },

@@ -25,7 +25,7 @@ export async function healUntrackedFaults(
   const { calls, processes, name: self } = dependencies;
   const heal = async (name: string) => {
     try {
-      const state = await processes.state(name);
+      const state = await processes.getState(name);
       if (dependencies.hasFault(name)) return [];
       if (state !== 'running') await processes.ensureRunning({ name, wholeNode: false });
       const isExpired = await processes.isExpired(name);

@@ -78,7 +78,7 @@ function trafficService(name: string, hits: Map<string, number>): WireService {
 export class SimulatedCluster {
   readonly simulation: Simulation;
   readonly components = new Map<string, Component>();
-  readonly states = new Map<string, ProcessState>();
+  readonly processStates = new Map<string, ProcessState>();
   /** The components whose certificate has expired. */
   readonly expired = new Set<string>();
   /** The state of each node's pods. A node whose pods are running has no entry. */
@@ -145,13 +145,13 @@ export class SimulatedCluster {
     await serveWire({ world, telemetry, links }, { address: { host: name, port }, tls, services });
     this.components.set(name, component);
     world.timers.setTimeout(() => this.podStates.delete(name), podsStartMs);
-    this.states.set(name, 'running');
+    this.processStates.set(name, 'running');
   }
 
   crash(name: string): void {
     this.components.delete(name);
     this.simulation.crash(name);
-    this.states.set(name, 'unknown');
+    this.processStates.set(name, 'unknown');
   }
 
   async startEngine(): Promise<void> {
@@ -177,7 +177,7 @@ export class SimulatedCluster {
       processes: supervisorControl(context, { address: supervisor, tls }),
       lookUp: async () => {
         const site = testSite({ sharesNetwork: false });
-        const responds = (node: string) => this.states.get(node) === 'running' && this.components.has(node);
+        const responds = (node: string) => this.processStates.get(node) === 'running' && this.components.has(node);
         return {
           ...site,
           facts: (node) => (responds(node) ? site.facts(node) : `${node} has to apply this fault`),

@@ -64,7 +64,7 @@ export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
   return observable(allFacts);
 }
 
-export function observedFacts({ states, podStates, expired, components }: SimulatedCluster): Facts {
+export function observedFacts({ processStates, podStates, expired, components }: SimulatedCluster): Facts {
   const levels = { running: 0, asleep: paused, frozen: paused, down, killed: down, unknown: down };
   const allFacts: Record<string, number> = {};
   for (const name of componentNames) {
@@ -72,7 +72,7 @@ export function observedFacts({ states, podStates, expired, components }: Simula
       allFacts[`${name} ${key}`] = Number(value);
     };
     const { faults, links, hits } = components.get(name) ?? {};
-    note('process', levels[states.get(name) ?? 'unknown']);
+    note('process', levels[processStates.get(name) ?? 'unknown']);
     note('pods', levels[podStates.get(name) ?? 'running']);
     note('expired', expired.has(name));
     note('full', faults?.disk?.full);

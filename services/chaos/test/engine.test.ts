@@ -22,7 +22,7 @@ async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, see
 function isHealthy(cluster: SimulatedCluster): boolean {
   return componentNames.every((name) => {
     const component = cluster.components.get(name);
-    if (component === undefined || cluster.states.get(name) !== 'running') return false;
+    if (component === undefined || cluster.processStates.get(name) !== 'running') return false;
     const { links, faults } = component;
     return Object.keys(links.list()).length === 0 && faults.disk === undefined && faults.skewMs === 0;
   });
@@ -65,12 +65,12 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
         { kind: 'clock', target: 'etcd-raft', skew: '-10s' },
         () => members.every((name) => component(name).faults.skewMs === -10_000),
       ],
-      [{ kind: 'pause', target: 'node-1' }, () => cluster.states.get('node-1') === 'asleep'],
+      [{ kind: 'pause', target: 'node-1' }, () => cluster.processStates.get('node-1') === 'asleep'],
       [
         { kind: 'stop', target: 'node-1', wholeNode: true },
-        () => cluster.states.get('kube-proxy-1') === 'down',
+        () => cluster.processStates.get('kube-proxy-1') === 'down',
       ],
-      [{ kind: 'kill', target: 'node-1', wholeNode: true }, () => cluster.states.get('node-1') === 'down'],
+      [{ kind: 'kill', target: 'node-1', wholeNode: true }, () => cluster.processStates.get('node-1') === 'down'],
     ];
     for (const [fault, holds] of rows) {
       const record = await cluster.engine.inject(fault, fromCommand);
@@ -169,9 +169,9 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       cluster.crash('etcd-raft-0');
       await cluster.startComponent('etcd-raft-0');
       await cluster.wait(20_000);
-      t.equal(cluster.states.get('node-1'), 'asleep');
+      t.equal(cluster.processStates.get('node-1'), 'asleep');
       await cluster.startEngine();
-      await cluster.waitUntil(() => cluster.states.get('node-1') === 'running');
+      await cluster.waitUntil(() => cluster.processStates.get('node-1') === 'running');
       await cluster.waitUntil(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
       const nextRecord = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
       t.equal(nextRecord.id, 'f3', 'fault IDs continue after the restart');
@@ -202,7 +202,7 @@ t.test('heal() also removes untracked faults, and heal(id) reports an unreachabl
     cluster.of('etcd-raft-0').links.set('etcd-raft-1', { blocked: true });
     cluster.of('node-1').faults.skewMs = 5;
     cluster.simulation.pause('kube-proxy-1');
-    cluster.states.set('kube-proxy-1', 'asleep');
+    cluster.processStates.set('kube-proxy-1', 'asleep');
     const { healed, notHealed } = await cluster.engine.heal();
     t.strictSame(
       [...healed].sort(),

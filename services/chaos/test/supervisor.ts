@@ -8,11 +8,11 @@ const supervisorStates = { running: 'running', asleep: 'paused', down: 'stopped'
 
 /** Models the supervisor of `kubelab up`, which executes each request without knowing about faults. */
 export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
-  const stateOf = (name: string): string => supervisorStates[cluster.states.get(name) ?? 'unknown'];
+  const stateOf = (name: string): string => supervisorStates[cluster.processStates.get(name) ?? 'unknown'];
   return {
     unary: {
       'supervisor.status': () => {
-        const components = [...cluster.states.keys()].map((name) => ({
+        const components = [...cluster.processStates.keys()].map((name) => ({
           name,
           state: stateOf(name),
           certificateExpired: cluster.expired.has(name) ? 'yesterday' : null,
@@ -38,10 +38,10 @@ export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
 }
 
 async function control(cluster: SimulatedCluster, name: string, action: unknown): Promise<void> {
-  const { simulation, states, expired } = cluster;
-  const state = states.get(name);
+  const { simulation, processStates, expired } = cluster;
+  const state = processStates.get(name);
   const startComponent = async (): Promise<void> => {
-    states.set(name, 'running');
+    processStates.set(name, 'running');
     if (!expired.has(name)) await cluster.startComponent(name);
   };
   if (action === 'expire') expired.add(name);
@@ -50,18 +50,18 @@ async function control(cluster: SimulatedCluster, name: string, action: unknown)
   switch (action) {
     case 'kill':
       cluster.crash(name);
-      simulation.schedule(restartDelayMs, () => void (states.get(name) === 'unknown' && startComponent()));
+      simulation.schedule(restartDelayMs, () => void (processStates.get(name) === 'unknown' && startComponent()));
       return;
     case 'stop':
       cluster.beforeDown?.(name);
       cluster.crash(name);
-      states.set(name, 'down');
+      processStates.set(name, 'down');
       return;
     case 'pause':
     case 'resume':
       if (state === 'unknown') return;
       if (cluster.components.has(name)) simulation[action](name);
-      states.set(name, action === 'pause' ? 'asleep' : 'running');
+      processStates.set(name, action === 'pause' ? 'asleep' : 'running');
       return;
     case 'start':
       if (state === 'down' || state === 'unknown') await startComponent();

@@ -27,7 +27,7 @@ function withoutChaos(body: (engine: TemporaryEngine, cluster: SimulatedCluster)
 t.test('faults are injected and healed without chaos-0', (t) =>
   withoutChaos(async (engine, cluster) => {
     const observe = () => [
-      cluster.states.get('etcd-raft-0'),
+      cluster.processStates.get('etcd-raft-0'),
       Object.keys(cluster.of('etcd-raft-1').links.list()),
     ];
     const records = [await engine.inject(pause, options), await engine.inject(partition, options)];

@@ -343,16 +343,16 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
   const behavior = { scaleDown: { stabilizationWindowSeconds: 0 } };
   const { spec, ...rest } = autoscaler();
   await lab.create(autoscalerKind, { ...rest, spec: { ...spec, minReplicas: 0, metrics, behavior } });
-  const state = async () => {
+  const advanceAndReadState = async () => {
     await lab.advance(20_000);
     const { status } = await lab.get<HorizontalPodAutoscaler>(autoscalerKind, 'web');
     const zero = status?.conditions?.find(({ type }) => type === 'ScaledToZero');
     const { replicas } = (await lab.get<Deployment>(deploymentKind, 'web')).spec ?? {};
     return [replicas, zero?.status, status?.observedGeneration];
   };
-  t.strictSame(await state(), [0, 'True', 1]);
+  t.strictSame(await advanceAndReadState(), [0, 'True', 1]);
   value = '15';
-  t.strictSame(await state(), [3, 'False', 1]);
+  t.strictSame(await advanceAndReadState(), [3, 'False', 1]);
   await lab.patch(deploymentKind, 'web', { spec: { replicas: 0 } });
-  t.strictSame(await state(), [0, 'False', 1]);
+  t.strictSame(await advanceAndReadState(), [0, 'False', 1]);
 });

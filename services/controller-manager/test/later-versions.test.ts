@@ -132,10 +132,10 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
     await create(kinds.migrationKind, migration, { resource: { group, resource } });
     await lab.advance(62_000);
     const { status } = await lab.get<StorageVersionMigration>(kinds.migrationKind, migration);
-    const states = status?.conditions
+    const trueConditions = status?.conditions
       ?.filter((condition) => condition.status === 'True')
       .map(({ type }) => type);
-    return `${states} ${(await getCrd()).status?.storedVersions}`;
+    return `${trueConditions} ${(await getCrd()).status?.storedVersions}`;
   };
   t.equal(await migrate('typo', 'tois'), 'Failed v1,v2');
   t.equal(await migrate('refused'), 'Failed v1,v2');

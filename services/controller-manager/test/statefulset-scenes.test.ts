@@ -12,11 +12,11 @@ const parallel = { podManagementPolicy: 'Parallel' };
 const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
 
 /**
- * `states` has one word per ordinal. In `- Ready:old Running`, web-0 is missing, web-1 is ready at the old
+ * `podStates` has one word per ordinal. In `- Ready:old Running`, web-0 is missing, web-1 is ready at the old
  * revision, and web-2 has the new revision but is not ready.
  */
-function sceneOf(spec: Spec, states: string): Scene {
-  const pods = states.split(' ').flatMap((word, ordinal) => {
+function sceneOf(spec: Spec, podStates: string): Scene {
+  const pods = podStates.split(' ').flatMap((word, ordinal) => {
     const [state = '', revision = 'new'] = word.split(':');
     const name = `web-${ordinal}`;
     const labels = { 'statefulset.kubernetes.io/pod-name': name, ...ofRevision(revision).labels };

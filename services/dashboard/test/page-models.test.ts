@@ -272,9 +272,9 @@ t.test('a recorded status lists only changed components; the others stay the sam
       { t: 5, status: [status('a', 'stopped')] },
     ],
   });
-  const states = (timeMs: number) => playback.states(timeMs).map(({ name, state }) => `${name} ${state}`);
-  t.strictSame(states(2), ['a running', 'b running']);
-  t.strictSame(states(5), ['a stopped', 'b running']);
+  const statesAt = (timeMs: number) => playback.statesAt(timeMs).map(({ name, state }) => `${name} ${state}`);
+  t.strictSame(statesAt(2), ['a running', 'b running']);
+  t.strictSame(statesAt(5), ['a stopped', 'b running']);
   const roles = (timeMs: number) => playback.raft.membersAt(timeMs).map((moment) => moment.status?.role);
   t.strictSame(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(roles(5), [undefined, 'follower'], 'a stopped member has no role');

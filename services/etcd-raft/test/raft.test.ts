@@ -201,16 +201,16 @@ t.test('a follower requests its read index from the leader', async (t) => {
   const rafts = electedGroup();
   const b = memberById(rafts, 'b');
   t.ok(b.readIndex(3));
-  const states: unknown[] = [];
+  const readStates: unknown[] = [];
   for (let round = 0; round < 6; round += 1) {
     for (const raft of rafts) {
       const ready = raft.takeReady(true);
-      states.push(...ready.readStates);
+      readStates.push(...ready.readStates);
       for (const message of [...ready.messages, ...ready.messagesAfterPersist])
         memberById(rafts, message.to).step(message);
     }
   }
-  t.strictSame(states, [{ context: 3, index: 1 }]);
+  t.strictSame(readStates, [{ context: 3, index: 1 }]);
 });
 
 t.test('a former leader that returns learns the new term', async (t) => {

@@ -32,20 +32,20 @@ function firstReport(...input: Parameters<typeof incidentReports>) {
   const [incident] = incidentReports(...input);
   if (incident?.effect === undefined) throw new Error('there is no incident');
   const { noticed, timelines = [] } = incident.effect;
-  const states = (target: string, port?: string) =>
+  const statesOf = (target: string, port?: string) =>
     timelines
       .find((timeline) => timeline.target === target && timeline.port === port)
       ?.intervals.map(({ state, fromMs }) => `${state} ${Math.round((fromMs - atSecond(0)) / 1_000)}`);
-  return { ...incident, noticed, states, outcome: outcomeText({ id: 1, ...incident }) };
+  return { ...incident, noticed, statesOf, outcome: outcomeText({ id: 1, ...incident }) };
 }
 
 t.test('a Service is up only while successes are observed', async (t) => {
   const idle = firstReport(apiOutage, db());
   t.match(idle.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
-  t.strictSame(idle.states('service/default/db'), ['not-observed 0']);
+  t.strictSame(idle.statesOf('service/default/db'), ['not-observed 0']);
   const fading = firstReport(apiOutage, db({ connections: traffic(-5, 2) }));
   t.match(fading.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
-  t.strictSame(fading.states('service/default/db'), ['up 0', 'not-observed 2']);
+  t.strictSame(fading.statesOf('service/default/db'), ['up 0', 'not-observed 2']);
   t.match(
     firstReport(apiOutage, db({ connections: traffic(-5, 20) })).noticed,
     /Service db: .*; connections succeeded\. .* does not rule out application errors/,
@@ -54,9 +54,9 @@ t.test('a Service is up only while successes are observed', async (t) => {
 
 t.test('a Service is down if client operations fail, even if connections succeed', async (t) => {
   const observations = traffic(2, 9, { method: 'client', failed: 5 });
-  const { noticed, states } = firstReport(apiOutage, db({ connections: traffic(-5, 20), observations }));
+  const { noticed, statesOf } = firstReport(apiOutage, db({ connections: traffic(-5, 20), observations }));
   t.match(noticed, 'Service db had failed requests');
-  t.strictSame(states('service/default/db'), ['up 0', 'down 2', 'up 9']);
+  t.strictSame(statesOf('service/default/db'), ['up 0', 'down 2', 'up 9']);
 });
 
 t.test('each port has its own states', async (t) => {
@@ -64,9 +64,9 @@ t.test('each port has its own states', async (t) => {
     ...traffic(-5, 40, { port: 'metrics' }),
     ...traffic(0, 30, { port: 'sql', failed: 1 }),
   ];
-  const { noticed, states, outcome } = firstReport(fault({}), db({ connections }));
+  const { noticed, statesOf, outcome } = firstReport(fault({}), db({ connections }));
   t.match(noticed, /^Service db \(port sql\) was down for 30\.0 s/);
-  t.strictSame(states('service/default/db', 'metrics'), ['up 0']);
+  t.strictSame(statesOf('service/default/db', 'metrics'), ['up 0']);
   t.match(outcome, /^presumed recovered/, 'another port does not confirm the recovery');
 });
 
@@ -84,12 +84,12 @@ t.test('a recovery is only presumed until a successful connection is observed', 
 });
 
 t.test('a paused load balancer makes published Services unreachable', async (t) => {
-  const { noticed, states } = firstReport(pause('load-balancer-0'), db({ connections: traffic(-5, 20) }), {
+  const { noticed, statesOf } = firstReport(pause('load-balancer-0'), db({ connections: traffic(-5, 20) }), {
     components: [...components, 'load-balancer-0'],
   });
   t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
   t.notMatch(noticed, 'succeeded');
-  t.strictSame(states('load-balancer'), ['down 0', 'not-observed 8']);
+  t.strictSame(statesOf('load-balancer'), ['down 0', 'not-observed 8']);
 });
 
 t.test('a disconnected load balancer is assumed to fail midway through the possible period', async (t) => {
@@ -144,8 +144,8 @@ t.test('the API is down until its endpoint reaches a ready apiserver', async (t)
     createStep(20, name, 'component.ready'),
   ]);
   t.match(firstReport(records), { recoveredMs: atSecond(20), effect: { failure: /so no apiserver was left\.$/ } });
-  const { states } = firstReport(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
-  t.strictSame(states('api'), ['down 0', 'up 33']);
+  const { statesOf } = firstReport(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
+  t.strictSame(statesOf('api'), ['down 0', 'up 33']);
 });
 
 t.test('after a pause, the API is down until an apiserver responds to new connections', async (t) => {
@@ -153,17 +153,17 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
     createStep(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
   );
   const pauses = [...pause('apiserver-0'), ...pause('apiserver-1')];
-  t.strictSame(firstReport(pauses).states('api'), ['down 0', 'up 8']);
-  const { states, noticed } = firstReport([...pauses, ...waits]);
-  t.strictSame(states('api'), ['down 0', 'up 10']);
+  t.strictSame(firstReport(pauses).statesOf('api'), ['down 0', 'up 8']);
+  const { statesOf, noticed } = firstReport([...pauses, ...waits]);
+  t.strictSame(statesOf('api'), ['down 0', 'up 10']);
   t.notMatch(noticed, 'slowest');
-  t.strictSame(firstReport([...pause('apiserver-0'), ...waits]).states('api'), ['up 0']);
+  t.strictSame(firstReport([...pause('apiserver-0'), ...waits]).statesOf('api'), ['up 0']);
   t.strictSame(incidentReports(waits), [], 'clients that send incomplete handshakes cause no incident');
 });
 
 t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {
   const crash = [createStep(0, 'etcd-raft-0', 'component.ended')];
-  for (const { noticed, states, remedies } of [
+  for (const { noticed, statesOf, remedies } of [
     firstReport([createStep(0, 'history-0', 'component.ended')]),
     firstReport(pause('history-0')),
     firstReport(crash, [], { recordingSinceMs: atSecond(50) }),
@@ -171,7 +171,7 @@ t.test('the impact is unknown if history-0 was down, paused, out of disk or lost
     firstReport(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: atSecond(50) }] }),
   ]) {
     t.match(noticed, /^The impact on API clients is unknown\. Not fully observed: /);
-    t.equal(states('api')?.[0], 'not-observed 0');
+    t.equal(statesOf('api')?.[0], 'not-observed 0');
     t.notMatch(remedies?.join(), 'start history-0');
   }
 });
@@ -240,7 +240,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
   t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);
   t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: atSecond(-6), toMs: atSecond(0.1) }]);
   const earlier = firstReport([createStep(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
-  t.strictSame(earlier.states(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
+  t.strictSame(earlier.statesOf(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
   t.match(earlier.noticed, 'Service db had no ready pod for 19.0 s (not attributed to this incident).');
 });
 

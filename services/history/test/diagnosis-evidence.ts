@@ -19,8 +19,8 @@ export function evidenceOf(objects: readonly KubeObject[], overrides: Partial<Ev
 }
 
 /** Converts successive timestamped versions of one object to its edit history. */
-export function editsOf(...states: readonly (readonly [timeMs: number, object: KubeObject])[]): Edit[] {
-  const records = states.map(
+export function editsOf(...versions: readonly (readonly [timeMs: number, object: KubeObject])[]): Edit[] {
+  const records = versions.map(
     ([timeMs, object], previous): ChangeRecord => ({
       ...refOf(object),
       group: '',

@@ -112,14 +112,14 @@ t.test("denied DNS queries explain a Service's lost traffic only if the two coin
  * `changedMs`, and listens on port 9090.
  */
 function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Promise<Finding | undefined> {
-  const states = ports.map(([timeMs, PORT]): [number, ConfigMap] => [
+  const configMapVersions = ports.map(([timeMs, PORT]): [number, ConfigMap] => [
     timeMs,
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { PORT } },
   ]);
   const pod = readyPod(changedMs + 1_000);
   const evidence = evidenceOf([pod], {
     nowMs,
-    edits: historyOf(editsOf(...states)),
+    edits: historyOf(editsOf(...configMapVersions)),
     sockets: async () => [
       {
         pod: 'shop/web',

@@ -45,8 +45,8 @@ const policy: NetworkPolicy = {
 };
 
 /** The namespace's labels change at 120 s, and the client is denied from then on. */
-function diagnoseRelabeling(states: [Labels, Labels], succeededMs: number): Promise<Finding | undefined> {
-  const records = states.map(
+function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number): Promise<Finding | undefined> {
+  const records = labelVersions.map(
     (labels, previous): ChangeRecord => ({
       kind: 'Namespace',
       namespace: '',
@@ -66,7 +66,7 @@ function diagnoseRelabeling(states: [Labels, Labels], succeededMs: number): Prom
       object: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
     }),
   );
-  const evidence = evidenceOf([namespaceWith(states[1]), web, client, service, policy], {
+  const evidence = evidenceOf([namespaceWith(labelVersions[1]), web, client, service, policy], {
     nowMs,
     edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
     failedConnections: async () => [

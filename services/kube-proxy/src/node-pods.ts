@@ -28,11 +28,11 @@ export class NodePods {
     const fieldSelector = `spec.nodeName=${nodeName}`;
     this.#pods = new Informer<Pod>(client, podKind, { world, log, fieldSelector });
     this.podAt = indexByAddress(this.#pods);
-    const state = (pod: Pod | undefined) =>
+    const relevantFields = (pod: Pod | undefined) =>
       JSON.stringify([pod?.status?.podIP, pod?.status?.podIPs, pod?.status?.phase]);
     this.#pods.handle({
       changed: (pod, oldPod) => {
-        if (state(pod) !== state(oldPod) && hostPortsOf(pod).length > 0) changed();
+        if (relevantFields(pod) !== relevantFields(oldPod) && hostPortsOf(pod).length > 0) changed();
       },
       deleted: (pod) => {
         if (hostPortsOf(pod).length > 0) changed();

@@ -103,7 +103,7 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   );
   const { server: portHolder, backend: front } = await startBackend('127.32.77.9', 'front');
   await new Promise((resolve) => portHolder.close(resolve));
-  const states = new Map<string, 'paused' | 'dead'>();
+  const failureStates = new Map<string, 'paused' | 'dead'>();
   let checkCount = 0;
   let nowMs = 0;
   // The clock jumps ahead between rounds, and runs normally within a round.
@@ -111,7 +111,7 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   const checks = new HealthChecks({ ...world, clock }, ({ name }) => ({
     check: () => {
       checkCount += 1;
-      return states.get(name) === 'paused' ? new Promise(() => {}) : Promise.resolve(!states.has(name));
+      return failureStates.get(name) === 'paused' ? new Promise(() => {}) : Promise.resolve(!failureStates.has(name));
     },
     close: () => {},
   }));
@@ -133,18 +133,18 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   t.equal(checkCount, 0, 'without connections there are no checks');
   t.equal(await reachedNodes(), 'node-1 node-2');
   t.ok(checkCount < 4 * 6, 'connections share a round of checks');
-  states.set('node-2', 'dead');
+  failureStates.set('node-2', 'dead');
   t.equal(await reachedNodes(), 'node-1', 'a node whose kubelet is dead is avoided');
-  states.clear();
+  failureStates.clear();
   t.equal(await reachedNodes(), 'node-1 node-2', 'the node is back');
-  for (const { name } of nodes) states.set(`kube-proxy of ${name}`, 'dead');
+  for (const { name } of nodes) failureStates.set(`kube-proxy of ${name}`, 'dead');
   t.equal(await reachedNodes(), 'node-1 node-2', 'if all checks fail, they are ignored');
-  states.delete('kube-proxy of node-3');
+  failureStates.delete('kube-proxy of node-3');
   t.equal(await reachedNodes(), 'node-3', 'a node without pods is used if it is the only healthy node');
   serve(backends.slice(0, 2));
   t.equal(await reachedNodes(), 'refused', 'with the policy Local, a node without pods is not used');
-  states.clear();
-  states.set('kube-proxy of node-1', 'paused');
+  failureStates.clear();
+  failureStates.set('kube-proxy of node-1', 'paused');
   t.equal(
     await reachedNodes(),
     'node-2',

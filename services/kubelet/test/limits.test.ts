@@ -102,12 +102,12 @@ t.test('memory limits count the private memory of a container', async (t) => {
     (await kubelet.runtime.ListContainerStats()).find((stats) => stats.podSandboxId === 'uid-forked');
   // Wait until the summed RSS, which counts shared pages once per worker, is well above the 100Mi limit.
   while (((await forkedStats())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
-  const state = () => main(api.pod('greedy'))?.state?.terminated;
-  while (state() === undefined) {
+  const getGreedyTermination = () => main(api.pod('greedy'))?.state?.terminated;
+  while (getGreedyTermination() === undefined) {
     await kubelet.runtime.enforceMemoryLimits();
     await world.timers.sleep(100);
   }
-  const terminated = state();
+  const terminated = getGreedyTermination();
   t.match(terminated, { reason: 'OOMKilled', exitCode: 137 });
   t.equal(api.pod('greedy')?.status?.phase, 'Failed');
   await kubelet.runtime.enforceMemoryLimits();

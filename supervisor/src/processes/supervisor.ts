@@ -102,9 +102,9 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     progress: progress.nextStatus,
     control: async (names, action, wholeNode) => {
       const targets = names.flatMap((name) => processes.find(name) ?? []);
-      const states = targets.map((managed) => managed.state);
+      const previousStates = targets.map((managed) => managed.state);
       await control({ processes, host }, targets, action, wholeNode);
-      return states;
+      return previousStates;
     },
     resumePods: async (name) => {
       const managed = processes.find(name);

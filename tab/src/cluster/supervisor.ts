@@ -20,7 +20,7 @@ export function serveSupervisor(
   });
   const control = async (names: readonly string[], action: ControlAction, wholeNode: boolean) => {
     const targets = names.flatMap((name) => processes.filter(({ definition }) => definition.name === name));
-    const states = targets.map(({ state }) => state);
+    const previousStates = targets.map(({ state }) => state);
     for (const target of targets) await perform(machine, target, action, wholeNode);
     for (const { name } of targets
       .map(({ definition }) => definition)
@@ -29,7 +29,7 @@ export function serveSupervisor(
       if (action === 'resume' || (wholeNode && action === 'pause'))
         pods.pauseMachine(name, action === 'pause');
     }
-    return states;
+    return previousStates;
   };
   const resumePods = async (name: string) => pods.pauseMachine(name, false);
   const specs = processes.map(({ definition }) => definition);

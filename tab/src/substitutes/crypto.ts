@@ -29,14 +29,14 @@ function algorithmOf(name: string): CHash {
   return algorithm;
 }
 
-function wrap(state: { update(data: Uint8Array): unknown; digest(): Uint8Array }): Hash {
+function wrap(hasher: { update(data: Uint8Array): unknown; digest(): Uint8Array }): Hash {
   const hash: Hash = {
     update: (data) => {
-      state.update(typeof data === 'string' ? Buffer.from(data) : data);
+      hasher.update(typeof data === 'string' ? Buffer.from(data) : data);
       return hash;
     },
     digest: (encoding) => {
-      const bytes = Buffer.from(state.digest());
+      const bytes = Buffer.from(hasher.digest());
       return encoding === undefined ? bytes : bytes.toString(encoding);
     },
   };

@@ -97,18 +97,18 @@ function createConnectionMonitor(
   targets: readonly QueryTarget[],
   on: Record<'lost' | 'back', (name: string) => void>,
 ): () => void {
-  const states = new Map<string, 'connected' | 'failing' | 'lost'>();
+  const connectionStates = new Map<string, 'connected' | 'failing' | 'lost'>();
   return () => {
     for (const { name, client } of targets) {
-      const state = states.get(name);
+      const state = connectionStates.get(name);
       if (client.connected) {
-        states.set(name, 'connected');
+        connectionStates.set(name, 'connected');
         if (state === 'lost') on.back(name);
       } else if (state === 'failing') {
-        states.set(name, 'lost');
+        connectionStates.set(name, 'lost');
         on.lost(name);
       } else if (state === 'connected' || (state === undefined && client.dialFailures > 0)) {
-        states.set(name, 'failing');
+        connectionStates.set(name, 'failing');
       }
     }
   };

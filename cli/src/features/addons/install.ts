@@ -62,19 +62,19 @@ export async function untilReady(
   const reported = new Set<string>();
   let reasons: readonly string[] = [];
   const isReady = await pollUntil(host, timeoutMs, async () => {
-    const state = stateOf({
+    const addonState = stateOf({
       addonObjects,
       present: await fetchExisting(client, addonObjects),
       pods: await podsOf(client, name),
     });
-    if (state.state === 'disabled') throw new UsageError(`${name} was disabled while it was starting`);
-    reasons = state.reasons;
+    if (addonState.state === 'disabled') throw new UsageError(`${name} was disabled while it was starting`);
+    reasons = addonState.reasons;
     if (clock.monotonicMs() >= reportFromMs)
       for (const reason of reasons.filter((text) => !reported.has(text))) {
         reported.add(reason);
         host.terminal.progress(`waiting: ${reason}`);
       }
-    return state.state === 'ready';
+    return addonState.state === 'ready';
   });
   if (isReady) return;
   const details = `kubectl describe pods -n ${addonNamespace} -l ${addonLabel}=${name}`;

@@ -47,7 +47,7 @@ export class Baseline {
       return allDifferences.filter(
         (difference) =>
           !isRolloutHistory(difference) &&
-          (!isCount(difference) || this.state(plan.step)?.counts(difference.object).existence !== 0),
+          (!isCount(difference) || this.stateAt(plan.step)?.counts(difference.object).existence !== 0),
       );
     if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return allDifferences;
     // The operator's watch missed an intermediate state, so the operator may rightly have skipped the work
@@ -69,7 +69,7 @@ export class Baseline {
    */
   isRestored(label: string, { step, until }: { readonly step: number; readonly until: number }): boolean {
     const desired = (stageStep: number) =>
-      [...(this.state(stageStep)?.fields(label) ?? [])]
+      [...(this.stateAt(stageStep)?.fields(label) ?? [])]
         .filter(([path]) => !/^\.(status|metadata\.annotations)\./.test(path))
         .sort()
         .join('\n');
@@ -77,7 +77,7 @@ export class Baseline {
   }
 
   /** The state of the first run at the end of a stage. */
-  state(step: number): State | undefined {
+  stateAt(step: number): State | undefined {
     return this.checkpoints(step)[0]?.now;
   }
 

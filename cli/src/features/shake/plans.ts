@@ -89,7 +89,7 @@ function plansForUndoneChanges(
     .flatMap(({ target }): Plan[] => {
       const label = baseline.stableNames.label(target);
       const trigger = events.find(({ object }) => object === label);
-      const isDeleted = baseline.state(step)?.counts(label).existence === 0;
+      const isDeleted = baseline.stateAt(step)?.counts(label).existence === 0;
       const until = inputs.find(
         (later) =>
           later.step > step &&

@@ -26,8 +26,8 @@ export class LiveMessages {
 
   /** Returns the records to show from a batch of `reporter`. */
   select(reporter: string, batch: readonly MessageRecord[]): MessageRecord[] {
-    const state = this.#senders.get(reporter);
-    if (state !== undefined && batch.length > 0) state.lastBatch = batch;
+    const senderState = this.#senders.get(reporter);
+    if (senderState !== undefined && batch.length > 0) senderState.lastBatch = batch;
     return batch.filter((record) => {
       if (record.direction === 'send') return !this.#substitutes.get(reporter)?.remove(record);
       const received = this.#senders.get(record.from)?.received;

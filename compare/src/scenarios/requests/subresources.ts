@@ -74,10 +74,10 @@ export const podChanges: Scenario = {
       /ephemeral|generation/,
       ephemeralContainerVariants.map(debug),
     );
-    const inState = (state: object) => ({ status: { containerStatuses: [{ name: 'c', state }] } });
+    const statusPatch = (state: object) => ({ status: { containerStatuses: [{ name: 'c', state }] } });
     for (const name of ['a', 'b']) {
-      await session.patch(`pods/${name}/status`, inState({ terminated: { exitCode: 1 } }));
-      await tryPatches(session, `pods/${name}/status`, /^\.status/, [inState({ running: {} })]);
+      await session.patch(`pods/${name}/status`, statusPatch({ terminated: { exitCode: 1 } }));
+      await tryPatches(session, `pods/${name}/status`, /^\.status/, [statusPatch({ running: {} })]);
     }
   },
 };

@@ -305,14 +305,14 @@ export class ApiServices {
   }
 
   /** Updates the APIService's Available condition if it has changed. */
-  async #updateAvailability(apiService: APIService, state: Availability): Promise<void> {
+  async #updateAvailability(apiService: APIService, availability: Availability): Promise<void> {
     const { world } = this.#dependencies.context;
     const condition = (apiService.status?.conditions ?? []).find(({ type }) => type === 'Available');
-    const isSame = (['status', 'reason', 'message'] as const).every((key) => condition?.[key] === state[key]);
+    const isSame = (['status', 'reason', 'message'] as const).every((key) => condition?.[key] === availability[key]);
     if (isSame) return;
     const ref = { kind: apiServiceKind, namespace: '', name: apiService.metadata.name };
     await this.#dependencies.apiObjects.mutate(serverScope(world), ref, 'status', (object) => {
-      const conditions = withAvailability(object as APIService, state, world.clock.nowMs());
+      const conditions = withAvailability(object as APIService, availability, world.clock.nowMs());
       Reflect.set(object, 'status', { ...(object as APIService).status, conditions });
     });
   }

@@ -60,10 +60,10 @@ function hasEndpoint({ endpoints, ports }: EndpointSlice, portName: string): boo
 /** Returns the conditions with `Available` set. */
 export function withAvailability(
   { status }: APIService,
-  state: Availability,
+  availability: Availability,
   nowMs: number,
 ): APIServiceCondition[] {
-  return withCondition(status?.conditions, { type: 'Available', ...state }, nowMs);
+  return withCondition(status?.conditions, { type: 'Available', ...availability }, nowMs);
 }
 
 export function isAvailable({ status }: APIService): boolean {

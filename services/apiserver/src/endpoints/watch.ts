@@ -90,15 +90,15 @@ async function resolveStart(
 ): Promise<WatchStart> {
   const { resourceVersion, sendInitialEvents } = options;
   const cache = storage.cache(kind);
-  const state = sendInitialEvents ?? (resourceVersion === undefined || resourceVersion === 0);
+  const sendsInitialState = sendInitialEvents ?? (resourceVersion === undefined || resourceVersion === 0);
   if (resourceVersion === undefined) await storage.fresh(kind, signal);
   // If the watch starts at a revision that this cache has not reached, it need not wait: the changes arrive
   // later.
-  else await cache.waitFor(state ? resourceVersion : 0, signal);
+  else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
   const earlier = stale?.staleRevision(cache);
   const past = earlier === undefined ? undefined : cache.pageAt(earlier, '', '');
   if (earlier !== undefined && past !== undefined) return { cache, startRevision: earlier, initial: past };
-  if (state) return { cache, startRevision: cache.revision, initial: cache.all() };
+  if (sendsInitialState) return { cache, startRevision: cache.revision, initial: cache.all() };
   const startRevision = resourceVersion === undefined || resourceVersion === 0 ? cache.revision : resourceVersion;
   cache.assertRetained(startRevision);
   return { cache, startRevision, initial: [] };
@@ -166,9 +166,9 @@ function startStream(
     sendInitialEvents === true && bookmarks
       ? encode.bookmark(startRevision, { [initialEventsEnd]: 'true' })
       : undefined;
-  const state = initialEvents(initial, activeWatch, storage.beginWork());
+  const initialChunks = initialEvents(initial, activeWatch, storage.beginWork());
   return {
-    body: chunks(state, initialEventsBookmark, queue, stopWatch),
+    body: chunks(initialChunks, initialEventsBookmark, queue, stopWatch),
     offerChunks: (take) => {
       queue.take = take;
     },
@@ -214,13 +214,13 @@ async function* initialEvents(
 }
 
 async function* chunks(
-  state: AsyncIterable<StreamChunk>,
+  initialChunks: AsyncIterable<StreamChunk>,
   initialEventsBookmark: Uint8Array | undefined,
   queue: EventQueue,
   stopWatch: () => void,
 ): AsyncGenerator<StreamChunk> {
   try {
-    yield* state;
+    yield* initialChunks;
     if (initialEventsBookmark !== undefined) yield { bytes: initialEventsBookmark, trace: undefined };
     yield* queue.drain();
   } finally {

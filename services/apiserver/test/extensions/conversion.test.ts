@@ -55,13 +55,13 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
     result: { status: 'Success' },
     convertedObjects: objects.map((object) => convertObject(object, desiredAPIVersion)),
   });
-  const state = { well, respond: well, code: 200 };
+  const webhookBehavior = { well, respond: well, code: 200 };
   const hook = await startWebhook((body) => {
     const { request, ...typeMeta } = body as { request: ConversionRequest };
     requests.push(request);
     return {
-      code: state.code,
-      body: { ...typeMeta, response: { uid: request.uid, ...state.respond(request) } },
+      code: webhookBehavior.code,
+      body: { ...typeMeta, response: { uid: request.uid, ...webhookBehavior.respond(request) } },
     };
   });
   const server = await readyServer();
@@ -80,7 +80,7 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   });
   if (created.code !== 201) throw new Error(created.text);
   await eventually('served', async () => (await server.call('GET', v1)).code === 200);
-  return { server, hook, state, requests, call: server.call };
+  return { server, hook, state: webhookBehavior, requests, call: server.call };
 }
 
 const outcome = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
@@ -150,8 +150,8 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
 });
 
 t.test('scaling takes ownership of the replicas field, even if its name differs by version', async (t) => {
-  const { call, state } = await startWithWebhook(t);
-  state.respond = ({ objects, desiredAPIVersion: apiVersion }) => ({
+  const { call, state: webhookBehavior } = await startWithWebhook(t);
+  webhookBehavior.respond = ({ objects, desiredAPIVersion: apiVersion }) => ({
     result: { status: 'Success' },
     convertedObjects: objects.map(({ spec, ...object }) => ({
       ...object,
@@ -273,12 +273,12 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
 });
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
-  const { state, call } = await startWithWebhook(t);
+  const { state: webhookBehavior, call } = await startWithWebhook(t);
   await call('POST', v1, {
     body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
   });
   const editConvertedObjects = (edit: (object: Item) => unknown) => {
-    state.respond = ({ objects, desiredAPIVersion }) => ({
+    webhookBehavior.respond = ({ objects, desiredAPIVersion }) => ({
       result: { status: 'Success' },
       convertedObjects: objects.map((object) => edit(convertObject(object, desiredAPIVersion))),
     });
@@ -319,10 +319,10 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
     [{ result: {} }, "failed: response.result.status was '', not 'Success'"],
   ];
   for (const [response, message] of responses) {
-    state.respond = () => response;
+    webhookBehavior.respond = () => response;
     t.equal(outcome(await get()), `${errorPrefix} ${message}`);
   }
-  state.code = 404;
+  webhookBehavior.code = 404;
   t.equal(outcome(await get()), `${errorPrefix} failed: the server could not find the requested resource`);
 });
 

@@ -17,29 +17,29 @@ function summarizeItems(response: ApiResult): string[] {
  * list after each of these steps.
  */
 async function writeHistory(server: TestServer): Promise<{ revision: string; items: string[] }[]> {
-  const states: { revision: string; items: string[] }[] = [];
+  const snapshots: { revision: string; items: string[] }[] = [];
   for (const [step, name] of ['b', 'd', 'a', 'b', 'c', '-d', 'd', '-a', 'b', '-b', 'e'].entries()) {
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { v: String(step) } };
     if (name.startsWith('-')) await server.call('DELETE', `${configMapsPath}/${name.slice(1)}`);
     else if ((await server.call('PUT', `${configMapsPath}/${name}`, { body })).code === 404)
       await server.call('POST', configMapsPath, { body });
     const list = await server.call('GET', configMapsPath);
-    states.push({ revision: String(list.at('metadata.resourceVersion')), items: summarizeItems(list) });
+    snapshots.push({ revision: String(list.at('metadata.resourceVersion')), items: summarizeItems(list) });
   }
-  return states;
+  return snapshots;
 }
 
 t.test('a list at a past revision has the objects of that time, without reading the store', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const states = await writeHistory(server);
+  const snapshots = await writeHistory(server);
   const readKeys: string[] = [];
   const range = server.store.range.bind(server.store);
   server.store.range = (request: RangeRequest, options) => {
     readKeys.push(Buffer.from(request.key).toString());
     return range(request, options);
   };
-  for (const { revision, items } of states) {
+  for (const { revision, items } of snapshots) {
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
     t.strictSame(summarizeItems(await server.call('GET', configMapsPath, { query: exact })), items, `at ${revision}`);
     const firstPage = await server.call('GET', configMapsPath, { query: { ...exact, limit: '1' } });

@@ -299,7 +299,7 @@ export class LiveVerdict {
       controllers: { kinds, converged, waitingFor: [...absent, ...waitingFor] },
       services: serviceStats,
     };
-    return { ...report, state: this.#state(report, judged.undecided.length > 0, isWell) };
+    return { ...report, state: this.#computeState(report, judged.undecided.length > 0, isWell) };
   }
 
   #missingKinds(kinds: readonly TargetKind[]): TargetKind[] {
@@ -307,7 +307,7 @@ export class LiveVerdict {
     return kinds.filter((kind) => !present.includes(kind));
   }
 
-  #state(report: VerdictReport, isUndecided: boolean, isServed: boolean): VerdictState {
+  #computeState(report: VerdictReport, isUndecided: boolean, isServed: boolean): VerdictState {
     const { clock } = this.#dependencies.context.world;
     if (isViolated(report)) return 'violated';
     if (isUndecided) return 'undecided';

@@ -8,13 +8,13 @@ const checkMs = 500;
 /** Derives from the components' states whether the API can serve current objects. */
 export class ApiMonitor {
   readonly #world: Pick<World, 'clock' | 'timers'>;
-  readonly #states: () => readonly ComponentState[];
+  readonly #getStates: () => readonly ComponentState[];
   /** When any instance of a kind was last ready. */
   readonly #readyMs = new Map<string, number>();
 
   constructor(world: Pick<World, 'clock' | 'timers'>, states: () => readonly ComponentState[]) {
     this.#world = world;
-    this.#states = states;
+    this.#getStates = states;
   }
 
   responded({ component, ready }: ComponentState): void {
@@ -22,7 +22,7 @@ export class ApiMonitor {
   }
 
   health(): ApiHealth {
-    const states = this.#states();
+    const states = this.#getStates();
     const instances = (kind: string) => states.filter(({ component }) => component === kind);
     // A kind without instances does not count as failed: a test cluster has no etcd members, and etcd can be
     // external.

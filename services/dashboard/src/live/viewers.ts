@@ -42,7 +42,7 @@ interface Viewer {
 export class Viewers {
   readonly #context: WireContext;
   readonly #feed: MessageFeed;
-  readonly #states: () => readonly ComponentState[];
+  readonly #getStates: () => readonly ComponentState[];
   readonly #viewers = new Set<Viewer>();
   readonly #raft: RaftReports;
   #timers: { cancel(): void }[] = [];
@@ -57,7 +57,7 @@ export class Viewers {
     this.#context = context;
     this.#raft = new RaftReports(context.world, clients, (raft) => this.#broadcast({ raft }));
     this.#feed = feed;
-    this.#states = states;
+    this.#getStates = states;
   }
 
   join(): SocketHandler {
@@ -68,7 +68,7 @@ export class Viewers {
           return close(`the limit of ${viewersMax} open dashboards is reached`);
         viewer = { send, knowsNames: false, edge: undefined, messages: [], wantsContents: false };
         this.#startStreams();
-        send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#states() }));
+        send(JSON.stringify({ hello: { nowMs: this.#context.world.clock.nowMs() }, states: this.#getStates() }));
         const connections = this.#feed.connections.recent.all();
         if (connections.length > 0) send(JSON.stringify({ connections }));
         this.#viewers.add(viewer);
@@ -87,7 +87,7 @@ export class Viewers {
   }
 
   statesChanged(): void {
-    if (this.#viewers.size > 0) this.#broadcast({ states: this.#states() });
+    if (this.#viewers.size > 0) this.#broadcast({ states: this.#getStates() });
   }
 
   stop(): void {
@@ -128,12 +128,12 @@ export class Viewers {
     if (this.#timers.length > 0) return;
     const { timers } = this.#context.world;
     // The Raft status is requested first, so that it does not queue behind the backlog of messages.
-    void this.#raft.poll(this.#states());
+    void this.#raft.poll(this.#getStates());
     this.#feed.start((record) => this.#bufferMessage(record));
     this.#timers = [
       timers.setInterval(() => this.#sendFrame(), frameMs),
       timers.setInterval(() => this.statesChanged(), statesMs),
-      timers.setInterval(() => void this.#raft.poll(this.#states()), raftMs),
+      timers.setInterval(() => void this.#raft.poll(this.#getStates()), raftMs),
     ];
   }
 

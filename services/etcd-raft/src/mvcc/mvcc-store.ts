@@ -257,7 +257,7 @@ export class MvccStore {
   /** Ends a batch: its changes and `appliedIndex` become durable together. Then watchers are notified. */
   commit(appliedIndex: number): void {
     this.#appliedIndex = appliedIndex;
-    this.#backend.commit(this.#state());
+    this.#backend.commit(this.#currentState());
     this.hub.publish();
     this.#sweeper.freeThrough(this.#compactRevision);
   }
@@ -268,7 +268,7 @@ export class MvccStore {
    */
   snapshot(options?: SnapshotOptions): IterableIterator<Uint8Array> {
     const bodies = (version: Version) => this.#body(version);
-    const parts = { state: this.#state(), meta: this.meta.entries(''), pieces: this.#log.pieces() };
+    const parts = { state: this.#currentState(), meta: this.meta.entries(''), pieces: this.#log.pieces() };
     const chunks = writeSnapshot(parts, bodies, options);
     return this.#readers.held(chunks);
   }
@@ -285,7 +285,7 @@ export class MvccStore {
       if (generation !== this.#readers.generation) throw storeError('unavailable');
       return this.#body(version);
     };
-    return { state: this.#state(), pieces: this.#log.pieces(), body, release };
+    return { state: this.#currentState(), pieces: this.#log.pieces(), body, release };
   }
 
   /**
@@ -320,7 +320,7 @@ export class MvccStore {
     this.#compactRevision = restored.compactRevision;
     this.#sweeper.restored(restored.compactRevision);
     this.#appliedIndex = restored.appliedIndex;
-    this.#backend.commit(this.#state());
+    this.#backend.commit(this.#currentState());
     await this.#backend.settled();
     this.#restoring = false;
     this.hub.restored();
@@ -400,7 +400,7 @@ export class MvccStore {
     return storeError('compacted', { compactRevision: this.#compactRevision });
   }
 
-  #state(): BackendState {
+  #currentState(): BackendState {
     return {
       revision: this.#revision,
       compactRevision: this.#compactRevision,

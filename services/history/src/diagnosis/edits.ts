@@ -9,7 +9,7 @@ import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.
  * the order of their revisions.
  */
 export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[] {
-  const states = new Map<number | undefined, KubeObject | undefined>();
+  const stateByRevision = new Map<number | undefined, KubeObject | undefined>();
   const latest = new Map<string, KubeObject>();
   /**
    * Revisions of status updates whose spec has changed, which means that an earlier edit was not recorded.
@@ -17,11 +17,11 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
   const afterLostEdit = new Set<number>();
   for (const { revision, previous, uid, object } of records) {
     // A heartbeat record carries no object, so the previous state still applies.
-    if (!isKubeObject(object)) states.set(revision, states.get(previous));
+    if (!isKubeObject(object)) stateByRevision.set(revision, stateByRevision.get(previous));
     else {
       const { managedFields: _, ...metadata } = object.metadata;
-      states.set(revision, { ...object, metadata });
-      if (!states.has(previous) && !deepEqual(latest.get(uid)?.spec, object.spec))
+      stateByRevision.set(revision, { ...object, metadata });
+      if (!stateByRevision.has(previous) && !deepEqual(latest.get(uid)?.spec, object.spec))
         afterLostEdit.add(revision);
       latest.set(uid, object);
     }
@@ -34,11 +34,11 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
   const healthyPeriods = new Map<string, { readonly endMs: number; readonly workedMs: number }>();
   for (const { object: _, heartbeats, ...change } of records.toReversed()) {
     const { uid, type, timeMs } = change;
-    const state = states.get(change.revision);
+    const state = stateByRevision.get(change.revision);
     const { endMs, workedMs } = healthyPeriods.get(uid) ?? { endMs: nowMs, workedMs: 0 };
     const isEdit =
       (change.subresource !== 'status' || afterLostEdit.has(change.revision)) && heartbeats === undefined;
-    const before = type === 'deleted' ? state : states.get(change.previous);
+    const before = type === 'deleted' ? state : stateByRevision.get(change.previous);
     if (isEdit) edits.push({ change, before, after: type === 'deleted' ? undefined : state, workedMs });
     if (isHealthy(state)) healthyPeriods.set(uid, { endMs, workedMs: Math.max(workedMs, endMs - timeMs, 1) });
     // A state that worked until somebody replaced it counts as if it had kept working.

@@ -154,13 +154,13 @@ function declarationText({ port: { targetPort }, pod }: PortCase): string {
 /** Looks for ready pods that have no socket for the port. */
 async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined> {
   const { evidence, service, pods, port, traffic, refusedMs } = portCase;
-  const states = await Promise.all(
+  const listenStates = await Promise.all(
     pods.map(async (pod) => ({
       pod,
       ...(await listeningOn(evidence, pod, { ...port, port: targetPortOf(port, pod) })),
     })),
   );
-  const notListening = states.flatMap((candidate) => ('text' in candidate ? [candidate] : []));
+  const notListening = listenStates.flatMap((candidate) => ('text' in candidate ? [candidate] : []));
   const [firstMismatch] = notListening;
   if (firstMismatch === undefined) return undefined;
   const { pod, state, text, sockets } = firstMismatch;

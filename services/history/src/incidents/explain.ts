@@ -16,7 +16,7 @@ import { longestTimeoutMs, settlingMaxMs } from './model/tolerances.js';
 import { type Report, reportOf } from './report/incident.js';
 
 const marksMax = 20;
-const statesMax = 500;
+const timelineIntervalsMax = 500;
 
 export interface ExplainedIncident {
   readonly incident: Report;
@@ -112,7 +112,7 @@ export function availabilityIn(
   const timelineOf = (states: TargetStates) =>
     toTimeline(
       during({ ...states, spans: [expired, ...clipped(states.spans, recordedSpan), future] }, period),
-      statesMax,
+      timelineIntervalsMax,
     );
   return {
     api: {

@@ -76,7 +76,7 @@ export class PodSyncLoop {
   readonly #queue: WorkQueue;
   readonly #staticPods: StaticPods;
   readonly #nodeLogs: NodeLogs | undefined;
-  #states = new Map<string, string>();
+  #containerStates = new Map<string, string>();
   #relisting = false;
   #listed = false;
   /** Time when each pod that does not run yet was first seen, by uid. */
@@ -195,14 +195,14 @@ export class PodSyncLoop {
       for (const { id, state, podSandboxId } of containers) {
         currentStates.set(id, state);
         const key = podKeysBySandbox.get(podSandboxId);
-        if (this.#states.get(id) !== state && key !== undefined) this.#queue.add(key);
+        if (this.#containerStates.get(id) !== state && key !== undefined) this.#queue.add(key);
       }
       this.#countStarts(containers);
       const newlyRunning = [...currentStates].filter(
-        ([id, state]) => state === 'CONTAINER_RUNNING' && this.#states.get(id) !== state,
+        ([id, state]) => state === 'CONTAINER_RUNNING' && this.#containerStates.get(id) !== state,
       );
       if (newlyRunning.length > 0) this.#options.started?.(newlyRunning.map(([id]) => id));
-      this.#states = currentStates;
+      this.#containerStates = currentStates;
       this.#listed = true;
       metrics?.relist.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
@@ -232,10 +232,10 @@ export class PodSyncLoop {
   #countStarts(containers: readonly ContainerStatus[]): void {
     const { metrics } = this.#options;
     if (metrics === undefined || !this.#listed) return;
-    const alreadyStarted = [...this.#states].filter(([, state]) => state !== 'CONTAINER_CREATED');
+    const alreadyStarted = [...this.#containerStates].filter(([, state]) => state !== 'CONTAINER_CREATED');
     const startedPodUids = new Set(alreadyStarted.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {
-      const previousState = this.#states.get(id);
+      const previousState = this.#containerStates.get(id);
       if (state === 'CONTAINER_CREATED' || (previousState !== undefined && previousState !== 'CONTAINER_CREATED')) continue;
       const spec = this.#podInformer.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
       const isListedIn = (list: readonly { readonly name: string }[] | undefined) =>

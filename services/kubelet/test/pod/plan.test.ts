@@ -7,12 +7,12 @@ import { type PodAction, planPod } from '../../src/pod/plan.js';
 import type { ContainerView } from '../../src/pod/status/status.js';
 import type { ContainerStatus } from '../../src/runtime/cri.js';
 
-const states = {
+const criStates = {
   created: 'CONTAINER_CREATED',
   running: 'CONTAINER_RUNNING',
   exited: 'CONTAINER_EXITED',
 } as const;
-type RunText = `${string} ${number} ${keyof typeof states}` | `${string} ${number} exited ${number}`;
+type RunText = `${string} ${number} ${keyof typeof criStates}` | `${string} ${number} exited ${number}`;
 
 /** A run as text: `main 2 exited 1` is the third run of `main`, which exited with exit code 1. */
 function parseRun(text: RunText): ContainerStatus {
@@ -24,7 +24,7 @@ function parseRun(text: RunText): ContainerStatus {
     attempt: Number(attempt),
     image: 'x',
     exitCode: Number(exitCode),
-    state: Object.entries(states).find(([word]) => word === state)?.[1] ?? 'CONTAINER_CREATED',
+    state: Object.entries(criStates).find(([word]) => word === state)?.[1] ?? 'CONTAINER_CREATED',
     createdAtMs: 0,
     startedAtMs: 0,
     finishedAtMs: 0,

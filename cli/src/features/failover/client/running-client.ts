@@ -46,7 +46,7 @@ export class RunningClient {
     return this.#session.api.for<Pod>(podKind);
   }
 
-  get #state() {
+  get #containerState() {
     return this.pod.status?.containerStatuses?.[0]?.state;
   }
 
@@ -63,13 +63,13 @@ export class RunningClient {
       await this.#session.api.for(configMapKind).create(configMap);
     }
     await createClientPod(this.#session, this.pod);
-    const hasStarted = () => (this.#state?.running ?? this.#state?.terminated) !== undefined;
+    const hasStarted = () => (this.#containerState?.running ?? this.#containerState?.terminated) !== undefined;
     await pollUntilClear(this.#session, async () => {
       await this.#refresh();
       return hasStarted() || hasFinished(this.pod) ? undefined : `the client: ${podState(this.pod)}`;
     });
     if (!hasStarted()) throw new UsageError(`the client did not start: ${podState(this.pod)}`);
-    const exit = this.#state?.terminated;
+    const exit = this.#containerState?.terminated;
     if (exit?.reason === 'StartError')
       throw new UsageError(
         `the client did not start: ${redactOutput(exit.message ?? '', { pod: this.pod })}`,
@@ -85,7 +85,7 @@ export class RunningClient {
     await this.#refresh();
     const nowMs = this.#session.host.world.clock.nowMs();
     const { defect, operations } = this.log;
-    const exit = this.#state?.terminated;
+    const exit = this.#containerState?.terminated;
     if (exit !== undefined)
       throw new TestFailure(`the client exited with code ${exit.exitCode} before the test was over`);
     if (defect !== undefined) throw new TestFailure(defect);
@@ -108,17 +108,17 @@ export class RunningClient {
     const { clock } = this.#session.host.world;
     const { runsForMs } = this.#spec;
     this.endMs = clock.nowMs();
-    const wasRunning = this.#state?.terminated === undefined;
+    const wasRunning = this.#containerState?.terminated === undefined;
     const isOverdue = runsForMs !== undefined && (await this.#awaitExit(runsForMs)) !== undefined;
     const isSignalled = wasRunning && (runsForMs === undefined || isOverdue);
     if (isSignalled) await this.#terminate();
     await this.#finishLog();
     if (runsForMs !== undefined) {
       // The API rounds the time of the exit down to a second.
-      const exitedMs = Date.parse(this.#state?.terminated?.finishedAt ?? '') || clock.nowMs();
+      const exitedMs = Date.parse(this.#containerState?.terminated?.finishedAt ?? '') || clock.nowMs();
       this.endMs = Math.max(this.endMs, this.log.firstReadMs ?? exitedMs);
     }
-    const code = this.#state?.terminated?.exitCode;
+    const code = this.#containerState?.terminated?.exitCode;
     // The client may have been killed during its read, and the unread values would count as lost.
     if (code === killedCode) this.log.readBack = undefined;
     if (isOverdue) throw new TestFailure('the client hung: it did not exit after runsFor');
@@ -156,7 +156,7 @@ export class RunningClient {
   #awaitExit(expectedMs: number): Promise<string | undefined> {
     const findObstacle = async () => {
       await this.#refresh();
-      return this.#state?.terminated === undefined ? 'the client has not exited' : undefined;
+      return this.#containerState?.terminated === undefined ? 'the client has not exited' : undefined;
     };
     return pollUntilClear(this.#session, findObstacle, expectedMs + this.#session.test.timeoutMs);
   }

@@ -128,10 +128,10 @@ export class FaultPhase {
   #recoveryFailure(obstacle: string, sinceMs: number): RuleFailure {
     const toMs = this.#nowMs();
     this.neverRecovered = !isHealthy(this.#client.log.operations, { fromMs: 0, toMs });
-    const state = this.neverRecovered ? 'not recovered' : 'the application was not ready';
+    const problemText = this.neverRecovered ? 'not recovered' : 'the application was not ready';
     return new RuleFailure(
       this.neverRecovered ? 'recovers' : 'stays-up',
-      `${state} ${humanDuration(toMs - sinceMs)} after the fault ended: ${obstacle}`,
+      `${problemText} ${humanDuration(toMs - sinceMs)} after the fault ended: ${obstacle}`,
     );
   }
 

@@ -72,10 +72,10 @@ async function waitForOutcome(
   const { session, period, victim, operations, findings } = round;
   const { clock } = session.host.world;
   const onNode = (await applicationPods(session)).filter(({ spec }) => spec?.nodeName === period.node);
-  const state = () => recoveryState(operations, { ...period, toMs: clock.nowMs() }, round);
+  const currentRecoveryState = () => recoveryState(operations, { ...period, toMs: clock.nowMs() }, round);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.nowMs() - period.fromMs;
-    if (state() === 'overdue') return undefined;
+    if (currentRecoveryState() === 'overdue') return undefined;
     if (period.kind === 'node') {
       const isReady = (await readyNodes(session)).some(({ metadata }) => metadata.name === period.node);
       if (isReady && elapsedMs > 2 * nodeDetectionMs)
@@ -84,7 +84,7 @@ async function waitForOutcome(
       period.detectedMs ??= clock.nowMs();
       if (clock.nowMs() < period.detectedMs + afterDetectionMs(onNode)) return `${period.node} is NotReady`;
     }
-    if (state() === 'pending') return 'the client has not recovered yet';
+    if (currentRecoveryState() === 'pending') return 'the client has not recovered yet';
     const awaitsRestart =
       period.kind === 'unresponsive' &&
       elapsedMs < livenessRestartMs(victim) &&
@@ -95,7 +95,7 @@ async function waitForOutcome(
   if (obstacle !== undefined)
     throw new RuleFailure('decided', `the fault expired without a result: ${obstacle}`);
   const evictionMs = tolerationMs(victim);
-  if (period.kind === 'node' && state() === 'overdue' && Number.isFinite(evictionMs))
+  if (period.kind === 'node' && currentRecoveryState() === 'overdue' && Number.isFinite(evictionMs))
     findings.notes.push(
       `Kubernetes evicts this pod ${humanDuration(evictionMs)} after its node becomes NotReady, and replaces a StatefulSet's pod only when the node returns or is removed.`,
     );

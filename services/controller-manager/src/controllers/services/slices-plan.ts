@@ -48,7 +48,7 @@ export function planSlices(
   for (const slice of sorted) if (!desiredGroups.has(groupKey(slice))) remove.push(slice);
   for (const [key, group] of desiredGroups) {
     const unplacedByKey = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
-    const states = sorted
+    const drafts = sorted
       .filter((slice) => groupKey(slice) === key)
       .map((slice) => {
         const oldEndpoints = slice.endpoints ?? [];
@@ -60,9 +60,9 @@ export function planSlices(
         return { slice, endpoints, changed: !isLabelled(slice) || !deepEqual(oldEndpoints, endpoints) };
       });
     const unplacedEndpoints = [...unplacedByKey.values()];
-    for (const state of states.filter(({ changed }) => changed))
-      state.endpoints.push(...unplacedEndpoints.splice(0, Math.max(0, endpointsMax - state.endpoints.length)));
-    const sliceWithRoom = states
+    for (const draft of drafts.filter(({ changed }) => changed))
+      draft.endpoints.push(...unplacedEndpoints.splice(0, Math.max(0, endpointsMax - draft.endpoints.length)));
+    const sliceWithRoom = drafts
       .filter(({ endpoints, changed }) => !changed && endpoints.length + unplacedEndpoints.length <= endpointsMax)
       .sort((a, b) => b.endpoints.length - a.endpoints.length)[0];
     if (unplacedEndpoints.length > 0 && sliceWithRoom !== undefined) {
@@ -70,10 +70,10 @@ export function planSlices(
       sliceWithRoom.changed = true;
     }
     while (unplacedEndpoints.length > 0) create.push({ ...group, endpoints: unplacedEndpoints.splice(0, endpointsMax) });
-    const nonEmpty = states.filter(({ endpoints }) => endpoints.length > 0);
+    const nonEmpty = drafts.filter(({ endpoints }) => endpoints.length > 0);
     // A Service without endpoints keeps one empty slice, from which clients learn that it has no endpoints.
-    const retained = group.endpoints.length === 0 ? states.slice(0, 1) : nonEmpty;
-    remove.push(...states.filter((state) => !retained.includes(state)).map(({ slice }) => slice));
+    const retained = group.endpoints.length === 0 ? drafts.slice(0, 1) : nonEmpty;
+    remove.push(...drafts.filter((draft) => !retained.includes(draft)).map(({ slice }) => slice));
     update.push(
       ...retained
         .filter(({ changed }) => changed)

@@ -173,10 +173,10 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return { nodesNeedingPod: [], remove: [] };
   const desired = nodes.filter(({ shouldRun }) => shouldRun).length;
-  const states = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
+  const nodeStates = nodes.map((node) => ({ ...node, pods: node.pods.filter(isActive) }));
   const hasAvailablePod = ({ pods }: DaemonNode) => pods.some(isAvailable);
-  const availableCount = states.filter(hasAvailablePod).length;
-  const outdated = states.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
+  const availableCount = nodeStates.filter(hasAvailablePod).length;
+  const outdated = nodeStates.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
   // Replacing a pod that is not available costs no availability.
   const choose = (candidates: readonly DaemonNode[], room: number) => [
     ...candidates.filter((node) => !hasAvailablePod(node)),
@@ -185,10 +185,10 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   const surgeMax = surgeMaxOf(set, desired);
   if (surgeMax === 0) {
     const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desired, Math.ceil);
-    const room = Math.max(limit, Math.min(1, desired)) - (states.length - availableCount);
+    const room = Math.max(limit, Math.min(1, desired)) - (nodeStates.length - availableCount);
     return { nodesNeedingPod: [], remove: choose(outdated, room).flatMap(({ pods }) => pods) };
   }
-  const surging = states.filter(({ pods }) => pods.length > 1).length;
+  const surging = nodeStates.filter(({ pods }) => pods.length > 1).length;
   const eligible = outdated.filter(({ shouldRun }) => shouldRun);
   const misplaced = outdated.filter(({ shouldRun }) => !shouldRun);
   return {

@@ -115,10 +115,10 @@ class ReplicaManager<T extends Replicated> {
     const failure = adjusts ? await this.#manageReplicas(key, set, active, callContext) : undefined;
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const nowMs = world.clock.nowMs();
-    const states = active.map((pod) => availability(pod, minReadySeconds, nowMs));
-    const available = states.filter((state) => state.available).length;
+    const availabilities = active.map((pod) => availability(pod, minReadySeconds, nowMs));
+    const available = availabilities.filter((state) => state.available).length;
     await this.#writeStatus(set, { active, available, failure, adjusts }, callContext);
-    const availableInMs = states.flatMap((state) => state.inMs ?? []);
+    const availableInMs = availabilities.flatMap((state) => state.inMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
     return undefined;

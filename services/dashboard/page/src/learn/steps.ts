@@ -52,13 +52,13 @@ export function outputOf({ output }: CommandRun): string {
  * commands fail when they are repeated.
  */
 export function stateOf(step: Step): StepState {
-  const states = runsOf(step).map((run) => stateAfter(step, run));
+  const states = runsOf(step).map((run) => evaluateRun(step, run));
   return states.includes('done') ? 'done' : (states.at(-1) ?? 'open');
 }
 
 export const pendingSteps = computed(() => shownSteps.value.filter((step) => stateOf(step) !== 'done'));
 
-function stateAfter(step: Step, run: CommandRun): StepState {
+function evaluateRun(step: Step, run: CommandRun): StepState {
   // A watch command runs until it is interrupted, so treat it as successful once it has written to stdout.
   const isWatching = isEndless(run.line) && run.output.some(({ stream }) => stream === 'stdout');
   const result = { code: isWatching ? 0 : run.code, output: outputOf(run) };

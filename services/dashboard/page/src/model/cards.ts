@@ -48,49 +48,49 @@ const unavailableStates: Readonly<Record<string, CardStatus>> = {
 /** `state` is undefined for the clients, and in a recording before a component's first status. */
 export function cardOf(
   name: string,
-  state: ComponentReport | undefined,
+  report: ComponentReport | undefined,
   members: readonly MemberMoment[],
 ): Card {
   if (name === clientName)
     return { title: 'clients', statusText: 'kubectl and others', look: 'client', leads: false, restarts: 0 };
-  const { statusText, look, leads = false } = cardStatusOf(name, state, members);
+  const { statusText, look, leads = false } = cardStatusOf(name, report, members);
   // A kubelet is named after its node. The box around the card already shows that name.
   const title = parseInstanceName(name)?.description.kind === 'kubelet' ? 'kubelet' : name;
-  return { title, statusText, look, leads, restarts: state?.restarts ?? 0 };
+  return { title, statusText, look, leads, restarts: report?.restarts ?? 0 };
 }
 
 function cardStatusOf(
   name: string,
-  state: ComponentReport | undefined,
+  report: ComponentReport | undefined,
   members: readonly MemberMoment[],
 ): CardStatus {
-  if (state === undefined) return { look: 'starting', statusText: 'no status yet' };
-  const absence = unavailableStates[state.state];
+  if (report === undefined) return { look: 'starting', statusText: 'no status yet' };
+  const absence = unavailableStates[report.state];
   if (absence !== undefined) return absence;
   // A component has a role once it has started.
-  if (state.role === '' && !state.ready) return { look: 'starting', statusText: 'starting' };
+  if (report.role === '' && !report.ready) return { look: 'starting', statusText: 'starting' };
   const description = parseInstanceName(name)?.description;
-  if (description?.page.zone === 'store') return memberCardStatus(state, members);
-  if (!state.ready) return { look: 'unready', statusText: 'not ready' };
-  const task = description?.page.task ?? state.role;
+  if (description?.page.zone === 'store') return memberCardStatus(report, members);
+  if (!report.ready) return { look: 'unready', statusText: 'not ready' };
+  const task = description?.page.task ?? report.role;
   if (description?.elected !== true) return { look: 'running', statusText: task };
-  const leads = state.role === 'active';
-  if (state.program !== undefined)
-    return { look: 'running', statusText: `${state.role} · ${state.program}`, leads };
-  return { look: 'running', statusText: leads ? `active · ${task}` : state.role, leads };
+  const leads = report.role === 'active';
+  if (report.program !== undefined)
+    return { look: 'running', statusText: `${report.role} · ${report.program}`, leads };
+  return { look: 'running', statusText: leads ? `active · ${task}` : report.role, leads };
 }
 
-function memberCardStatus(state: ComponentReport, members: readonly MemberMoment[]): CardStatus {
-  const memberStatus = members.find(({ name }) => name === state.name)?.status;
-  const role = memberStatus?.role ?? state.role;
+function memberCardStatus(report: ComponentReport, members: readonly MemberMoment[]): CardStatus {
+  const memberStatus = members.find(({ name }) => name === report.name)?.status;
+  const role = memberStatus?.role ?? report.role;
   const otherLeads = members.some(
     ({ name, status }) =>
-      name !== state.name && status?.role === 'leader' && status.term >= (memberStatus?.term ?? 0),
+      name !== report.name && status?.role === 'leader' && status.term >= (memberStatus?.term ?? 0),
   );
   // A deposed leader may not have learned of the newer term yet.
   if (role === 'leader' && otherLeads) return { look: 'unready', statusText: 'replaced' };
   if (role === 'learner') return { look: 'learner', statusText: 'learner · no vote' };
-  if (role === 'leader' || (memberStatus === undefined ? state.ready : memberStatus.leader !== '')) {
+  if (role === 'leader' || (memberStatus === undefined ? report.ready : memberStatus.leader !== '')) {
     const statusText = memberStatus === undefined ? role : `${role} · term ${memberStatus.term}`;
     return { look: 'running', statusText, leads: role === 'leader' };
   }

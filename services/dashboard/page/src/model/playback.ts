@@ -65,13 +65,13 @@ export class Playback {
     return this.recording.header.startedAtMs + t;
   }
 
-  states(t: number): readonly RecordedStatus[] {
+  statesAt(t: number): readonly RecordedStatus[] {
     return this.#statuses[lastAt(this.#statuses, t)]?.value ?? [];
   }
 
   /** Returns the etcd leader and the active instances at a wall-clock time. */
   elected(atMs: number): string[] {
-    return this.states(atMs - this.clock(0))
+    return this.statesAt(atMs - this.clock(0))
       .filter(({ role, state }) => alive.has(state) && (role === 'leader' || role === 'active'))
       .map(({ name }) => name);
   }

@@ -47,7 +47,7 @@ export async function recover(dependencies: {
   // Only a directory without any snapshot may start as a new cluster. If a snapshot exists but is damaged, as
   // in a restored cluster, data would be lost.
   const isBootstrap = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
-  const baseState = state ?? (isBootstrap ? bootstrapState(stateMachine, bootstrap) : undefined);
+  const baseState = state ?? (isBootstrap ? applyBootstrap(stateMachine, bootstrap) : undefined);
   const missingSnapshotError = new UnusableDataError(
     `${dependencies.directory}: the log begins after entry ${logBaseIndex(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
   );
@@ -82,7 +82,7 @@ function emptyLog(hardState: HardState): Omit<Recovered, 'configuration'> {
   return { hardState, log: new RaftLog({ index: 0, term: 0 }, [], 0) };
 }
 
-interface State {
+interface AppliedState {
   readonly index: number;
   readonly configuration: Configuration;
 }
@@ -94,7 +94,7 @@ interface State {
 async function newestState(
   stateMachine: StateMachine,
   snapshots: SnapshotStore,
-): Promise<{ readonly state: State | undefined; readonly newest: SnapshotFile | undefined }> {
+): Promise<{ readonly state: AppliedState | undefined; readonly newest: SnapshotFile | undefined }> {
   const { durable } = stateMachine;
   // The state machine's own state is replaced only by a snapshot that has been verified.
   const newest =
@@ -108,7 +108,7 @@ async function newestState(
   return { state: newest.metadata, newest };
 }
 
-function bootstrapState(stateMachine: StateMachine, { configuration, context }: Bootstrap): State {
+function applyBootstrap(stateMachine: StateMachine, { configuration, context }: Bootstrap): AppliedState {
   stateMachine.applyConfiguration(bootstrapIndex, configuration, context);
   stateMachine.finishBatch(bootstrapIndex);
   return { index: bootstrapIndex, configuration };

@@ -50,12 +50,12 @@ const rangeOf = ({ earliestMs, latestMs }: Event): Span => ({ fromMs: earliestMs
 function mergeComponentEvents(componentEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
   const accepted: Event[] = [];
   for (const event of withSelfReportedPauses(componentEvents)) {
-    const state = accepted.at(-1);
+    const lastAccepted = accepted.at(-1);
     if (is(event, 'component.silent')) {
-      const isRepeat = state !== undefined && (is(state, 'component.silent') || isExit(state));
+      const isRepeat = lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
       if (!isRepeat || event.untilMs !== undefined) accepted.push(datedUnresponsive(event, witnesses));
-    } else if (state !== undefined && revealsExit(state, event, witnesses)) {
-      accepted.splice(-1, 1, asExit(withExactTime(state, state.timeMs), event.machine));
+    } else if (lastAccepted !== undefined && revealsExit(lastAccepted, event, witnesses)) {
+      accepted.splice(-1, 1, asExit(withExactTime(lastAccepted, lastAccepted.timeMs), event.machine));
       if (!isExit(event)) accepted.push(event);
     } else if (is(event, 'component.ended')) {
       accepted.push(...datedExit(event, accepted, witnesses));
@@ -95,9 +95,9 @@ function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compone
  * Whether an unresponsive process had in fact already exited. This is assumed if its next event is an exit or
  * a start, and no command targeted it in between.
  */
-function revealsExit(state: Event, nextEvent: Event, witnesses: readonly Event[]): boolean {
-  if (!is(state, 'component.silent') || !is(nextEvent, 'component.ended', 'component.started')) return false;
-  const meanwhile = { fromMs: state.timeMs, toMs: nextEvent.timeMs };
+function revealsExit(lastAccepted: Event, nextEvent: Event, witnesses: readonly Event[]): boolean {
+  if (!is(lastAccepted, 'component.silent') || !is(nextEvent, 'component.ended', 'component.started')) return false;
+  const meanwhile = { fromMs: lastAccepted.timeMs, toMs: nextEvent.timeMs };
   return !witnesses.some((witness) => is(witness, 'command.given') && covers(meanwhile, witness.timeMs));
 }
 

@@ -19,7 +19,7 @@ import { numberedSteps } from './steps.js';
 const servicesMax = 20;
 const intervalsMax = 50;
 const timelinesMax = 10;
-const statesMax = 20;
+const timelineIntervalsMax = 20;
 const openMax = 20;
 const subjectsMax = 100;
 
@@ -96,7 +96,7 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
       })),
     timelines: [observed.api, ...observed.gateways, ...ports]
       .slice(0, timelinesMax)
-      .map((states) => toTimeline(states, statesMax)),
+      .map((states) => toTimeline(states, timelineIntervalsMax)),
     servedMs,
   };
 }

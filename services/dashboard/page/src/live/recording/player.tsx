@@ -54,7 +54,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
   const { t, playing, speed, onFlow } = usePlaying(playback);
   const tab = useSignal<(typeof tabs)[number]>('Topology');
   const selected = useSignal('');
-  const states = playback.states(t.value);
+  const states = playback.statesAt(t.value);
   const faults = playback.faults(t.value);
   const active = faults.filter(({ state }) => state === 'active' || state === 'injecting');
   const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);

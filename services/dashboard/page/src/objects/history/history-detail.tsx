@@ -18,7 +18,7 @@ import { DiffText, YamlText } from '../text-views.js';
 import { TraceLink } from './history-parts.js';
 
 /** An object at a revision. `object` is absent if it did not exist. */
-interface State {
+interface ObjectState {
   readonly object?: JsonObject | undefined;
   readonly modRevision?: number | undefined;
 }
@@ -32,13 +32,13 @@ async function stateAt(
   { group, resource, namespace, name }: ObjectLocation,
   { revision, isExact }: { readonly revision: number; readonly isExact: boolean },
   signal: AbortSignal,
-): Promise<State | undefined> {
+): Promise<ObjectState | undefined> {
   if (revision === 0) return {};
   const body = { group, resource, namespace, name, revision };
   const recorded = await queryHistory<ObjectAtRevision>('object', body, signal);
   if (isExact ? recorded.modRevision === revision : recorded.change !== undefined) return recorded;
   try {
-    const stored = await json<State>('/dashboard/history/object', { method: 'POST', body, signal });
+    const stored = await json<ObjectState>('/dashboard/history/object', { method: 'POST', body, signal });
     return isExact && stored.modRevision !== revision ? undefined : stored;
   } catch (error) {
     if (error instanceof ApiError) return undefined;
@@ -47,12 +47,12 @@ async function stateAt(
 }
 
 interface StatePair {
-  readonly before: State | undefined;
-  readonly after: State | undefined;
+  readonly before: ObjectState | undefined;
+  readonly after: ObjectState | undefined;
 }
 
 /** Loads an object's before and after states, and reloads them whenever `key` changes. */
-function useStatePair(key: string, loadStates: (signal: AbortSignal) => Promise<State | undefined>[]) {
+function useStatePair(key: string, loadStates: (signal: AbortSignal) => Promise<ObjectState | undefined>[]) {
   const [pair, setPair] = useState<StatePair | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {

@@ -31,19 +31,19 @@ export function createProgram(baseHost: CommandHost, exit: (code: number) => voi
     // Usage errors exit with 2, like every UsageError about arguments.
     .exitOverride(({ exitCode: code }) => exit(code === 0 ? 0 : 2));
   let exitCode = 0;
-  const data = () => resolveDataDirectory(baseHost, program.opts());
-  const host = withHints(baseHost, data);
+  const dataDirectory = () => resolveDataDirectory(baseHost, program.opts());
+  const host = withHints(baseHost, dataDirectory);
   const withCode = async (work: Promise<number>) => {
     exitCode = await work;
   };
 
   const sections = commandGroups(exit).map(({ title, commands }) => {
     const previousCount = program.commands.length;
-    for (const addCommand of commands) addCommand(program, host, data, withCode);
+    for (const addCommand of commands) addCommand(program, host, dataDirectory, withCode);
     const added = program.commands.slice(previousCount);
     return { title, rows: added.map((command) => [command.name(), command.description()] as const) };
   });
-  for (const addCommand of hiddenCommands) addCommand(program, host, data, withCode);
+  for (const addCommand of hiddenCommands) addCommand(program, host, dataDirectory, withCode);
   addHelp(program, host, sections);
   refuseTestsInContainer(program, host);
   pointToHelp(program, program.name());
@@ -95,8 +95,8 @@ async function withRemedies(host: CommandHost, choice: ClusterChoice, cause: unk
  * Hints such as `'kubelab resume node-1'` in progress messages are rewritten to include the `--name` or
  * `--data` option of the selected cluster.
  */
-function withHints(host: CommandHost, data: () => string): CommandHost {
+function withHints(host: CommandHost, dataDirectory: () => string): CommandHost {
   const { terminal } = host;
-  const progress = (line: string) => terminal.progress(adaptQuotedCommands(host, data(), line));
+  const progress = (line: string) => terminal.progress(adaptQuotedCommands(host, dataDirectory(), line));
   return { ...host, terminal: { ...terminal, progress } };
 }

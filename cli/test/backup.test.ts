@@ -139,7 +139,7 @@ t.test('a volume in any state is saved or named', async (t) => {
     localVolume('deleted', 'Bound'),
     localVolume('reclaimed', 'Released', { persistentVolumeReclaimPolicy: 'Delete' }),
   ];
-  const withData = phases.map((phase) => `volumes/${phase}`);
+  const pathsWithData = phases.map((phase) => `volumes/${phase}`);
   for (const isFolderShared of [true, false]) {
     const saver = new VolumeSaver({
       nodes: ['node-1'],
@@ -147,12 +147,12 @@ t.test('a volume in any state is saved or named', async (t) => {
       isFolderShared,
       present: async () => remaining,
       read: async function* (_node, { volume }) {
-        if (withData.includes(volume)) yield { head: null, payload: entry(volume, 'directory') };
+        if (pathsWithData.includes(volume)) yield { head: null, payload: entry(volume, 'directory') };
         if (volume === 'volumes/Bound') yield { head: { isGap: true, text: 'shrank' }, payload: Buffer.of() };
       },
     });
     await buffer(saver.entries([...remaining, ...deletedDuringBackup]));
-    t.strictSame([...saver.saved], withData);
+    t.strictSame([...saver.saved], pathsWithData);
     t.strictSame(
       saver.gaps.toArray().map((gap) => /(\w+):/.exec(gap)?.[1]),
       ['Bound', 'foreign', 'joined', 'disk', 'deleted'],

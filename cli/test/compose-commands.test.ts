@@ -40,8 +40,8 @@ const out = join(folder, 'out');
 const containerDirectory = join(folder, 'state');
 const world = createRealWorld({ host: 'test' });
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
-const kubelab = async (data: string, ...args: readonly string[]) =>
-  (await promisify(execFile)(process.execPath, [main, '--data', data, ...args])).stdout;
+const kubelab = async (dataDirectory: string, ...args: readonly string[]) =>
+  (await promisify(execFile)(process.execPath, [main, '--data', dataDirectory, ...args])).stdout;
 
 async function loadCluster(directory: string): Promise<KnownCluster> {
   const found = await loadKnownCluster(world, directory);
@@ -107,10 +107,10 @@ t.test('env prints values for the machine, also in a container', async (t) => {
   );
   t.match(output, 'ETCDCTL_KEY="$PWD"/.kubelab/compose/pki/admin.key\n');
   const { cluster } = await loadCluster(containerDirectory);
-  const kubeconfigPathFor = (checkout: string, data: string) =>
+  const kubeconfigPathFor = (checkout: string, dataDirectory: string) =>
     shellPathOnHost(
       { env: { KUBELAB_HOST_DIRECTORY: checkout } },
-      { ...cluster, published: { prefix: '', ports: {}, address: '', folder: data } },
+      { ...cluster, published: { prefix: '', ports: {}, address: '', folder: dataDirectory } },
       'kubeconfig',
     );
   t.equal(kubeconfigPathFor('/home/ada/my lab', './.kubelab'), "'/home/ada/my lab/.kubelab/compose/kubeconfig'");
@@ -119,8 +119,8 @@ t.test('env prints values for the machine, also in a container', async (t) => {
 });
 
 t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {
-  const scrapeConfigOf = async (data: string) =>
-    parse(await kubelab(data, 'env', 'prometheus')).scrape_configs[0];
+  const scrapeConfigOf = async (dataDirectory: string) =>
+    parse(await kubelab(dataDirectory, 'env', 'prometheus')).scrape_configs[0];
   const [onMachine, inContainer] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(containerDirectory)];
   t.strictSame(
     onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets,

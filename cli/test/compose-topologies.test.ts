@@ -145,7 +145,7 @@ const tls = await prepareContainerPki(world, folder, topologyOfFile({ nodes: 1, 
 
 t.test('the supervisor delays and erases a joining etcd member, and set-up keeps the topology', async (t) => {
   const root = t.testdir({ identities: { 'etcd-raft-0': {}, 'etcd-raft-1': {} }, data: { wal: 'old' } });
-  const [identities, data] = [`${root}/identities`, `${root}/data`];
+  const [identities, dataFolder] = [`${root}/identities`, `${root}/data`];
   const keys = `${identities}/etcd-raft-1`;
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   // No container responds.
@@ -160,23 +160,23 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   });
   const script = fileURLToPath(new URL('../../../deploy/compose/admit.sh', import.meta.url));
   const admit = () =>
-    spawn(script, ['etcd-raft-1', 'touch', `${data}/started`], {
-      env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keys, KUBELAB_DATA_DIRECTORY: data },
+    spawn(script, ['etcd-raft-1', 'touch', `${dataFolder}/started`], {
+      env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keys, KUBELAB_DATA_DIRECTORY: dataFolder },
     });
   const startsOnlyAfter = async (release: () => Promise<void>) => {
     const child = admit();
     t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 is waiting');
     await Promise.all([once(child, 'exit'), release()]);
-    t.strictSame(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
+    t.strictSame(readdirSync(dataFolder), ['.erased', 'started'], 'the member starts without data');
   };
   const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
   await writeCluster(world, small);
   await machinery.apply(beginChange(small, addChange('etcd-raft')).cluster);
   t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
-  writeFileSync(`${data}/wal`, 'new');
+  writeFileSync(`${dataFolder}/wal`, 'new');
   await once(admit(), 'exit');
-  t.ok(existsSync(`${data}/wal`), 'a restart erases nothing');
+  t.ok(existsSync(`${dataFolder}/wal`), 'a restart erases nothing');
 
   await machinery.stop('etcd-raft-1');
   await machinery.erase('etcd-raft-1');

@@ -17,7 +17,7 @@ import t from 'tap';
 
 const main = resolve(dirname(fileURLToPath(import.meta.url)), '../../../dist/kubelab.mjs');
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-cli-images-'));
-const data = join(directory, 'data');
+const dataDirectory = join(directory, 'data');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 const writeFixture = (path: string, content: object | string) => {
@@ -33,7 +33,7 @@ t.afterEach(() => {
 /** Runs a command asynchronously, because the test's registry runs in this process. */
 function kubelab(...args: readonly string[]): Promise<{ code: number | null; text: string }> {
   const env = { PATH: `${directory}/bin:${process.env.PATH}`, HOME: directory, ...extraEnv };
-  const child = spawn(process.execPath, [main, '--data', data, ...args], {
+  const child = spawn(process.execPath, [main, '--data', dataDirectory, ...args], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -83,7 +83,7 @@ t.test('load, list and remove an image', async (t) => {
   t.match((await kubelab('images')).text, /^REPOSITORY +TAG .*\nweb +dev +[0-9a-f]{12} +2\.0 MB +file\n$/);
   t.match(await kubelab('image', 'rm', 'web:dev', 'other'), { code: 1, text: /no such image: other/ });
   t.match(await kubelab('image', 'rm', 'web:dev'), { code: 0, text: 'Removed image: web:dev' });
-  t.strictSame(readdirSync(join(data, 'images/blobs/sha256')), []);
+  t.strictSame(readdirSync(join(dataDirectory, 'images/blobs/sha256')), []);
   t.match(await kubelab('image', 'load', 'web:dev'), {
     code: 1,
     text: /there is no file 'web:dev'; .* docker save web:dev \| kubelab image load -/,

@@ -35,7 +35,7 @@ export interface ComposeOptions {
 export interface ComposeCluster {
   readonly checkout: string;
   /** The folder of the kubeconfig and of certs.d. */
-  readonly data: string;
+  readonly dataFolder: string;
   readonly kubeconfig: string;
   /** The name of the Docker network. */
   readonly network: string;
@@ -67,7 +67,7 @@ export async function composeCluster(options: ComposeOptions): Promise<ComposeCl
   const { project, checkout, version, prefix = '' } = options;
   const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
   const folder = prefix === '' ? '.kubelab' : `.kubelab-${prefix}`;
-  const data = join(checkout, folder);
+  const dataFolder = join(checkout, folder);
   const net = options.env?.KUBELAB_NET ?? (await freeNetwork());
   const program = await composeProgram(version, scratch);
   const env = {
@@ -86,19 +86,19 @@ export async function composeCluster(options: ComposeOptions): Promise<ComposeCl
   };
   const kubelab = async (...args: readonly string[]) => {
     const attempt = () =>
-      run(process.execPath, [join(root, 'dist/kubelab.mjs'), '--data', data, ...args], {
+      run(process.execPath, [join(root, 'dist/kubelab.mjs'), '--data', dataFolder, ...args], {
         // `add` and `remove` run Compose, which must be the version that started the project.
         env: program.env,
         timeoutMs: 2 * waitTimeoutMs,
       });
     return requireSuccess(['kubelab', ...args], await retryOnTimeout(args, attempt));
   };
-  const kubeconfig = join(data, 'kubeconfig');
+  const kubeconfig = join(dataFolder, 'kubeconfig');
   const labels = (service: string) =>
     [`project=${project}`, `service=${service}`].map((label) => `--filter=label=com.docker.compose.${label}`);
   return {
     checkout,
-    data,
+    dataFolder,
     kubeconfig,
     network: `${project}_cluster`,
     net,

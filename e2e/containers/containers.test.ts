@@ -244,7 +244,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
         .replace('npx --no kubelab', 'node "$MAIN" --data "$DATA"')
         .replace('30080', '20080'),
     }));
-    const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: secondCluster.data, KUBECONFIG: secondCluster.kubeconfig };
+    const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: secondCluster.dataFolder, KUBECONFIG: secondCluster.kubeconfig };
     await takeSteps(t, checkoutSteps, { cwd: checkout.path, env });
   });
 

@@ -12,7 +12,7 @@ import type { ComposeCluster } from './compose-cluster.js';
  * binaries. The mock listens on the host's address in the cluster network. Returns a function that stops the
  * mock.
  */
-export async function mockDockerHub({ net, data }: ComposeCluster): Promise<() => Promise<void>> {
+export async function mockDockerHub({ net, dataFolder }: ComposeCluster): Promise<() => Promise<void>> {
   const layout = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
   writeLayout(layout, { 'library/nginx': nginxImage });
   const registry = await serveLayout(layout);
@@ -26,8 +26,8 @@ export async function mockDockerHub({ net, data }: ComposeCluster): Promise<() =
   await new Promise<void>((listening) => gateway.listen(0, `${net}.1`, listening));
   const address = gateway.address();
   const port = typeof address === 'object' ? address?.port : undefined;
-  mkdirSync(join(data, 'certs.d/docker.io'), { recursive: true });
-  writeFileSync(join(data, 'certs.d/docker.io/hosts.toml'), `server = "http://${net}.1:${port}"\n`);
+  mkdirSync(join(dataFolder, 'certs.d/docker.io'), { recursive: true });
+  writeFileSync(join(dataFolder, 'certs.d/docker.io/hosts.toml'), `server = "http://${net}.1:${port}"\n`);
   return async () => {
     gateway.close();
     for (const socket of sockets) socket.destroy();

@@ -158,7 +158,7 @@ const images: ClusterTest = {
 const registryConfig: ClusterTest = {
   title: "certs.d is the user's folder, and errors name it as the user does",
   run: async (t, cluster) => {
-    const folder = join(cluster.data, 'certs.d');
+    const folder = join(cluster.dataFolder, 'certs.d');
     t.equal(statSync(folder).uid, statSync(join(cluster.checkout, 'docker-compose.yml')).uid);
     mkdirSync(join(folder, 'localhost_1_'));
     t.teardown(() => rmSync(join(folder, 'localhost_1_'), { recursive: true }));

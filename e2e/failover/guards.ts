@@ -89,12 +89,12 @@ export async function checkGuards(t: Test): Promise<void> {
     '--keep',
   ]);
   try {
-    const data = await until(
+    const dataDirectory = await until(
       'the cluster is kept',
       async () => /--data (\S+)/.exec(kept.output().stderr)?.[1],
       { timeoutMs: 180_000 },
     );
-    const kubelab = [kubelabEntry, '--data', data];
+    const kubelab = [kubelabEntry, '--data', dataDirectory];
     for (const [name, fields, code, output] of rows) {
       await writeFile(scenarioFile, JSON.stringify({ ...base, ...fields }));
       const result = await run(process.execPath, [...kubelab, 'scenario', 'run', scenarioFile], {

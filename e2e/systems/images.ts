@@ -72,16 +72,16 @@ function postgres(): MachineImage {
   );
   if (version === undefined) throw new Error('PostgreSQL is missing: apt-get install postgresql');
   const binaries = ['bin/postgres', 'bin/initdb', 'bin/psql', 'lib/plpgsql.so', 'lib/dict_snowball.so'];
-  const data = '/var/lib/postgresql/data';
+  const dataFolder = '/var/lib/postgresql/data';
   return {
     programs: [busybox, '/usr/bin/setpriv', ...binaries.map((file) => `${versions}/${version}/${file}`)],
     folders: [`/usr/share/postgresql/${version}`, '/usr/share/zoneinfo/Etc'],
     files: { ...accounts('postgres', 999), 'entrypoint.sh': postgresEntrypoint },
     links: shell,
     config: {
-      Env: [`${pathVariable}:${versions}/${version}/bin`, `PGDATA=${data}/pgdata`],
+      Env: [`${pathVariable}:${versions}/${version}/bin`, `PGDATA=${dataFolder}/pgdata`],
       Entrypoint: ['sh', '/entrypoint.sh'],
-      Volumes: { [data]: {} },
+      Volumes: { [dataFolder]: {} },
       StopSignal: 'SIGINT',
     },
   };

@@ -92,8 +92,8 @@ metadata: { name: ${name}, annotations: { kubernetes.io/service-account.name: ${
 type: kubernetes.io/service-account-token
 ---`;
     await apply(`${secret('kept', 'robot')}${secret('orphan', 'ghost')}`);
-    const data = async () => (await admin.json('get', 'secret', 'kept')).at('data.token');
-    const filled = await until('the Secret has a token', data, { timeoutMs: waitTimeoutMs });
+    const readToken = async () => (await admin.json('get', 'secret', 'kept')).at('data.token');
+    const filled = await until('the Secret has a token', readToken, { timeoutMs: waitTimeoutMs });
     const token = Buffer.from(String(filled), 'base64').toString();
     t.match(await listPodsWith(token), { code: 403, body: 'system:serviceaccount:default:robot' });
     const listSecretNames = async () => admin('get', 'secrets', '-o', 'name');

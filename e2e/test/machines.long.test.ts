@@ -30,14 +30,14 @@ const missingRequirements = await unmetRequirements(createRealWorld({ host: 'tes
  */
 async function createMachine(t: Test, ...prefix: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
-  const data = join(directory, 'data');
+  const dataDirectory = join(directory, 'data');
   const holder = spawn('unshare', ['--net', '--mount', 'cat'], { stdio: ['pipe', 'pipe', 'inherit'] });
   holder.stdin.write('\n');
   await once(holder.stdout, 'data');
   const enter = ['--target', String(holder.pid), '--net', '--mount', '--'];
   const runInside = (...command: readonly string[]) =>
     mustRun('nsenter', [...enter, ...command], { timeoutMs });
-  const cli = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', data];
+  const cli = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', dataDirectory];
   const kubelab = (...args: readonly string[]) => run('nsenter', [...enter, ...cli, ...args], { timeoutMs });
   t.teardown(async () => {
     await kubelab('down', '--wipe');
@@ -46,8 +46,8 @@ async function createMachine(t: Test, ...prefix: readonly string[]) {
   });
   await runInside('ip', 'link', 'set', 'lo', 'up');
   await runInside('sysctl', '-w', 'net.ipv4.ip_forward=0');
-  const stored = (): unknown => JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8'));
-  return { directory, data, inside: runInside, kubelab, stored };
+  const stored = (): unknown => JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8'));
+  return { directory, dataDirectory, inside: runInside, kubelab, stored };
 }
 type Machine = Awaited<ReturnType<typeof createMachine>>;
 
@@ -70,7 +70,7 @@ function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
 
 privilegedTest("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
   const lab = await createMachine(t);
-  const { data, inside: runInside, kubelab, stored: readClusterConfig } = lab;
+  const { dataDirectory, inside: runInside, kubelab, stored: readClusterConfig } = lab;
   const firstStart = await kubelab('up', ...flags);
   t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
@@ -79,10 +79,10 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   t.equal(await runInside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
   t.notMatch(await runInside('ip', '-o', 'link'), 'kl-');
   t.strictSame(
-    readdirSync(join(data, 'proof')).filter((name) => !name.startsWith('lock.')),
+    readdirSync(join(dataDirectory, 'proof')).filter((name) => !name.startsWith('lock.')),
     ['outcomes.json'],
   );
-  const selfTestTime = () => statSync(join(data, 'proof/outcomes.json')).mtimeMs;
+  const selfTestTime = () => statSync(join(dataDirectory, 'proof/outcomes.json')).mtimeMs;
   const firstSelfTestTime = selfTestTime();
   t.equal((await kubelab('down')).code, 0);
 
@@ -90,8 +90,8 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   t.equal((await kubelab('up', ...flags)).code, 0);
   t.match(readClusterConfig(), { placement: 'namespaces' });
   t.equal(selfTestTime(), firstSelfTestTime, 'the cached result of the test container is reused');
-  process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');
-  const cgroupName = nodeNames(data).cgroup;
+  process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
+  const cgroupName = nodeNames(dataDirectory).cgroup;
   const isGone = async () =>
     (await kubelab('down')).code === 0 &&
     ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${cgroupName}`));
@@ -100,7 +100,7 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
 
 privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
   const lab = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
-  const { data, kubelab, stored } = lab;
+  const { dataDirectory, kubelab, stored } = lab;
   t.match((await kubelab('up', ...flags)).stderr, /^note: not available here: host access to pod IPs/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses [\s\S]*SYS_ADMIN/m);
   t.match(stored(), { runtime: 'namespace', placement: 'user-namespace' });
@@ -108,7 +108,7 @@ privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", asy
   await until('status says ready', async () => (await kubelab('status')).code === 0, { timeoutMs });
   for (const command of ['images', 'kill node-1 --whole-node --no-wait', 'down --wipe'])
     t.match(await kubelab(...command.split(' ')), { code: 0 }, command);
-  t.notOk(existsSync(data));
+  t.notOk(existsSync(dataDirectory));
 });
 
 privilegedTest('a runtime that fails is skipped, and doctor prints the reason', async (t) => {

@@ -66,11 +66,11 @@ async function removeCgroup(): Promise<void> {
 }
 
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-user-'));
-const data = join(directory, 'data');
+const dataDirectory = join(directory, 'data');
 if (isRoot) chownSync(directory, testUser.id, testUser.id);
 
 function kubelab(...args: readonly string[]): Promise<Result> {
-  const command = [process.execPath, join(directory, 'package/dist/kubelab.mjs'), '--data', data, ...args];
+  const command = [process.execPath, join(directory, 'package/dist/kubelab.mjs'), '--data', dataDirectory, ...args];
   const options = { timeoutMs, env: { HOME: directory, roots: cgroupRoots.join(' '), group: delegatedCgroup }, cwd: '/' };
   const [program = '', ...programArgs] = isRoot
     ? [
@@ -94,7 +94,7 @@ function kubelab(...args: readonly string[]): Promise<Result> {
 function processes(): string[] {
   return readdirSync('/proc').filter((name) => {
     try {
-      return /^\d+$/.test(name) && readFileSync(`/proc/${name}/cmdline`, 'utf8').includes(data);
+      return /^\d+$/.test(name) && readFileSync(`/proc/${name}/cmdline`, 'utf8').includes(dataDirectory);
     } catch {
       return false; // The process has exited.
     }
@@ -195,7 +195,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   t.equal(started.code, 0, started.stderr);
   const kubectlPath = findKubectls().at(-1);
   assert.ok(kubectlPath !== undefined, 'kubectl is installed');
-  const kubectl = createKubectl(kubectlPath, { kubeconfig: join(data, 'kubeconfig'), cacheDirectory: directory });
+  const kubectl = createKubectl(kubectlPath, { kubeconfig: join(dataDirectory, 'kubeconfig'), cacheDirectory: directory });
 
   assert.equal((await kubectl.result(['apply', '-f', '-'], manifest)).code, 0);
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
@@ -237,7 +237,7 @@ t.test('an ordinary user can run real containers', async (t) => {
     '`kubelab status` reports host PIDs',
   );
 
-  process.kill(Number(readFileSync(join(data, 'supervisor.pid'), 'utf8')), 'SIGKILL');
+  process.kill(Number(readFileSync(join(dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
   await until('nothing is left after kill -9', async () => processes().length === 0, { timeoutMs });
   const limits = () =>
     kubectl('get', 'nodes', '-o', 'jsonpath={..conditions[?(@.type=="ResourceLimits")].status}');
@@ -250,6 +250,6 @@ t.test('an ordinary user can run real containers', async (t) => {
   } else t.pass(t.name, { skip: 'needs root, to give the user a control group' });
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
   t.equal((await kubelab('down', '--wipe')).code, 0);
-  t.notOk(existsSync(data), 'files of other users are deleted too');
+  t.notOk(existsSync(dataDirectory), 'files of other users are deleted too');
   t.strictSame(processes(), []);
 });

@@ -21,8 +21,8 @@ t.teardown(async () => {
   rmSync(work, { recursive: true, force: true });
 });
 
-const shellPrelude = (data: string) =>
-  `export KUBELAB_DATA=${data}\nkubelab() { node dist/kubelab.mjs --data ${data} "$@"; }\n${shellHelpers}`;
+const shellPrelude = (dataDirectory: string) =>
+  `export KUBELAB_DATA=${dataDirectory}\nkubelab() { node dist/kubelab.mjs --data ${dataDirectory} "$@"; }\n${shellHelpers}`;
 const asRoot = guest.shell('root');
 
 async function composeUp(t: Test, shell: Shell): Promise<void> {

@@ -31,10 +31,10 @@ function textAt(binary, offset) {
  * Go's JSON encoder. `json` has the parts of a field's tag: the name and the options.
  */
 export function readStructs(binary) {
-  const data = section(binary, '.data.rel.ro');
-  const follow = (pointer) => readUint64(binary, pointer) - data.address + data.offset;
+  const dataSection = section(binary, '.data.rel.ro');
+  const follow = (pointer) => readUint64(binary, pointer) - dataSection.address + dataSection.offset;
   const kindOf = (type) => binary[type + 23] & 31;
-  const nameAt = (offset) => textAt(binary, data.offset + binary.readInt32LE(offset) + 1).text;
+  const nameAt = (offset) => textAt(binary, dataSection.offset + binary.readInt32LE(offset) + 1).text;
   const fieldAt = (offset) => {
     const [flags, type] = [binary[follow(offset)], follow(offset + 8)];
     const { text: name, end } = textAt(binary, follow(offset) + 1);
@@ -48,7 +48,7 @@ export function readStructs(binary) {
 
   const structs = new Map();
   // The fields of a named struct follow its header directly.
-  for (let type = data.offset; type < data.offset + data.size - 96; type += 8) {
+  for (let type = dataSection.offset; type < dataSection.offset + dataSection.size - 96; type += 8) {
     if (kindOf(type) !== goKinds.struct || follow(type + 56) !== type + 96) continue;
     const packagePath = nameAt(type + 80)
       .replace('k8s.io', 'io.k8s')

@@ -7,13 +7,13 @@ import { execFileSync } from 'node:child_process';
 import { chromium } from 'playwright-core';
 import { entry } from '../prepare.mjs';
 
-const [data = '.kubelab', rate = '1000'] = process.argv.slice(2);
+const [dataDirectory = '.kubelab', rate = '1000'] = process.argv.slice(2);
 const executablePath = process.env.KUBELAB_CHROMIUM ?? '/usr/bin/chromium';
 const framesPerSecond = 10;
 const measuredMs = 10_000;
 const loads = 5;
 const linkOf = () =>
-  execFileSync(process.execPath, [entry('cli'), '--data', data, 'dashboard'])
+  execFileSync(process.execPath, [entry('cli'), '--data', dataDirectory, 'dashboard'])
     .toString()
     .trim();
 

@@ -9,11 +9,11 @@ import { launchChromium } from '../../e2e/dist/src/browser.js';
 import { serveSite } from '../../e2e/dist/src/site-server.js';
 import { entry, root } from '../prepare.mjs';
 
-const [data = '.kubelab', ...selectedViews] = process.argv.slice(2);
+const [dataDirectory = '.kubelab', ...selectedViews] = process.argv.slice(2);
 const folder = join(root, 'docs/images');
 const quality = 0.8;
 const kubelab = (args, input = '') =>
-  execFileSync(process.execPath, [entry('cli'), '--data', data, ...args], { input })
+  execFileSync(process.execPath, [entry('cli'), '--data', dataDirectory, ...args], { input })
     .toString()
     .trim();
 

@@ -12,7 +12,7 @@ export class Violation extends Error {
 
 interface AppliedEntry {
   readonly term: number;
-  readonly data: string;
+  readonly dataHash: string;
   /** The member that applied the entry. */
   readonly by: string;
 }
@@ -56,7 +56,7 @@ export class RaftInvariants {
     for (const entry of applied)
       this.#checkStateMachineSafety(name, entry.index, {
         term: entry.term,
-        data: fingerprint(entry.data),
+        dataHash: fingerprint(entry.data),
         by: name,
       });
     this.#checkLogMatching(name, raft);
@@ -95,7 +95,7 @@ export class RaftInvariants {
       this.#highestCommittedIndex = Math.max(this.#highestCommittedIndex, index);
       return;
     }
-    if (committedEntry.term === entry.term && committedEntry.data === entry.data) return;
+    if (committedEntry.term === entry.term && committedEntry.dataHash === entry.dataHash) return;
     throw new Violation(
       'state machine safety',
       `entry ${index} is of term ${committedEntry.term} at ${committedEntry.by} and of term ${entry.term} at ${name}`,

@@ -26,17 +26,17 @@ const peakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(statu
  * Rejects unless the node stays Ready.
  */
 export async function measureFirstUse(checkout: string, image: BenchImage): Promise<Metrics> {
-  const data = join(image.folder, 'data');
+  const dataDirectory = join(image.folder, 'data');
   const config = join(image.folder, 'config.json');
   await writeFile(config, JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }));
-  const command = (...args: string[]) => kubelab(checkout, ['--data', data, ...args]);
+  const command = (...args: string[]) => kubelab(checkout, ['--data', dataDirectory, ...args]);
   try {
     await command('up', '--detach', '--config', config, '--until-exit-of', String(process.pid));
     const world = createRealWorld({ host: 'bench' });
-    const knownCluster = await loadKnownCluster(world, data);
-    if (knownCluster === undefined) throw new Error(`expected a cluster in ${data}`);
+    const knownCluster = await loadKnownCluster(world, dataDirectory);
+    if (knownCluster === undefined) throw new Error(`expected a cluster in ${dataDirectory}`);
     const context = { world, telemetry: silentTelemetry(world, 'bench', 'bench'), links: createLinks() };
-    return await withApiClient(context, knownCluster, (api) => measureSources(api, image, { checkout, data }));
+    return await withApiClient(context, knownCluster, (api) => measureSources(api, image, { checkout, data: dataDirectory }));
   } finally {
     await command('down', '--wipe');
   }
@@ -45,16 +45,16 @@ export async function measureFirstUse(checkout: string, image: BenchImage): Prom
 async function measureSources(
   api: Client,
   image: BenchImage,
-  { checkout, data }: Record<'checkout' | 'data', string>,
+  { checkout, data: dataDirectory }: Record<'checkout' | 'data', string>,
 ): Promise<Metrics> {
   // Runs an unmeasured pod first, because a node's first container also has to start the log writer process.
   await runPod(api, { name: 'warm-up', image: 'kubelab/echo' });
   const readySince = await readyTransition(api);
-  const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await kubeletPeakMiB(data)]]);
+  const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await kubeletPeakMiB(dataDirectory)]]);
   for (const source of image.sources) {
     const seconds = await measureSeconds(async () => {
       if (source === 'archive') {
-        const output = await kubelab(checkout, ['--data', data, 'image', 'load', image.archive], {
+        const output = await kubelab(checkout, ['--data', dataDirectory, 'image', 'load', image.archive], {
           NODE_OPTIONS: printStatus,
         });
         metrics.set('peak of image load, MiB', peakMiB(output));
@@ -63,10 +63,10 @@ async function measureSources(
     });
     metrics.set(`${source} to running container, s`, seconds);
     // Moves the image store away, so that the next source starts with an empty store.
-    await rename(join(data, 'images'), join(data, `images-${source}`));
+    await rename(join(dataDirectory, 'images'), join(dataDirectory, `images-${source}`));
   }
   if ((await readyTransition(api)) !== readySince) throw new Error('the node did not stay Ready');
-  return metrics.set('peak of the kubelet after, MiB', await kubeletPeakMiB(data));
+  return metrics.set('peak of the kubelet after, MiB', await kubeletPeakMiB(dataDirectory));
 }
 
 async function runPod(api: Client, container: Record<'name' | 'image', string>): Promise<void> {
@@ -94,7 +94,7 @@ async function readyTransition(api: Client): Promise<string> {
   return ready.lastTransitionTime;
 }
 
-async function kubeletPeakMiB(data: string): Promise<number> {
-  const pid = await runCommand('pgrep', ['--oldest', '--full', `kubelet.mjs .*${data}/node-1`]);
+async function kubeletPeakMiB(dataDirectory: string): Promise<number> {
+  const pid = await runCommand('pgrep', ['--oldest', '--full', `kubelet.mjs .*${dataDirectory}/node-1`]);
   return peakMiB(await readFile(`/proc/${pid.trim()}/status`, 'utf8'));
 }

@@ -78,7 +78,7 @@ function projected(source: string, name: string, { defaultMode, ...fields }: Fie
   };
 }
 
-function data(plural: string, values: object): Manifest {
+function settingsManifest(plural: string, values: object): Manifest {
   return { metadata: { name: 'settings' }, [plural === 'secrets' ? 'stringData' : 'data']: values };
 }
 
@@ -109,7 +109,7 @@ async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object
 const item = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
 const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
-  const createSettings = (lab: Lab) => lab.create(plural, data(plural, { color: 'red', size: 'big' }));
+  const createSettings = (lab: Lab) => lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
   const checkAsNonRoot = (lab: Lab, fields: Fields, path: string) =>
     createSettings(lab).then(async () => {
       const spec = {
@@ -163,7 +163,7 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
         await untilFileHas(lab, '/lab/color', 'red');
         await lab.replace(plural, 'settings', ({ data: _, ...rest }) => ({
           ...rest,
-          ...data(plural, { color: 'blue' }),
+          ...settingsManifest(plural, { color: 'blue' }),
           metadata: rest.metadata,
         }));
         await untilFileHas(lab, '/lab/color', 'blue');
@@ -344,19 +344,19 @@ async function expectConfigError(lab: Lab, value: string): Promise<void> {
 
 const subPaths: readonly Behaviour[] = [
   check('a key of a ConfigMap is mounted by subPath', async (lab) => {
-    await lab.create('configmaps', data('configmaps', { color: 'red' }));
+    await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
     await checkSubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red');
   }),
   area(
     "a key of a ConfigMap is mounted over the image's file",
     async (lab) => {
-      await lab.create('configmaps', data('configmaps', { color: 'red' }));
+      await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
       await checkSubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red', '/etc/passwd');
     },
     { needs: ['nodes'] },
   ),
   check('a key of a Secret is mounted by subPath', async (lab) => {
-    await lab.create('secrets', data('secrets', { color: 'red' }));
+    await lab.create('secrets', settingsManifest('secrets', { color: 'red' }));
     await checkSubPath(lab, { secret: { secretName: 'settings' } }, 'color', 'red');
   }),
   check('a downward file is mounted by subPath', async (lab) => {
@@ -364,7 +364,7 @@ const subPaths: readonly Behaviour[] = [
     await checkSubPath(lab, { downwardAPI: { items } }, 'name', 'pod');
   }),
   check('a projected file is mounted by subPath', async (lab) => {
-    await lab.create('configmaps', data('configmaps', { color: 'red' }));
+    await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
     await checkSubPath(lab, projected('configMap', 'settings', {}), 'color', 'red');
   }),
 ];
@@ -433,7 +433,7 @@ const otherChecks: readonly Behaviour[] = [
   check('a ConfigMap volume has binary data', async (lab) => {
     const binary = Buffer.from([222, 202, 0, 10]);
     await lab.create('configmaps', {
-      ...data('configmaps', { text: 'a' }),
+      ...settingsManifest('configmaps', { text: 'a' }),
       binaryData: { bytes: binary.toString('base64') },
     });
     const volume = { configMap: { name: 'settings' } };
@@ -442,13 +442,13 @@ const otherChecks: readonly Behaviour[] = [
   check('a Secret of another namespace does not show', async (lab) => {
     const namespace = `${lab.id}-other`;
     await lab.create('namespaces', { metadata: { name: namespace } });
-    await lab.create('secrets', data('secrets', { color: 'blue' }), { namespace });
-    await lab.create('secrets', data('secrets', { color: 'red' }));
+    await lab.create('secrets', settingsManifest('secrets', { color: 'blue' }), { namespace });
+    await lab.create('secrets', settingsManifest('secrets', { color: 'red' }));
     expect(await runWithVolume(lab, { secret: { secretName: 'settings' } }, ['cat', '/lab/color']), 'red');
   }),
   check('Secret and ConfigMap volumes do not disturb each other', async (lab) => {
-    await lab.create('configmaps', data('configmaps', { color: 'red' }));
-    await lab.create('secrets', data('secrets', { color: 'blue' }));
+    await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
+    await lab.create('secrets', settingsManifest('secrets', { color: 'blue' }));
     const volumes = [
       { name: 'lab', configMap: { name: 'settings' } },
       { name: 'two', secret: { secretName: 'settings' } },
@@ -460,8 +460,8 @@ const otherChecks: readonly Behaviour[] = [
     );
   }),
   check('a projected volume joins all sources', async (lab) => {
-    await lab.create('configmaps', data('configmaps', { color: 'red' }));
-    await lab.create('secrets', data('secrets', { size: 'big' }));
+    await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
+    await lab.create('secrets', settingsManifest('secrets', { size: 'big' }));
     const items = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
     const sources = [
       { configMap: { name: 'settings' } },

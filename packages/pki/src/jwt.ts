@@ -76,10 +76,10 @@ export function verifyJwt(keys: readonly VerifyingKey[], token: string): JwtClai
   if (header === undefined) return undefined;
   const { alg, kid } = header;
   const candidates = keys.filter((key) => key.algorithm === alg && (kid === undefined || kid === key.kid));
-  const data = Buffer.from(`${encodedHeader}.${body}`);
+  const signingInput = Buffer.from(`${encodedHeader}.${body}`);
   const signatureBytes = Buffer.from(signature, 'base64url');
   const isValid = candidates.some(({ publicKey }) =>
-    verify('sha256', data, { key: publicKey, dsaEncoding: 'ieee-p1363' }, signatureBytes),
+    verify('sha256', signingInput, { key: publicKey, dsaEncoding: 'ieee-p1363' }, signatureBytes),
   );
   return isValid ? decodePart(body) : undefined;
 }

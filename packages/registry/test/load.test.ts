@@ -20,8 +20,8 @@ function setUp(t: Test) {
   };
   const write = (path: string, data: Buffer | string | object) => {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
-    const isData = typeof data === 'string' || Buffer.isBuffer(data);
-    writeFileSync(join(directory, path), isData ? data : JSON.stringify(data));
+    const isRaw = typeof data === 'string' || Buffer.isBuffer(data);
+    writeFileSync(join(directory, path), isRaw ? data : JSON.stringify(data));
   };
   const pack = (folder: string, file: string, ...options: string[]) =>
     execFileSync('tar', [...options, '-cf', join(directory, file), '-C', join(directory, folder), '.']);

@@ -86,13 +86,13 @@ t.test('after a redirect, no credentials are sent', async (t) => {
   const { registry, pull, host } = await setUp(t);
   const storage = await MockRegistry.start();
   t.teardown(() => storage.close());
-  const data = randomBytes(10);
-  registry.addImage('app', 'latest', [data]);
-  storage.instead = (_, response) => void response.end(data) === undefined;
+  const layer = randomBytes(10);
+  registry.addImage('app', 'latest', [layer]);
+  storage.instead = (_, response) => void response.end(layer) === undefined;
   registry.instead = ({ url, headers }, response) => {
     if (headers.authorization === undefined)
       response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
-    else if (url?.endsWith(digestOf(data)))
+    else if (url?.endsWith(digestOf(layer)))
       response.writeHead(307, { location: `http://${storage.host}/signed` }).end();
     else return false;
     return true;

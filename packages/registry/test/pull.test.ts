@@ -33,51 +33,51 @@ t.test('an image is fetched once; later pulls only check whether the tag has mov
 
 t.test('an interrupted download resumes, also after the process was killed', async (t) => {
   const { registry, store, pull, host, directory } = await setUp(t);
-  const data = layer();
-  registry.addImage('app', 'latest', [data]);
+  const layerData = layer();
+  registry.addImage('app', 'latest', [layerData]);
   let breaks = 2;
   registry.instead = ({ url, headers }, response) => {
-    if (!url?.endsWith(digestOf(data)) || breaks === 0) return false;
+    if (!url?.endsWith(digestOf(layerData)) || breaks === 0) return false;
     breaks -= 1;
     const rangeStart = Number(/\d+/.exec(headers.range ?? '0')?.[0]);
     response.writeHead(rangeStart === 0 ? 200 : 206, {
-      'content-length': data.length - rangeStart,
-      'content-range': `bytes ${rangeStart}-${data.length - 1}/${data.length}`,
+      'content-length': layerData.length - rangeStart,
+      'content-range': `bytes ${rangeStart}-${layerData.length - 1}/${layerData.length}`,
     });
-    response.write(data.subarray(rangeStart, rangeStart + 1_200_000), () => response.destroy());
+    response.write(layerData.subarray(rangeStart, rangeStart + 1_200_000), () => response.destroy());
     return true;
   };
   await pull(`${host}/app`);
-  t.equal(registry.countRequests(new RegExp(digestOf(data))), 3);
+  t.equal(registry.countRequests(new RegExp(digestOf(layerData))), 3);
   t.match(registry.headers.at(-1)?.range, /^bytes=[1-9]\d+-$/);
   // Simulates the partial download that a killed process leaves.
-  rmSync(store.blobPath(digestOf(data)));
-  const partial = join(directory, 'images/partial', digestOf(data).replace(':', '-'));
-  writeFileSync(partial, data.subarray(0, 2_000_000));
+  rmSync(store.blobPath(digestOf(layerData)));
+  const partial = join(directory, 'images/partial', digestOf(layerData).replace(':', '-'));
+  writeFileSync(partial, layerData.subarray(0, 2_000_000));
   await pull(`${host}/app`);
   t.equal(registry.headers.at(-1)?.range, 'bytes=2000000-');
-  t.ok(readFileSync(store.blobPath(digestOf(data))).equals(data));
+  t.ok(readFileSync(store.blobPath(digestOf(layerData))).equals(layerData));
   // A server that ignores Range and always sends the whole blob.
-  rmSync(store.blobPath(digestOf(data)));
-  writeFileSync(partial, data.subarray(0, 1_000_000));
+  rmSync(store.blobPath(digestOf(layerData)));
+  writeFileSync(partial, layerData.subarray(0, 1_000_000));
   registry.instead = ({ headers }) => {
     delete headers.range;
     return false;
   };
   await pull(`${host}/app`);
-  t.ok(readFileSync(store.blobPath(digestOf(data))).equals(data));
+  t.ok(readFileSync(store.blobPath(digestOf(layerData))).equals(layerData));
 });
 
 t.test('data with a wrong digest are refused and deleted', async (t) => {
   const { registry, pull, host, directory } = await setUp(t);
-  const data = layer();
-  registry.addImage('app', 'latest', [data]);
-  registry.blobs.set(digestOf(data), randomBytes(data.length));
+  const layerData = layer();
+  registry.addImage('app', 'latest', [layerData]);
+  registry.blobs.set(digestOf(layerData), randomBytes(layerData.length));
   await t.rejects(pull(`${host}/app`), { code: 'invalid', message: /damaged/ });
-  registry.blobs.set(digestOf(data), Buffer.concat([data, data]));
+  registry.blobs.set(digestOf(layerData), Buffer.concat([layerData, layerData]));
   await t.rejects(pull(`${host}/app`), { code: 'invalid', message: /longer than/ });
   t.strictSame(readdirSync(join(directory, 'images/partial')), []);
-  registry.blobs.set(digestOf(data), data);
+  registry.blobs.set(digestOf(layerData), layerData);
   await pull(`${host}/app`);
 });
 
@@ -280,11 +280,11 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
   await pull(`${host}/app`);
   const storage = await MockRegistry.start({ cert, key });
   t.teardown(() => storage.close());
-  const data = randomBytes(10);
-  registry.addImage('app', 'stored', [data]);
-  storage.instead = (_, response) => void response.end(data) === undefined;
+  const layerData = randomBytes(10);
+  registry.addImage('app', 'stored', [layerData]);
+  storage.instead = (_, response) => void response.end(layerData) === undefined;
   registry.instead = ({ url }, response) => {
-    if (url?.endsWith(digestOf(data)) !== true) return false;
+    if (url?.endsWith(digestOf(layerData)) !== true) return false;
     response.writeHead(307, { location: `https://${storage.host}/signed` }).end();
     return true;
   };

@@ -28,7 +28,7 @@ const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
 t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it', async (t) => {
   const fast = (spec: PersistentVolume['spec'] = {}) =>
     volume('v', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'], ...spec }, { disk: 'fast' });
-  const data = makePvc('data', {
+  const dataPvc = makePvc('data', {
     accessModes: ['ReadWriteOnce', 'ReadOnlyMany'],
     selector: { matchLabels: { disk: 'fast' } },
   });
@@ -51,7 +51,7 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
     ],
   ];
   for (const [title, volumes, expected] of cases) {
-    const listers = { storageClasses, claims: listerOf([data]), volumes: listerOf(volumes) };
+    const listers = { storageClasses, claims: listerOf([dataPvc]), volumes: listerOf(volumes) };
     t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs('data')), expected, title);
   }
 });

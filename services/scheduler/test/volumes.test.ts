@@ -282,17 +282,17 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
 });
 
 t.test('a pod is bound after its PVCs', async (t) => {
-  const data = makePvc('data', { storageClassName: 'made' });
+  const dataPvc = makePvc('data', { storageClassName: 'made' });
   const selections: string[] = [];
   const testCluster = cluster({
     nodes,
-    listers: { ...listers({ claims: [data] }), pods: listerOf([podWithPvcs('data')]) },
+    listers: { ...listers({ claims: [dataPvc] }), pods: listerOf([podWithPvcs('data')]) },
     actions: {
       selectNode: async (selected, name) => {
         selections.push(`${selected.metadata.name} on ${name}`);
         // Simulates the provisioner.
-        data.spec = { ...data.spec, volumeName: 'made' };
-        data.status = { phase: 'Bound' };
+        dataPvc.spec = { ...dataPvc.spec, volumeName: 'made' };
+        dataPvc.status = { phase: 'Bound' };
       },
     },
   });

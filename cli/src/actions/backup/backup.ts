@@ -87,8 +87,8 @@ async function save(
   );
   for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
-  const data = options.volumes ? ` and ${counted(saver.saved.size, 'volume')}` : '';
-  terminal.print(`saved revision ${revision}${data} in ${file} (${(archiveBytes / 2 ** 20).toFixed(1)} MiB)`);
+  const volumesText = options.volumes ? ` and ${counted(saver.saved.size, 'volume')}` : '';
+  terminal.print(`saved revision ${revision}${volumesText} in ${file} (${(archiveBytes / 2 ** 20).toFixed(1)} MiB)`);
   if (!options.volumes && allVolumes.length > 0)
     terminal.progress(
       `the data of ${counted(allVolumes.length, 'volume')} is not included; add --volumes to include it`,

@@ -31,8 +31,8 @@ const systemNodeCritical = 2_000_001_000;
 export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
   const { name, description } = instance;
   const layout = layoutOf(cluster);
-  const data = description.container.keepsData ? { data: layout.dataDirectory(instance) } : {};
-  const folders = Object.entries({ pki: layout.pki, ...data });
+  const dataFolder = description.container.keepsData ? { data: layout.dataDirectory(instance) } : {};
+  const folders = Object.entries({ pki: layout.pki, ...dataFolder });
   // Escapes `$`, because the kubelet would expand `$(NAME)` in an argument.
   const args = flagsOf(layout, instance).map((flag) => formatFlag(flag).split('$').join('$$'));
   const volumeMounts = folders.map(([volume, mountPath]) => ({ name: volume, mountPath }));

@@ -48,8 +48,8 @@ export function isLeaving({ own = {} }: Instances, service: string): boolean {
  * same name empties its volume.
  */
 export function dockerCommands({ start, remove }: PendingDockerWork, project: string | undefined): string[] {
-  const withData = remove.filter((name) => parseInstanceName(name)?.description.container.keepsData);
-  const volumes = project === undefined ? [] : withData.map((name) => `${project}_${name}`);
+  const statefulServices = remove.filter((name) => parseInstanceName(name)?.description.container.keepsData);
+  const volumes = project === undefined ? [] : statefulServices.map((name) => `${project}_${name}`);
   // Includes the supervisor, which Compose must recreate to mount a new instance's certificate volume.
   const starting = start.length === 0 ? [] : [...new Set([supervisorContainer.host, ...start])];
   const commands = [

@@ -1,5 +1,5 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
-import { apply, data, finalizers, withContainerNames, pod, ports, type Row, template, update } from './apply-steps.js';
+import { apply, withData, finalizers, withContainerNames, pod, ports, type Row, template, update } from './apply-steps.js';
 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
@@ -122,7 +122,7 @@ export const listRows: readonly Row[] = [
       apply('one', finalizers('x/a', 'x/b')),
       apply('two', finalizers('x/b')),
       apply('one', finalizers('x/a')),
-      apply('two', data({ x: '1' })),
+      apply('two', withData({ x: '1' })),
     ],
     becomes: { metadata: { name: 'x', finalizers: ['x/a'] } },
   },

@@ -39,7 +39,7 @@ export const update = (by: string, body: object, options: Partial<Step> = {}): S
   update: body,
   ...options,
 });
-export const data = (values: Readonly<Record<string, string>>) => ({ data: values });
+export const withData = (values: Readonly<Record<string, string>>) => ({ data: values });
 export const labels = (values: Readonly<Record<string, string>>) => ({ metadata: { labels: values } });
 export const finalizers = (...values: readonly string[]) => ({ metadata: { finalizers: values } });
 export const pod = (...containers: readonly object[]) => ({ spec: { containers } });

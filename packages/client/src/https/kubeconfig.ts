@@ -64,9 +64,9 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
     return filePath === undefined ? undefined : resolve(dirname(path), filePath);
   };
   const readPem = async (fields: Fields, name: string) => {
-    const data = textOf(fields, `${name}-data`);
+    const base64Data = textOf(fields, `${name}-data`);
     const filePath = pathOf(fields, name);
-    const pem = data === undefined ? filePath && (await readPemFile(disk, filePath)) : decodeBase64(data);
+    const pem = base64Data === undefined ? filePath && (await readPemFile(disk, filePath)) : decodeBase64(base64Data);
     if (pem !== undefined && !pem.includes('-----BEGIN '))
       throw configError(`"${name}" is not in PEM format`);
     return pem;

@@ -67,7 +67,7 @@ function escapeHeaderName(key: string): string {
   return key.replace(/[^\w!#$&'*+.^`|~-]/gu, (text) => [...Buffer.from(text)].map(code).join(''));
 }
 
-type Data = Readonly<Record<string, string>>;
+type ConfigMapData = Readonly<Record<string, string>>;
 
 /**
  * The content of the ConfigMap `extension-apiserver-authentication` in kube-system, which extension servers
@@ -75,10 +75,10 @@ type Data = Readonly<Record<string, string>>;
  * their certificates expire.
  */
 export function authenticationData(
-  existing: Data,
+  existing: ConfigMapData,
   local: { readonly clientCaPem: string; readonly frontProxy: TlsMaterial },
   nowMs: number,
-): Data {
+): ConfigMapData {
   const { frontProxy, clientCaPem } = local;
   const mergeList = (key: string, value: string) =>
     JSON.stringify([...new Set([...parseJsonList(existing[key]), value])]);

@@ -53,13 +53,13 @@ export function portStream(transport: Promise<ByteTransport>, port: number): Wir
       connection.open(new Map(Object.entries({ streamtype, port: String(port), requestid: '0' })));
     const error = await open('error');
     await error.end();
-    const data = await open('data');
+    const dataStream = await open('data');
     const received = async function* (): AsyncGenerator<Message> {
-      for await (const payload of data.data) yield { head: null, payload };
+      for await (const payload of dataStream.data) yield { head: null, payload };
       const why = await readErrorStream(error);
       if (why.length > 0) throw new WireError('unavailable', new TextDecoder().decode(why));
     };
-    return { received: received(), send: ({ payload }) => data.write(payload), end: () => data.end() };
+    return { received: received(), send: ({ payload }) => dataStream.write(payload), end: () => dataStream.end() };
   });
 }
 

@@ -42,19 +42,19 @@ async function relay(
   {
     stream,
     port,
-    data,
+    data: dataChannel,
     text: isBase64,
   }: { readonly stream: WireStream; readonly port: number; readonly data: number; readonly text: boolean },
 ): Promise<void> {
   const portBytes = Uint8Array.of(port & 0xff, port >> 8);
-  await sendOnChannel(ws, data, portBytes, isBase64);
-  await sendOnChannel(ws, data + 1, portBytes, isBase64);
+  await sendOnChannel(ws, dataChannel, portBytes, isBase64);
+  await sendOnChannel(ws, dataChannel + 1, portBytes, isBase64);
   try {
     for await (const { payload } of stream)
-      if (payload.length > 0) await sendOnChannel(ws, data, payload, isBase64);
+      if (payload.length > 0) await sendOnChannel(ws, dataChannel, payload, isBase64);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const why = new TextEncoder().encode(`error forwarding port ${port}: ${error.message}`);
-    await sendOnChannel(ws, data + 1, why, isBase64);
+    await sendOnChannel(ws, dataChannel + 1, why, isBase64);
   }
 }

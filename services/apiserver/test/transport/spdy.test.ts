@@ -246,7 +246,7 @@ t.test('SpdyClient opens streams and reads each response until the server closes
   });
   const connection = new SpdyConnection(side(toServer, toClient), {
     opened: () => {},
-    data: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
+    onData: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
     ended: (stream) => void stream.end(),
     reset: () => {},
   });

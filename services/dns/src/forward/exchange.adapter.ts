@@ -94,7 +94,7 @@ export class NetworkExchange implements Exchange {
           tunnel(
             socket,
             { server, transport },
-            { ready: send, data: (data) => received.add(data), onError: fail },
+            { ready: send, onData: (data) => received.add(data), onError: fail },
           );
       });
     });
@@ -108,7 +108,7 @@ export class NetworkExchange implements Exchange {
 
 interface TunnelHandlers {
   ready(): void;
-  data(data: Buffer): void;
+  onData(data: Buffer): void;
   onError(error: Error): void;
 }
 
@@ -137,9 +137,9 @@ function tunnel(
       return;
     }
     socket.off('data', readHeaders);
-    socket.on('data', handlers.data);
+    socket.on('data', handlers.onData);
     handlers.ready();
-    if (head.length > headersEnd + 4) handlers.data(head.subarray(headersEnd + 4));
+    if (head.length > headersEnd + 4) handlers.onData(head.subarray(headersEnd + 4));
   };
   socket.on('data', readHeaders);
   const protocol = transport === 'udp' ? 'Kubelab-Protocol: UDP\r\n' : '';

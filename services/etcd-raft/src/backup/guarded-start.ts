@@ -8,7 +8,7 @@ import {
 } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
-import { type MemberRecord, readDataDirectory } from '../server/bootstrap/data-directory.js';
+import { type MemberRecord, readMemberRecord } from '../server/bootstrap/data-directory.js';
 import { newCluster, urlOf } from '../server/bootstrap/new-cluster.js';
 import { fetchCluster } from '../server/peers/peers.js';
 import { type EtcdRaftConfig, startMember } from '../server/start.js';
@@ -120,7 +120,7 @@ async function requireFirstStart(
   beforeWaiting: () => Promise<void>,
 ): Promise<void> {
   const { world } = context;
-  const record = await readDataDirectory(world, config.dataDirectory);
+  const record = await readMemberRecord(world, config.dataDirectory);
   const joins = record === undefined && config.initialClusterState === 'existing';
   // A restored member starts from its snapshot, so it does not wait for the other members.
   const waits = joins

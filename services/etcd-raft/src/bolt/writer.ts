@@ -176,17 +176,17 @@ function writeBranch(
   const elements = to - from;
   writePageHeader(target, start, { page, kind: pageKinds.branch, elements, overflow: pages - 1 });
   let element = start + pageHeaderBytes;
-  let data = element + elements * elementBytes;
+  let dataOffset = element + elements * elementBytes;
   for (let at = from; at < to; at += 1) {
     const key = nodes.key(at);
-    target.writeUInt32LE(data - element, element);
+    target.writeUInt32LE(dataOffset - element, element);
     target.writeUInt32LE(key.byteLength, element + 4);
     writeUint64(target, element + 8, nodes.page(at));
-    target.set(key, data);
-    data += key.byteLength;
+    target.set(key, dataOffset);
+    dataOffset += key.byteLength;
     element += elementBytes;
   }
-  target.fill(0, data, start + pages * pageBytes);
+  target.fill(0, dataOffset, start + pages * pageBytes);
 }
 
 /** The entries of the current leaf. */
@@ -231,19 +231,19 @@ class Leaf {
     const overflow = bytes / pageBytes - 1;
     writePageHeader(target, start, { page, kind: pageKinds.leaf, elements, overflow });
     let element = start + pageHeaderBytes;
-    let data = element + elements * elementBytes;
+    let dataOffset = element + elements * elementBytes;
     for (let index = 0; index < elements; index += 1) {
       const keyBytes = this.#keyBytes[index] ?? 0;
       const valueBytes = this.#valueBytes[index] ?? 0;
       target.writeUInt32LE(this.#flags, element);
-      target.writeUInt32LE(data - element, element + 4);
+      target.writeUInt32LE(dataOffset - element, element + 4);
       target.writeUInt32LE(keyBytes, element + 8);
       target.writeUInt32LE(valueBytes, element + 12);
-      this.#pieces[index]?.write(this.#indexesInPiece[index] ?? 0, target, data);
-      data += keyBytes + valueBytes;
+      this.#pieces[index]?.write(this.#indexesInPiece[index] ?? 0, target, dataOffset);
+      dataOffset += keyBytes + valueBytes;
       element += elementBytes;
     }
-    target.fill(0, data, start + bytes);
+    target.fill(0, dataOffset, start + bytes);
   }
 
   /** The first key of the leaf that was written to `target` at `start`. */

@@ -17,7 +17,7 @@ import {
   claimDataDirectory,
   type InitialMember,
   type MemberRecord,
-  readDataDirectory,
+  readMemberRecord,
 } from './bootstrap/data-directory.js';
 import {
   addressOf,
@@ -313,7 +313,7 @@ async function resolveIdentity(
     throw new Error(
       `${name} is not in its initial cluster (${Object.keys(initialCluster).join(', ')}): add it to --initial-cluster`,
     );
-  const storedRecord = await readDataDirectory(world, dataDirectory);
+  const storedRecord = await readMemberRecord(world, dataDirectory);
   const isRestoredHere =
     storedRecord?.restored === true &&
     storedRecord.initialMembers.some(

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { claimDataDirectory, readDataDirectory } from '../../src/server/bootstrap/data-directory.js';
+import { claimDataDirectory, readMemberRecord } from '../../src/server/bootstrap/data-directory.js';
 
 const world = createRealWorld({ host: 'data-directory-test' });
 const member = { name: 'first', id: '1', clusterId: '2', initialMembers: [] };
@@ -15,7 +15,7 @@ t.test('a member refuses the data of another member or cluster', async (t) => {
       /belongs to first of cluster 2/,
     );
   }
-  t.hasStrict(await readDataDirectory(world, directory), { name: 'first', clusterId: '2' });
+  t.hasStrict(await readMemberRecord(world, directory), { name: 'first', clusterId: '2' });
 });
 
 t.test('a damaged member record is reported and left unchanged', async (t) => {
@@ -23,7 +23,7 @@ t.test('a damaged member record is reported and left unchanged', async (t) => {
   const path = `${directory}/member.json`;
   for (const content of ['', '{"name":"fir', '{}', JSON.stringify({ ...member, initialMembers: [{}] })]) {
     writeFileSync(path, content);
-    await t.rejects(readDataDirectory(world, directory), /member\.json is damaged/);
+    await t.rejects(readMemberRecord(world, directory), /member\.json is damaged/);
     await t.rejects(claimDataDirectory(world, directory, member), /member\.json is damaged/);
     t.equal(readFileSync(path, 'utf8'), content);
   }

@@ -37,7 +37,7 @@ export class DelayLine implements StreamReader {
     this.#options = options;
   }
 
-  data(bytes: Uint8Array): void {
+  onData(bytes: Uint8Array): void {
     const { link, way } = this.#options;
     if (this.#applyResetFault()) return;
     const holdMs = link.hold(way, bytes.byteLength);

@@ -10,7 +10,7 @@ const endOfStream = -4_095;
 /** After these write errors, the connection is closed in both directions. */
 const resetErrors = new Set([-constants.errno.ECONNRESET, -constants.errno.EPIPE]);
 const noop = () => undefined;
-const noopReader: StreamReader = { data: noop, ended: noop, broken: noop };
+const noopReader: StreamReader = { onData: noop, ended: noop, broken: noop };
 
 /**
  * A TcpStream that uses an internal Node.js TCP handle directly, which needs less CPU time than a
@@ -168,7 +168,7 @@ export class HandleStream implements TcpStream {
       return undefined;
     }
     const { bytes } = buffer;
-    this.#reader.data(bytesOrError === bytes.length ? bytes : bytes.subarray(0, bytesOrError));
+    this.#reader.onData(bytesOrError === bytes.length ? bytes : bytes.subarray(0, bytesOrError));
     if (this.#isPaused || this.#isClosed) return undefined;
     const nextBuffer = buffer.next(bytesOrError);
     return nextBuffer === bytes ? undefined : nextBuffer;

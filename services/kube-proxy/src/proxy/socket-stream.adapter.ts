@@ -36,7 +36,7 @@ export class SocketStream implements TcpStream {
     else if (socket.readableEnded) queueMicrotask(() => reader.ended());
     socket.on('end', () => reader.ended());
     socket.on('error', () => reader.broken());
-    socket.on('data', (bytes) => reader.data(bytes)).resume();
+    socket.on('data', (bytes) => reader.onData(bytes)).resume();
   }
 
   remoteAddress(): SocketAddress {

@@ -282,14 +282,14 @@ class Pipe implements StreamReader {
     this.#onFirstBytes = onFirstBytes;
   }
 
-  data(bytes: Uint8Array): void {
+  onData(bytes: Uint8Array): void {
     this.#connection.trace?.countBytes(this.#way === 'toBackend' ? 'sent' : 'received', bytes.length);
     if (this.#onFirstBytes !== undefined) {
       this.#onFirstBytes();
       this.#onFirstBytes = undefined;
     }
     const delayLine = this.#delayLine();
-    if (delayLine !== undefined) delayLine.data(bytes);
+    if (delayLine !== undefined) delayLine.onData(bytes);
     else if (!this.#to.write(bytes, this.#written)) this.#from.pause();
   }
 

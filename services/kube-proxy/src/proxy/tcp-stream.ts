@@ -35,7 +35,7 @@ export interface StreamReader {
    * The `bytes` buffer is reused after this returns. If the reader pauses the stream, the buffer stays valid
    * until the stream is resumed.
    */
-  data(bytes: Uint8Array): void;
+  onData(bytes: Uint8Array): void;
   /** The peer has sent FIN, but can still receive. */
   ended(): void;
   /** The connection was reset or has failed. The stream has to be closed. */

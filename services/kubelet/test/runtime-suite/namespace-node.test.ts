@@ -250,17 +250,17 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       '1/root',
       ...[5, 6, 7, 8, 9, 10, 11, 12].map((number) => `fd/${number}`),
     ];
-    const data = { name: 'data', mountPath: '/data' };
+    const dataMount = { name: 'data', mountPath: '/data' };
     const links = targets.map((target, index) => `ln -s /proc/self/${target}${outside} /data/${index}`);
     const pod = createPod(node, 'magic-links', {
       ...neverRestart,
       hostPID: true,
       volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
       initContainers: [
-        { ...script(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [data] }), name: 'first' },
+        { ...script(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }), name: 'first' },
       ],
       containers: targets.map((_, index) => ({
-        ...script('true', { volumeMounts: [data, { name: 'more', mountPath: `/data/${index}/new` }] }),
+        ...script('true', { volumeMounts: [dataMount, { name: 'more', mountPath: `/data/${index}/new` }] }),
         name: `link-${index}`,
       })),
     });

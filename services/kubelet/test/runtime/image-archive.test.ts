@@ -12,11 +12,11 @@ async function* inChunks(archive: Buffer, bytes: number) {
 
 async function entriesOf(archive: Buffer, chunkBytes = 1000) {
   const entries: TarEntry[] = [];
-  const data: Buffer[] = [];
+  const dataChunks: Buffer[] = [];
   for await (const item of readTar(inChunks(archive, chunkBytes)))
-    if (Buffer.isBuffer(item)) data.push(item);
+    if (Buffer.isBuffer(item)) dataChunks.push(item);
     else entries.push(item);
-  return { entries, passed: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...data]) };
+  return { entries, passed: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...dataChunks]) };
 }
 
 t.test('entries are parsed correctly for any chunk size', async (t) => {

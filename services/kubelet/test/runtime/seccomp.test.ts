@@ -18,10 +18,10 @@ function runFilter(
   table: SyscallTable = x64,
 ): number {
   const syscallNumber = table.syscalls.get(name) ?? Number(name);
-  const data = new DataView(new ArrayBuffer(64));
-  data.setUint32(0, syscallNumber, true);
-  data.setUint32(4, table.audit, true);
-  for (const [index, value] of args.entries()) data.setBigUint64(16 + 8 * index, value, true);
+  const seccompData = new DataView(new ArrayBuffer(64));
+  seccompData.setUint32(0, syscallNumber, true);
+  seccompData.setUint32(4, table.audit, true);
+  for (const [index, value] of args.entries()) seccompData.setBigUint64(16 + 8 * index, value, true);
   const code = new DataView(program.buffer);
   let accumulator = 0;
   for (let pc = 0; ; pc += 1) {
@@ -31,7 +31,7 @@ function runFilter(
     };
     // The opcodes below are, in order: LD, AND, JA, JEQ, JGT, JGE and RET.
     const operation = code.getUint16(8 * pc, true);
-    if (operation === 0x20) accumulator = data.getUint32(operand, true);
+    if (operation === 0x20) accumulator = seccompData.getUint32(operand, true);
     else if (operation === 0x54) accumulator = (accumulator & operand) >>> 0;
     else if (operation === 0x05) pc += operand;
     else if (operation === 0x15) jump(accumulator === operand);

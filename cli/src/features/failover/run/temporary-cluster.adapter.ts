@@ -67,14 +67,14 @@ export class TemporaryCluster {
       throw new UsageError(`${messageOf(error)}; choose another directory with --directory`);
     }
     const configPath = join(this.#folder, 'config.json');
-    const data = join(this.#folder, 'data');
+    const dataDirectory = join(this.#folder, 'data');
     await writeFile(configPath, JSON.stringify({ ...config, port: config.port ?? (await this.#reservePorts()) }));
-    const session = { ...options, host: this.#host, test, dataDirectory: data };
-    await this.#host.world.disk.makeDirectory(data, { private: true });
+    const session = { ...options, host: this.#host, test, dataDirectory: dataDirectory };
+    await this.#host.world.disk.makeDirectory(dataDirectory, { private: true });
     this.#cache = new ClusterCache(session);
     if (cache !== undefined) await this.#cache.open(cache);
     const starting = this.#kubelab(
-      ['up', '--detach', '--data', data, '--config', configPath, '--until-exit-of', String(this.#host.pid)],
+      ['up', '--detach', '--data', dataDirectory, '--config', configPath, '--until-exit-of', String(this.#host.pid)],
       warn,
     );
     this.#images = new ImagePreparation(session);
@@ -82,23 +82,23 @@ export class TemporaryCluster {
     await Promise.allSettled([starting, loading]);
     const failure = await starting;
     if (failure !== undefined) throw new UsageError(`the cluster did not start: ${failure}`);
-    this.dataDirectory = data;
+    this.dataDirectory = dataDirectory;
     await loading;
     await this.#cache.saveSelfTests();
-    return data;
+    return dataDirectory;
   }
 
   /** Stops and deletes the cluster. Returns an error message if the cleanup failed. */
   async remove(): Promise<string | undefined> {
     if (this.#folder === undefined) return undefined;
-    const data = join(this.#folder, 'data');
+    const dataDirectory = join(this.#folder, 'data');
     await this.#images?.stop();
-    const hasStarted = await this.#host.world.disk.exists(join(data, 'cluster.json'));
-    const failure = hasStarted ? await this.#kubelab(['down', '--wipe', '--data', data]) : undefined;
+    const hasStarted = await this.#host.world.disk.exists(join(dataDirectory, 'cluster.json'));
+    const failure = hasStarted ? await this.#kubelab(['down', '--wipe', '--data', dataDirectory]) : undefined;
     this.#reservation?.close();
     await this.#cache?.close();
     if (failure !== undefined)
-      return `${failure}; to try again, run: kubelab down --wipe --data ${shellQuote(data)}`;
+      return `${failure}; to try again, run: kubelab down --wipe --data ${shellQuote(dataDirectory)}`;
     return removeContainerFiles(this.#host, this.#folder, undefined).then(() => undefined, messageOf);
   }
 

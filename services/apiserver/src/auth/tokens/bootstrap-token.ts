@@ -23,22 +23,22 @@ export function bootstrapTokens(dependencies: {
     const secretObject = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${id}`)) as
       | Secret
       | undefined;
-    const data = (key: string) => Buffer.from(secretObject?.data?.[key] ?? '', 'base64').toString();
+    const readField = (key: string) => Buffer.from(secretObject?.data?.[key] ?? '', 'base64').toString();
     if (
       secretObject === undefined ||
       secretObject.metadata.deletionTimestamp !== undefined ||
       secretObject.type !== 'bootstrap.kubernetes.io/token' ||
-      data('token-id') !== id ||
-      !constantTimeEqual(data('token-secret'), secret)
+      readField('token-id') !== id ||
+      !constantTimeEqual(readField('token-secret'), secret)
     )
       return invalidToken('there is no such bootstrap token');
-    const expires = data('expiration');
+    const expires = readField('expiration');
     // An expiration that cannot be parsed counts as expired.
     if (expires !== '' && !(Date.parse(expires) > dependencies.world.clock.nowMs()))
       return invalidToken('the bootstrap token has expired');
-    if (data('usage-bootstrap-authentication') !== 'true')
+    if (readField('usage-bootstrap-authentication') !== 'true')
       return invalidToken('the bootstrap token is not for authentication');
-    const extraGroups = data('auth-extra-groups')
+    const extraGroups = readField('auth-extra-groups')
       .split(',')
       .filter((group) => group !== '');
     if (extraGroups.some((group) => !groupPattern.test(group)))

@@ -39,7 +39,7 @@ export async function commandOverSpdy(
       channelByStreamId.set(stream.id, channel);
       if (expected.every((streamType) => streamType !== undefined && streamsByChannel.has(streamType))) complete();
     },
-    data: async ({ id }, payload) => {
+    onData: async ({ id }, payload) => {
       const channel = channelByStreamId.get(id);
       if (channel !== undefined) kubelet.send({ head: { channel }, payload });
       if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();

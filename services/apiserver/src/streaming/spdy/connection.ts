@@ -25,7 +25,7 @@ const streamsMax = 1_000;
  */
 export interface SpdyHandlers {
   opened(stream: SpdyStream): void;
-  data(stream: SpdyStream, payload: Uint8Array): Promise<void> | void;
+  onData(stream: SpdyStream, payload: Uint8Array): Promise<void> | void;
   /** The client has closed its side of the stream. */
   ended(stream: SpdyStream): void;
   reset(stream: SpdyStream): void;
@@ -81,7 +81,7 @@ export class SpdyConnection {
         const stream = this.#streams.get(frame.stream);
         // The stream was reset while this frame was in flight.
         if (stream === undefined || stream.remoteClosed) return;
-        if (frame.payload.length > 0) await this.#handlers.data(stream, frame.payload);
+        if (frame.payload.length > 0) await this.#handlers.onData(stream, frame.payload);
         if (frame.fin) this.#remoteEnd(stream);
         return;
       }

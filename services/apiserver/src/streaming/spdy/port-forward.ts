@@ -6,7 +6,7 @@ import { queuedBytesMax } from './command.js';
 import { SpdyConnection, type SpdyStream } from './connection.js';
 
 interface StreamPair {
-  data?: SpdyStream;
+  dataStream?: SpdyStream;
   error?: SpdyStream;
   kubelet?: WireStream;
 }
@@ -32,23 +32,23 @@ export async function portForwardOverSpdy(
     opened: (stream) => {
       const pair = pairFor(stream);
       if (stream.headers.get('streamtype') === 'error') pair.error = stream;
-      else pair.data = stream;
-      const { data, error } = pair;
-      if (data === undefined || error === undefined || pair.kubelet !== undefined) return;
-      const port = Number(data.headers.get('port'));
+      else pair.dataStream = stream;
+      const { dataStream, error } = pair;
+      if (dataStream === undefined || error === undefined || pair.kubelet !== undefined) return;
+      const port = Number(dataStream.headers.get('port'));
       const kubelet = upgrade.dial(port);
       pair.kubelet = kubelet;
-      void relay(kubelet, data, error, port).finally(() => forget(data));
+      void relay(kubelet, dataStream, error, port).finally(() => forget(dataStream));
     },
-    data: async (stream, payload) => {
-      const { kubelet, data } = pairFor(stream);
-      if (kubelet === undefined || data !== stream) return;
+    onData: async (stream, payload) => {
+      const { kubelet, dataStream } = pairFor(stream);
+      if (kubelet === undefined || dataStream !== stream) return;
       kubelet.send({ head: null, payload });
       if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();
     },
     ended: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
-      if (pair?.data === stream) pair.kubelet?.end();
+      if (pair?.dataStream === stream) pair.kubelet?.end();
     },
     reset: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');
@@ -63,14 +63,14 @@ export async function portForwardOverSpdy(
   }
 }
 
-async function relay(kubelet: WireStream, data: SpdyStream, error: SpdyStream, port: number): Promise<void> {
+async function relay(kubelet: WireStream, dataStream: SpdyStream, error: SpdyStream, port: number): Promise<void> {
   try {
-    for await (const { payload } of kubelet) if (payload.length > 0) await data.write(payload);
+    for await (const { payload } of kubelet) if (payload.length > 0) await dataStream.write(payload);
   } catch (failure) {
     const why = messageOf(failure);
     const text = `error forwarding port ${port}: ${why}`;
     await error.write(new TextEncoder().encode(text));
   }
-  await data.end();
+  await dataStream.end();
   await error.end();
 }

@@ -68,7 +68,7 @@ export async function claimDataDirectory(
 }
 
 /** The record of the folder's owner; undefined for a new folder. */
-export async function readDataDirectory(world: World, directory: string): Promise<MemberRecord | undefined> {
+export async function readMemberRecord(world: World, directory: string): Promise<MemberRecord | undefined> {
   const path = `${directory}/${recordName}`;
   try {
     return (await world.disk.exists(path))

@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import { loadState } from '../../bolt/load-state.js';
 import type { MvccStore } from '../../mvcc/mvcc-store.js';
 import { SnapshotStore } from '../../wal/snapshot-file.js';
-import { claimDataDirectory, readDataDirectory } from './data-directory.js';
+import { claimDataDirectory, readMemberRecord } from './data-directory.js';
 import { bootstrapOf, type NewClusterOptions, newCluster } from './new-cluster.js';
 
 /** Start of a new cluster's log; see recovery.ts. */
@@ -43,7 +43,7 @@ export async function restoreSnapshot(
   const { dataDirectory, snapshotPath, name } = options;
   if (!(name in options.initialCluster))
     throw new Error(`${name} is not in its initial cluster: add it to --initial-cluster`);
-  if ((await readDataDirectory(world, dataDirectory)) !== undefined)
+  if ((await readMemberRecord(world, dataDirectory)) !== undefined)
     throw new Error(`data directory ${dataDirectory} has a member in it already: choose another --data-dir`);
   const record = newCluster(options);
   const bootstrap = bootstrapOf(record);

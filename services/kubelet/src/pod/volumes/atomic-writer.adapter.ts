@@ -32,8 +32,8 @@ export async function writePayload(
   { gid, nowIso }: { readonly gid: number | undefined; readonly nowIso: string },
 ): Promise<void> {
   await makeFolder(directory);
-  const data = join(directory, '..data');
-  const target = await readlink(data).catch(ignoreMissing);
+  const dataLink = join(directory, '..data');
+  const target = await readlink(dataLink).catch(ignoreMissing);
   // Accept only a target that this writer could have created, because it is deleted below.
   const oldFolder = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
   if (oldFolder !== undefined && (await hasSameFiles(join(directory, oldFolder), files, gid))) return;
@@ -59,7 +59,7 @@ export async function writePayload(
   const name = newFolder.slice(newFolder.lastIndexOf('/') + 1);
   await rm(join(directory, '..data_tmp'), { force: true });
   await symlink(name, join(directory, '..data_tmp'));
-  await rename(join(directory, '..data_tmp'), data);
+  await rename(join(directory, '..data_tmp'), dataLink);
   await linkVisibleNames(directory, files);
   if (oldFolder !== undefined) await rm(join(directory, oldFolder), { recursive: true, force: true });
 }

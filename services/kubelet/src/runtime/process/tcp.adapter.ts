@@ -20,7 +20,7 @@ export async function connectTcp(host: string, port: number): Promise<TcpStreams
   });
   socket.setTimeout(0);
   socket.on('error', () => undefined); // The reader of `data` receives the error.
-  const data = async function* (): AsyncGenerator<Uint8Array> {
+  const readData = async function* (): AsyncGenerator<Uint8Array> {
     try {
       for await (const chunk of socket.iterator({ destroyOnReturn: false })) yield chunk;
     } catch (error) {
@@ -28,7 +28,7 @@ export async function connectTcp(host: string, port: number): Promise<TcpStreams
     }
   };
   return {
-    data: data(),
+    data: readData(),
     write: (bytes) =>
       new Promise((resolve) => {
         if (socket.destroyed || socket.writableEnded) resolve();

@@ -40,11 +40,11 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
   const openStream = (streamtype: string) => connection.open(new Map(Object.entries({ ...headers, streamtype })));
   const error = await openStream('error');
   await error.end();
-  const data = await openStream('data');
+  const dataStream = await openStream('data');
   const failure = readAllText(error.data);
   const received = async function* (): AsyncGenerator<Uint8Array> {
     try {
-      yield* data.data;
+      yield* dataStream.data;
       const text = await failure;
       if (text !== '') throw new RuntimeError(text);
     } finally {
@@ -53,8 +53,8 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
   };
   return {
     data: received(),
-    write: (bytes) => data.write(bytes),
-    end: () => void data.end(),
+    write: (bytes) => dataStream.write(bytes),
+    end: () => void dataStream.end(),
     close: () => connection.close(),
   };
 }

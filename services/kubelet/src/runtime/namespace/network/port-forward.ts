@@ -35,7 +35,7 @@ export async function forwardTo(
     throw new RuntimeError(`failed to connect to localhost:${port} inside the pod: connection refused`);
   }
   const initialData = firstChunk.value.subarray(1);
-  const data = async function* (): AsyncGenerator<Uint8Array> {
+  const readData = async function* (): AsyncGenerator<Uint8Array> {
     if (initialData.length > 0) yield initialData;
     for (;;) {
       const nextChunk = await chunks.next();
@@ -49,7 +49,7 @@ export async function forwardTo(
       throw new RuntimeError(`connection to localhost:${port} inside the pod broke`);
   };
   return {
-    data: data(),
+    data: readData(),
     write: (bytes) => child.write(bytes),
     end: () => child.endInput(),
     close: () => {

@@ -27,10 +27,10 @@ function record(revision: number, previous: number, overrides: Partial<ChangeRec
 }
 
 /**
- * `retained` lists the [revision, version] pairs that etcd still has. It is null if the object was deleted.
+ * `etcdRevisions` lists the [revision, version] pairs that etcd still has. It is null if the object was deleted.
  */
-async function readStates(records: ChangeRecord[], retained?: readonly (readonly [number, number])[] | null) {
-  const kvs = (retained ?? []).map(([modRevision, version]): KeyValue => {
+async function readStates(records: ChangeRecord[], etcdRevisions?: readonly (readonly [number, number])[] | null) {
+  const kvs = (etcdRevisions ?? []).map(([modRevision, version]): KeyValue => {
     const value = Buffer.from(JSON.stringify({ step: modRevision }));
     return { key: value, value, modRevision, version, createRevision: 1, lease: 0n };
   });
@@ -38,7 +38,7 @@ async function readStates(records: ChangeRecord[], retained?: readonly (readonly
     problem: 'compacted',
     read: async (revision = 0) => kvs.findLast(({ modRevision }) => modRevision <= revision),
   };
-  const currentEntry = retained === null ? null : kvs.at(-1);
+  const currentEntry = etcdRevisions === null ? null : kvs.at(-1);
   return statesOf({ kept: { records, hasOlder: false }, currentEntry, store });
 }
 
@@ -61,8 +61,8 @@ t.test('without etcd, deletion and recreation are shown, and unreported writes a
 });
 
 t.test('etcd supplies the writes that history-0 lacks, without a time or an author', async (t) => {
-  const retained = [2, 3, 4, 5, 6].map((revision) => [revision, revision] as const);
-  const objectStates = await readStates([record(3, 2), record(5, 4)], retained);
+  const etcdRevisions = [2, 3, 4, 5, 6].map((revision) => [revision, revision] as const);
+  const objectStates = await readStates([record(3, 2), record(5, 4)], etcdRevisions);
   t.strictSame(linesOf(objectStates), [
     '2 time unknown ? the oldest known state',
     '3 00:00:03.001 kubectl step 2 -> 3',
@@ -72,7 +72,7 @@ t.test('etcd supplies the writes that history-0 lacks, without a time or an auth
     'by ada',
     '6 time unknown ? step 5 -> 6',
   ]);
-  t.equal((await readStates([], retained)).before, 'compacted');
+  t.equal((await readStates([], etcdRevisions)).before, 'compacted');
 });
 
 t.test('heartbeats are not shown and are not gaps, but count for the version', async (t) => {

@@ -71,8 +71,8 @@ t.test('a random value must be present, equal its copies, and not change', async
   t.strictSame(differences(scenario, scenario(3, secret(4))), [
     'b .key differs from a .key; without faults they are equal',
   ]);
-  const retained = (digit: number) => [change(1, a, secret(digit))];
-  t.match(differences(retained, [...retained(3), change(2, a, secret(4), 'MODIFIED')]), [
+  const unchangedScenario = (digit: number) => [change(1, a, secret(digit))];
+  t.match(differences(unchangedScenario, [...unchangedScenario(3), change(2, a, secret(4), 'MODIFIED')]), [
     /^a \.key has a new value/,
   ]);
 });

@@ -145,15 +145,15 @@ t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
   t.equal(await etcdctl('get', 'leased'), '');
   t.match((await etcdctl.result('lease', 'revoke', id)).stderr, /requested lease not found/);
   t.equal(await etcdctl('lease', 'timetolive', id), `lease ${id} already expired\n`);
-  const retained = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
-  const keeping = background('lease', 'keep-alive', retained);
+  const renewedLease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
+  const keeping = background('lease', 'keep-alive', renewedLease);
   await until(
     'the lease is renewed repeatedly',
     async () => keeping.output().stdout.split('keepalived with TTL(2)').length > 6,
     { timeoutMs: 20_000 },
   );
-  t.match(await etcdctl('lease', 'timetolive', retained), /granted with TTL\(2s\), remaining\([012]s\)/);
-  await etcdctl('lease', 'revoke', retained);
+  t.match(await etcdctl('lease', 'timetolive', renewedLease), /granted with TTL\(2s\), remaining\([012]s\)/);
+  await etcdctl('lease', 'revoke', renewedLease);
   await until('the revocation is seen', async () => keeping.output().stdout.includes('expired or revoked'), {
     timeoutMs: 10_000,
   });

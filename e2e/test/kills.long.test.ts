@@ -173,14 +173,14 @@ t.test('an external kill -9 becomes an incident, and all incidents survive a clu
     /^component.ended raft.leaderLost .* raft.committed$/,
   );
   await cluster.untilReady();
-  const retained = async () => ({
+  const readHistory = async () => ({
     titles: (await incidentsOf(cluster)).map(({ title }) => title),
     loss: await nodeLossRecords(cluster, lostNodeIncident),
   });
-  const historyBefore = await retained();
+  const historyBefore = await readHistory();
   t.match(historyBefore.loss, { lines: [{ text: String }], nodes: [{ name: 'node-1' }] });
   await cluster.down();
   await cluster.up();
   await untilPods(cluster.kubectl(), 3);
-  t.strictSame(await retained(), historyBefore);
+  t.strictSame(await readHistory(), historyBefore);
 });

@@ -284,8 +284,8 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   t.equal((await kubectl.result(['create', '--raw', path, '-f', '-'], JSON.stringify(binding))).code, 0);
   await kubectl('delete', 'pod', 'own', '--force', '--grace-period=0');
   const timeline = () => cluster.kubelab('trace', 'pod/own', '-o', 'json');
-  const isRetained = async () => /POST pods\/binding by.*"type": "deleted"/s.test(await timeline());
-  await until('the deletion is kept', isRetained, { timeoutMs: 60_000 });
+  const isDeletionRecorded = async () => /POST pods\/binding by.*"type": "deleted"/s.test(await timeline());
+  await until('the deletion is kept', isDeletionRecorded, { timeoutMs: 60_000 });
 
   await cluster.kubelab('stop', 'history-0');
   const stored = await cluster.kubelabResult('trace', 'deployment/recorded');

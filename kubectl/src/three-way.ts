@@ -81,10 +81,10 @@ function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>)
   const type = field?.type.is === 'list' ? field.type.of : field?.type;
   const patch = mapPatch(type?.is === 'object' ? type.name : '', versions);
   const { desired, live } = versions;
-  const retained = keysOf(desired).filter((key) => desired[key] !== null);
+  const retainedKeys = keysOf(desired).filter((key) => desired[key] !== null);
   const differs = !isEmpty(patch) || removedKeys(live, desired).length > 0;
-  return field?.strategies.includes('retainKeys') && retained.length > 0 && differs
-    ? { $retainKeys: retained.sort(), ...patch }
+  return field?.strategies.includes('retainKeys') && retainedKeys.length > 0 && differs
+    ? { $retainKeys: retainedKeys.sort(), ...patch }
     : patch;
 }
 

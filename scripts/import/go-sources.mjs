@@ -91,11 +91,11 @@ export function markerValues({ markers }, key) {
   return markers.filter((text) => text.startsWith(`${key}=`)).map((text) => text.slice(key.length + 1));
 }
 
-/** Splits `[]*T` into `[]*` and `T`, and follows aliases. It stops at the types named in `retained`. */
-export function resolve(sources, type, retained = []) {
+/** Splits `[]*T` into `[]*` and `T`, and follows aliases. It stops at the types named in `stopTypes`. */
+export function resolve(sources, type, stopTypes = []) {
   const [, prefix, name] = /^([*[\]{}]*)(.*)/.exec(type);
-  const alias = retained.includes(shortName(name)) ? undefined : sources.aliases.get(name);
-  return alias === undefined ? { prefix, name } : resolve(sources, prefix + alias, retained);
+  const alias = stopTypes.includes(shortName(name)) ? undefined : sources.aliases.get(name);
+  return alias === undefined ? { prefix, name } : resolve(sources, prefix + alias, stopTypes);
 }
 
 /** Returns the fields that a struct has in JSON, with those of the structs that it embeds. */

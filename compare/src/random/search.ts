@@ -33,17 +33,17 @@ const random = ['Event.count', 'Event:NoPods', ...triggerTimes];
 interface Sequence {
   readonly stepTexts: readonly string[];
   /** Returns the scenario with the steps at these positions. */
-  scenario(name: string, retained: readonly number[]): Scenario;
+  scenario(name: string, stepIndexes: readonly number[]): Scenario;
 }
 
 function workloadSequence(pick: RandomChoice): Sequence {
   const operations = randomOperations(pick, sequenceLength);
   return {
     stepTexts: operations.map(({ text }) => text),
-    scenario: (name, retained) =>
+    scenario: (name, stepIndexes) =>
       scenarioOf(
         name,
-        operations.filter((_, index) => retained.includes(index)),
+        operations.filter((_, index) => stepIndexes.includes(index)),
       ),
   };
 }
@@ -52,11 +52,11 @@ function scriptSequence(maker: ScriptMaker): Sequence {
   const stepTexts = Array.from({ length: sequenceLength }, maker.nextStep);
   return {
     stepTexts,
-    scenario: (name, retained) =>
+    scenario: (name, stepIndexes) =>
       scenarioOfScript(
         name,
         maker,
-        stepTexts.filter((_, index) => retained.includes(index)),
+        stepTexts.filter((_, index) => stepIndexes.includes(index)),
       ),
   };
 }
@@ -98,10 +98,10 @@ export async function searchSeed(
 ): Promise<Finding> {
   const { stepTexts, scenario } = subject.sequence(seededChoice(seed));
   let attempts = 0;
-  const attempt = async (retained: readonly number[]) => {
+  const attempt = async (stepIndexes: readonly number[]) => {
     attempts += 1;
-    const outcome = await run(scenario(`${subject.name}-${seed}-run-${attempts}`, retained));
-    return { outcome, kept: retained.slice(0, firstDifferingStep(outcome)) };
+    const outcome = await run(scenario(`${subject.name}-${seed}-run-${attempts}`, stepIndexes));
+    return { outcome, kept: stepIndexes.slice(0, firstDifferingStep(outcome)) };
   };
   let best = await attempt([...stepTexts.keys()]);
   // Try omitting earlier steps. The last step is never omitted, because it shows the difference.

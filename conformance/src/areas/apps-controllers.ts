@@ -342,11 +342,11 @@ export const daemonSets: readonly Behaviour[] = [
       const podsAfter = (await lab.list('pods')).items.filter(
         (pod) => fieldAt(pod, 'metadata.deletionTimestamp') === undefined,
       );
-      const retained = podsAfter.filter(({ metadata }) =>
+      const retainedPods = podsAfter.filter(({ metadata }) =>
         podsBefore.some((earlier) => earlier.metadata.uid === metadata.uid),
       );
-      expect(retained.length, podsBefore.length - 1, 'pods that stayed');
-      for (const pod of retained) expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 0);
+      expect(retainedPods.length, podsBefore.length - 1, 'pods that stayed');
+      for (const pod of retainedPods) expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 0);
     },
     { needs: ['two nodes'] },
   ),

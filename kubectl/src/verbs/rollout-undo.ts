@@ -11,7 +11,7 @@ import { readSelectedObjects, selectorFlags } from '../targets.js';
  * The annotations of a Deployment that a rollback keeps. All other annotations are replaced by the target
  * revision's annotations.
  */
-const isRetained = (key: string) =>
+const isRetainedAnnotation = (key: string) =>
   key === lastAppliedAnnotation || key.startsWith('deployment.kubernetes.io/');
 
 export const rolloutUndo: Verb = {
@@ -70,7 +70,7 @@ function rollbackPatch(deployment: Deployment, { object: { metadata, spec } }: R
   delete template?.metadata?.labels?.['pod-template-hash'];
   const keys = Object.keys({ ...deployment.metadata.annotations, ...metadata.annotations });
   const annotations = keys
-    .filter((key) => !isRetained(key))
+    .filter((key) => !isRetainedAnnotation(key))
     .map((key) => [key, metadata.annotations?.[key] ?? null]);
   return {
     metadata: { annotations: Object.fromEntries(annotations) },

@@ -42,10 +42,10 @@ export function applyDefaults(kind: KindInfo, object: KubeObject, options?: Defa
 }
 
 function dropZeros(kind: KindInfo, object: KubeObject): void {
-  const retained = withoutZeros(kind.schema, object);
-  if (retained === object) return;
-  for (const name of Object.keys(object)) if (!(name in retained)) delete object[name];
-  Object.assign(object, retained);
+  const nonZeroFields = withoutZeros(kind.schema, object);
+  if (nonZeroFields === object) return;
+  for (const name of Object.keys(object)) if (!(name in nonZeroFields)) delete object[name];
+  Object.assign(object, nonZeroFields);
 }
 
 /* ---------------------------------------------------------------- by rules */

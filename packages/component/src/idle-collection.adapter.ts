@@ -65,7 +65,7 @@ interface Usage {
  */
 export function idleCollector(collect: () => Promise<void>, readUsage: () => Usage): () => Promise<void> {
   /** Memory use after the latest collection. */
-  let retained = { bytes: 0, bufferBytes: 0 };
+  let retainedUsage = { bytes: 0, bufferBytes: 0 };
   /** Startup counts as busy. Its garbage is collected at the first idle check. */
   let lastCpuMs = Number.NEGATIVE_INFINITY;
   let checks = checksMax;
@@ -74,13 +74,13 @@ export function idleCollector(collect: () => Promise<void>, readUsage: () => Usa
     const isQuiet = cpuMs - lastCpuMs < quietCpuMs;
     lastCpuMs = cpuMs;
     checks += 1;
-    const hasGrown = bytes >= Math.max(retained.bytes + growthBytesMin, retained.bytes * growthFactorMin);
-    const isUrgent = hasGrown && bufferBytes - retained.bufferBytes >= bufferGrowthBytesMax;
+    const hasGrown = bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);
+    const isUrgent = hasGrown && bufferBytes - retainedUsage.bufferBytes >= bufferGrowthBytesMax;
     const isDue = isUrgent || checks >= (hasGrown ? checksMin : checksMax);
     if (!isQuiet || !isDue) return;
     checks = 0;
     await collect();
-    retained = readUsage();
+    retainedUsage = readUsage();
   };
 }
 

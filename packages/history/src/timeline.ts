@@ -70,14 +70,14 @@ export function withoutRuleNames(step: IncidentStep): IncidentStep {
 export function mainRows(incident: Incident): TimelineRow[] {
   const rows = timelineRows(incident, { all: false }).filter(({ step }) => step.isMain || isFailure(step));
   const candidates = rows.length > mainRowsMax ? rows.filter(({ step }) => step.isMain) : rows;
-  const retained = candidates.filter(
+  const retainedRows = candidates.filter(
     (_, index) => index < mainRowsMax / 2 || index >= candidates.length - mainRowsMax / 2,
   );
-  const retainedNumbers = new Set(retained.map(({ step }) => step.number));
-  return retained.map((row) => ({
+  const retainedNumbers = new Set(retainedRows.map(({ step }) => step.number));
+  return retainedRows.map((row) => ({
     ...row,
     step: { ...row.step, causes: row.step.causes.filter(({ step }) => retainedNumbers.has(step)) },
-    wait: retained.find(({ wait }) => wait?.setting === row.wait?.setting) === row ? row.wait : undefined,
+    wait: retainedRows.find(({ wait }) => wait?.setting === row.wait?.setting) === row ? row.wait : undefined,
   }));
 }
 

@@ -71,7 +71,7 @@ export function restrictMount(plan: Plan, path: string, flags: number): void {
   const statfs = plan.allocate(new Uint8Array(120));
   plan.call(`statfs ${path}`, 'statfs', path, statfs);
   // `f_flags` is at offset 80. Its ST_* bits for these four flags equal the MS_* bits of mount(2).
-  const retained = plan.compute(
+  const retainedFlags = plan.compute(
     'and',
     { address: statfs + 80 },
     (MS.RDONLY | MS.NOSUID | MS.NODEV | MS.NOEXEC) & ~flags,
@@ -82,7 +82,7 @@ export function restrictMount(plan: Plan, path: string, flags: number): void {
     0,
     path,
     0,
-    plan.compute('add', retained, MS.REMOUNT | MS.BIND | flags),
+    plan.compute('add', retainedFlags, MS.REMOUNT | MS.BIND | flags),
   );
 }
 

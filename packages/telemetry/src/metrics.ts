@@ -250,9 +250,9 @@ class SeriesMap<T> {
     const existingSeries = this.#byLabels.get(key);
     if (existingSeries !== undefined) return existingSeries;
     const full = this.#byLabels.size >= seriesMax;
-    const retained = full ? this.#labelNames.map((name) => `${name}="other"`).join(',') : key;
-    const series = this.#byLabels.get(retained) ?? this.#empty();
-    this.#byLabels.set(retained, series);
+    const storedKey = full ? this.#labelNames.map((name) => `${name}="other"`).join(',') : key;
+    const series = this.#byLabels.get(storedKey) ?? this.#empty();
+    this.#byLabels.set(storedKey, series);
     return series;
   }
 

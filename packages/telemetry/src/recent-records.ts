@@ -68,21 +68,21 @@ export class RecentRecords<T> {
   /** Drops the packs for which newer records leave no room under the count or size limit. */
   #dropOldPacks(): void {
     let [count, bytes] = [this.#count, this.#bytes];
-    let retained = 0;
+    let packsToKeep = 0;
     for (const pack of this.#packs.toReversed()) {
       if (count >= this.#countMax || bytes >= this.#bytesMax) break;
       count += pack.count;
       bytes += pack.bytes;
-      retained += 1;
+      packsToKeep += 1;
     }
-    this.#packs.splice(0, this.#packs.length - retained);
+    this.#packs.splice(0, this.#packs.length - packsToKeep);
   }
 
   #ringRecords(): T[] {
     const records: T[] = [];
     for (let index = 0; index < this.#count; index += 1) {
-      const retained = this.#ring[(this.#oldestIndex + index) % this.#countMax];
-      if (retained !== undefined) records.push(retained);
+      const record = this.#ring[(this.#oldestIndex + index) % this.#countMax];
+      if (record !== undefined) records.push(record);
     }
     return records;
   }

@@ -95,9 +95,9 @@ t.test('the collector keeps only the beginning of long texts from clients', asyn
   const long = 'x'.repeat(1_000_000);
   const message = { timeMs: 1, direction: 'receive', bytes: 1, trace: long } as const;
   collector.record({ ...message, from: long, to: long, kind: `GET /${long}`, key: long });
-  const [{ from = '', to = '', kind = '', key = '', trace: retained = '' } = {}] = collector.recent();
+  const [{ from = '', to = '', kind = '', key = '', trace: storedTrace = '' } = {}] = collector.recent();
   t.strictSame(
-    [from, to, kind, key, retained].map((text) => text.length),
+    [from, to, kind, key, storedTrace].map((text) => text.length),
     [512, 512, 512, 512, 0],
   );
   t.equal(kind.slice(0, 6), 'GET /x');

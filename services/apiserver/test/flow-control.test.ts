@@ -200,9 +200,9 @@ t.test('a streamed response holds its seats until it is read or the request time
     released += 1;
   };
   const { signal } = new AbortController();
-  const retained = holdSeatsUntilRead(world, body(), { release, signal, timeoutMs: 60_000 });
+  const wrappedBody = holdSeatsUntilRead(world, body(), { release, signal, timeoutMs: 60_000 });
   const reading = (async () => {
-    for await (const _ of retained);
+    for await (const _ of wrappedBody);
   })();
   await simulation.run({ untilMs: 59_000 });
   t.equal(released, 0);

@@ -20,7 +20,7 @@ t.test('terminated pods are deleted in order: evicted, then oldest; running ones
     makePod('waits', 0, 'Pending'),
     makePod('middle', 3, 'Succeeded'),
   ];
-  const surplusNamesFor = (retained: number) => surplusPods(pods, retained).map(({ metadata }) => metadata.name);
+  const surplusNamesFor = (threshold: number) => surplusPods(pods, threshold).map(({ metadata }) => metadata.name);
   t.strictSame(surplusNamesFor(3), ['evicted']);
   t.strictSame(surplusNamesFor(1), ['evicted', 'old', 'middle']);
   t.strictSame(surplusNamesFor(4), []);

@@ -204,11 +204,11 @@ t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier l
   t.strictSame(textsOf(await queryHistory({ pod: 'quiet' })), ['quiet']);
   t.equal((await queryHistory({ pod: 'busy' })).lines.length, 200);
   t.equal((await queryHistory({ grep: 'before the flood' })).lines.length, 1);
-  const retained =
+  const retainedCount =
     (await queryHistory({ pod: 'flood', limit: 0, buckets: 1, sinceMs: 0 })).histogram?.counts[0] ?? 0;
   t.ok(
-    retained > 2_000 && retained < 3_000,
-    `the flood fills only the space reserved for floods: ${retained} lines`,
+    retainedCount > 2_000 && retainedCount < 3_000,
+    `the flood fills only the space reserved for floods: ${retainedCount} lines`,
   );
   await writeLines(originOf('flood'), 120_000, ['calm again']);
   t.strictSame(

@@ -119,7 +119,7 @@ const messages = [
 ] as const;
 
 t.test('no destination shows a Secret that a runtime, hook, probe or Event quotes', async (t) => {
-  for (const [reason, message, retained] of messages) {
+  for (const [reason, message, retainedText] of messages) {
     const status = { state: { waiting: { reason, message } }, lastState: { terminated: { message } } };
     const pod = { ...podWithSecret, status: { containerStatuses: [status] } };
     const event = createObject('Event', {
@@ -139,7 +139,7 @@ t.test('no destination shows a Secret that a runtime, hook, probe or Event quote
       };
       for (const [name, output] of Object.entries(outputs)) {
         t.notMatch(JSON.stringify(output), leak, `${name} hides the value in ${kind} ${reason}`);
-        t.match(JSON.stringify(output), retained, `${name} keeps "${retained}"`);
+        t.match(JSON.stringify(output), retainedText, `${name} keeps "${retainedText}"`);
       }
       t.notMatch(JSON.stringify([destinations.live(input), destinations.history(input)]), leak);
     }

@@ -39,13 +39,13 @@ await t.test('the oldest blocks are removed when the log is full, and the cursor
   const { open, run } = setUp();
   const { log, append, readNumbers } = await open();
   for (const number of range(1, 300)) await append(number);
-  const retained = await readNumbers();
-  t.strictSame(retained, range(retained[0] ?? 0, 300));
+  const retainedNumbers = await readNumbers();
+  t.strictSame(retainedNumbers, range(retainedNumbers[0] ?? 0, 300));
   t.ok(log.status().bytes <= limits.bytesMax && log.status().bytes > 0.8 * limits.bytesMax);
-  t.strictSame(await readNumbers({ newestFirst: true }), retained.toReversed());
+  t.strictSame(await readNumbers({ newestFirst: true }), retainedNumbers.toReversed());
   await run(log.close());
   const again = await open();
-  t.strictSame(await again.readNumbers(), retained);
+  t.strictSame(await again.readNumbers(), retainedNumbers);
   t.equal(again.log.cursor('a')?.last, 300);
 });
 

@@ -34,7 +34,7 @@ export class LocalAddresses {
     return new Set([...desiredAddresses].filter((address) => !this.#assigned.has(address)));
   }
 
-  async #reconcile(desiredAddresses: ReadonlySet<string>, retained: ReadonlySet<string>): Promise<void> {
+  async #reconcile(desiredAddresses: ReadonlySet<string>, retainedAddresses: ReadonlySet<string>): Promise<void> {
     if (desiredAddresses.size === 0 && this.#assigned.size === 0) return;
     this.#device ??= await this.#findDevice();
     const device = this.#device;
@@ -43,7 +43,7 @@ export class LocalAddresses {
       if (!this.#assigned.has(address) && (await this.#set('replace', address, device)))
         this.#assigned.add(address);
     for (const address of [...this.#assigned])
-      if (!retained.has(address) && (await this.#set('del', address, device))) this.#assigned.delete(address);
+      if (!retainedAddresses.has(address) && (await this.#set('del', address, device))) this.#assigned.delete(address);
   }
 
   /**

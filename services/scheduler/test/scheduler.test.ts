@@ -310,7 +310,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
   const { advance, scheduler, put } = await setUp(t);
   const counts = { timeMs: 1, tookMs: 1, attempt: 1, nodes: 2, looked: 2, feasible: 2 };
   const table = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
-  const retained = JSON.stringify({
+  const annotationText = JSON.stringify({
     ...counts,
     ...table,
     profile: 'default-scheduler',
@@ -318,7 +318,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     refused: [],
   });
   const legacyPod = makePod('p', { on: 'a' });
-  put({ ...legacyPod, metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: retained } } });
+  put({ ...legacyPod, metadata: { ...legacyPod.metadata, annotations: { [decisionAnnotation]: annotationText } } });
   await advance(500);
   t.match(scheduler.decisions('default/p'), [
     { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },
@@ -331,7 +331,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     '[]',
     'null',
     '{"scores":[[]]}',
-    retained.replace('"attempt":1', '"attempt":"x"'),
+    annotationText.replace('"attempt":1', '"attempt":"x"'),
   ])
     t.equal(parseDecisionAnnotation('default/p', text), undefined, 'a malformed annotation is ignored');
 });

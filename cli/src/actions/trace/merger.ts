@@ -62,8 +62,8 @@ export class TraceMerger {
     this.#seenMessages.add(record);
     this.#routine.observe(record);
     if (this.#connections.add(record, this.#host.world.clock.monotonicMs())) return;
-    const retained = this.#filter.bodies ? this.#bodies.keep(record) : record;
-    if (matches(record, this.#filter)) this.#pending.push(retained);
+    const storedRecord = this.#filter.bodies ? this.#bodies.keep(record) : record;
+    if (matches(record, this.#filter)) this.#pending.push(storedRecord);
     // Without `follow`, the components' own limits bound the number of records.
     if (this.#filter.follow && this.#pending.length > pendingMax) this.flush(true);
   }

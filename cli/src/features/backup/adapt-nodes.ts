@@ -69,9 +69,9 @@ function isTiedToNode({ metadata }: Pod): boolean {
 /** Resets a pod's status. Its old IPs may belong to a running cluster, so no Service may route to them. */
 function resetStatus(pod: Pod): void {
   const { qosClass, conditions = [] } = pod.status ?? {};
-  const retained =
+  const retainedConditions =
     pod.spec?.nodeName === undefined ? [] : conditions.filter(({ type }) => type === 'PodScheduled');
-  pod.status = { phase: 'Pending', conditions: retained, ...(qosClass === undefined ? {} : { qosClass }) };
+  pod.status = { phase: 'Pending', conditions: retainedConditions, ...(qosClass === undefined ? {} : { qosClass }) };
 }
 
 /**

@@ -42,9 +42,9 @@ export async function chooseTopology(
       (await Promise.all(folders.map((path) => world.disk.exists(path)))).includes(true);
     // If --nodes is given, keep the existing nodes here. Otherwise the config file would reset them to the
     // default count.
-    const retained = namesIn(topology, 'kubelet').map((name) => topology.own?.[name] ?? {});
+    const existingNodes = namesIn(topology, 'kubelet').map((name) => topology.own?.[name] ?? {});
     const instances =
-      nodes === undefined ? described.instances : { ...described.instances, kubelet: retained };
+      nodes === undefined ? described.instances : { ...described.instances, kubelet: existingNodes };
     topology = withConfig(topology, { ...described, instances }, hasRun);
   }
   if (nodes !== undefined && nodes !== topology.nodes) {

@@ -69,10 +69,10 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
 export function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
   const rank = (entry: Entry) =>
     `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
-  const retained = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
+  const sortedEntries = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
     rank(a) < rank(b) ? -1 : 1,
   );
-  object.metadata.managedFields = retained.map(
+  object.metadata.managedFields = sortedEntries.map(
     ({ manager, operation, apiVersion, subresource, time, set }): ManagedFieldsEntry => ({
       manager,
       operation,
@@ -84,7 +84,7 @@ export function writeEntries(object: KubeObject, entries: readonly Entry[]): voi
       ...(subresource === '' ? {} : { subresource }),
     }),
   );
-  if (retained.length === 0) delete object.metadata.managedFields;
+  if (sortedEntries.length === 0) delete object.metadata.managedFields;
 }
 
 function mergeOldUpdates(entries: readonly Entry[]): Entry[] {

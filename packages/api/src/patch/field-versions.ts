@@ -106,10 +106,10 @@ export function abandonedFields(
     const owned = owners
       .filter((owner) => kindOf(owner) === to)
       .reduce((all, { set }) => union(all, set), emptySet);
-    const retained = union(fieldsOf(to.schema, prunedObject), owned);
+    const retainedFields = union(fieldsOf(to.schema, prunedObject), owned);
     if (to === kind)
-      return removableIn(kindOf(previousApply), context, merged, difference(fieldsOf(to.schema, whole), retained));
-    remaining = reducedTo(to, whole, retained);
+      return removableIn(kindOf(previousApply), context, merged, difference(fieldsOf(to.schema, whole), retainedFields));
+    remaining = reducedTo(to, whole, retainedFields);
     from = to;
   }
   return emptySet;
@@ -137,10 +137,10 @@ function removableIn(
   return difference(candidates, fieldsOf(kind.schema, result));
 }
 
-function reducedTo({ schema }: KindInfo, object: KubeObject, retained: FieldSet): KubeObject {
+function reducedTo({ schema }: KindInfo, object: KubeObject, retainedFields: FieldSet): KubeObject {
   const copy = deepClone(object);
-  removePaths(schema, copy, difference(fieldsOf(schema, object), retained), {
-    owned: retained,
+  removePaths(schema, copy, difference(fieldsOf(schema, object), retainedFields), {
+    owned: retainedFields,
     intentFields: emptySet,
   });
   return copy;

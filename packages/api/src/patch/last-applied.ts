@@ -43,8 +43,8 @@ export function updateLastApplied(result: KubeObject, intent: KubeObject): void 
   if (annotations === undefined || lastApplied(result) === undefined) return;
   const { managedFields: _fields, annotations: intentAnnotations, ...metadata } = intent.metadata;
   const { [annotation]: _itself, ...otherAnnotations } = intentAnnotations ?? {};
-  const retained = Object.keys(otherAnnotations).length === 0 ? undefined : otherAnnotations;
-  const text = `${jsonText({ ...intent, metadata: { annotations: retained, ...metadata } })}\n`;
+  const retainedAnnotations = Object.keys(otherAnnotations).length === 0 ? undefined : otherAnnotations;
+  const text = `${jsonText({ ...intent, metadata: { annotations: retainedAnnotations, ...metadata } })}\n`;
   if (text.length > annotationBytesMax) delete annotations[annotation];
   else annotations[annotation] = text;
 }

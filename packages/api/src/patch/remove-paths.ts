@@ -29,13 +29,13 @@ export function removePaths(
   { owned, intentFields, applied = owned, isCustom = false }: RemovalOptions,
 ): void {
   const root: FieldType = { is: 'object', name: typeName };
-  const retained = union(owned, intentFields);
-  const isKept = (outer: readonly string[]) => subtree(retained, outer) !== undefined;
+  const retainedFields = union(owned, intentFields);
+  const isKept = (outer: readonly string[]) => subtree(retainedFields, outer) !== undefined;
   const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isKept, isCustom };
   for (const path of memberPaths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(applied, path) ?? subtree(intentFields, path)) !== undefined;
-    const shouldKeep = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfRetained(owned, path);
+    const shouldKeep = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfOwnedItem(owned, path);
     if (isItem || !shouldKeep) removePath(removal, object, path);
   }
 }
@@ -49,7 +49,7 @@ function isMapEntry(type: FieldType, [element = '', ...rest]: readonly string[])
   return isMapEntry(type.is === 'map' || type.is === 'list' ? type.of : (field?.type ?? deducedType), rest);
 }
 
-function isKeyOfRetained(owned: FieldSet, path: readonly string[]): boolean {
+function isKeyOfOwnedItem(owned: FieldSet, path: readonly string[]): boolean {
   const item = path.at(-2);
   if (item?.startsWith('k:') !== true || subtree(owned, path.slice(0, -1)) === undefined) return false;
   const keys: unknown = parseExact(item.slice(2));

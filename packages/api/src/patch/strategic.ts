@@ -23,11 +23,11 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
   if (directive === 'delete') return {};
   if (directive === 'replace') return withoutDirectives(patch);
   const fields = typeName === undefined ? undefined : objectType(typeName);
-  const retained = retainedKeys(patch);
+  const keysToRetain = retainedKeys(patch);
   const result: JsonObject =
-    retained === undefined
+    keysToRetain === undefined
       ? { ...target }
-      : Object.fromEntries(Object.entries(target).filter(([key]) => retained.has(key)));
+      : Object.fromEntries(Object.entries(target).filter(([key]) => keysToRetain.has(key)));
   for (const [key, value] of Object.entries(patch)) {
     if (key === '__proto__') continue;
     if (key.startsWith(deleteFrom)) removeFromList(result, key.slice(deleteFrom.length), value);
@@ -61,12 +61,12 @@ function retainedKeys(patch: JsonObject): ReadonlySet<string> | undefined {
   const { $retainKeys: keys } = patch;
   if (keys === undefined) return undefined;
   if (!isStrings(keys)) throw statusErrors.badRequest('invalid patch format of retainKeys');
-  const retained = new Set(keys);
+  const keysToRetain = new Set(keys);
   const unlisted = Object.entries(patch).filter(
-    ([key, value]) => !key.startsWith('$') && value !== null && !retained.has(key),
+    ([key, value]) => !key.startsWith('$') && value !== null && !keysToRetain.has(key),
   );
   if (unlisted.length > 0) throw statusErrors.badRequest('invalid patch format of retainKeys');
-  return retained;
+  return keysToRetain;
 }
 
 function isStrings(value: unknown): value is string[] {
@@ -226,16 +226,16 @@ const hasDirective = (value: unknown) => isObject(value) && value.$patch !== und
 function asNewValue(value: unknown): unknown {
   if (Array.isArray(value)) return value.filter((item) => !hasDirective(item)).map(asNewValue);
   if (!isObject(value)) return value;
-  const retained = Object.entries(value).filter(
+  const entries = Object.entries(value).filter(
     ([key, item]) => !/^(\$|__proto__$)/.test(key) && item !== null && !hasDirective(item),
   );
-  return Object.fromEntries(retained.map(([key, item]) => [key, asNewValue(item)]));
+  return Object.fromEntries(entries.map(([key, item]) => [key, asNewValue(item)]));
 }
 
 function withoutDirectives(value: JsonObject): JsonObject {
-  const retained = Object.entries(value).filter(([key, item]) => !key.startsWith('$') && item !== null);
+  const entries = Object.entries(value).filter(([key, item]) => !key.startsWith('$') && item !== null);
   return Object.fromEntries(
-    retained.map(([key, item]) => [
+    entries.map(([key, item]) => [
       key,
       isObject(item)
         ? withoutDirectives(item)

@@ -25,9 +25,9 @@ function pruneValue(
   path: string,
   isResource: boolean,
   dropped: string[],
-  isRetained = false,
+  inheritsPreserveUnknown = false,
 ): void {
-  const keepsUnknown = isRetained || preservesUnknown(schema);
+  const keepsUnknown = inheritsPreserveUnknown || preservesUnknown(schema);
   if (Array.isArray(value)) {
     const items = itemsOf(schema) ?? {};
     for (const [at, item] of value.entries())

@@ -387,9 +387,9 @@ t.test("validation of a Service's ports, type, external name and cluster IPs", a
   t.strictSame(serviceErrors({ type: 'ExternalName', externalName: 'A' }), [
     'spec.externalName: Invalid value: "A"',
   ]);
-  const retained = { type: 'ExternalName', externalName: 'a.b', ipFamilies: ['IPv4'] };
+  const specWithIpFamilies = { type: 'ExternalName', externalName: 'a.b', ipFamilies: ['IPv4'] };
   t.strictSame(
-    serviceErrors(retained, retained),
+    serviceErrors(specWithIpFamilies, specWithIpFamilies),
     [],
     'an ExternalName Service may keep the ipFamilies of an earlier release',
   );

@@ -70,11 +70,11 @@ function shortened(body: unknown): unknown {
     if (value instanceof Uint8Array) return `(${value.byteLength} bytes)`;
     if (typeof value !== 'object' || value === null) return value;
     const allEntries = Object.entries(value);
-    const retained: [string, unknown][] = [];
+    const retainedEntries: [string, unknown][] = [];
     for (const [name, child] of isRecord(value) ? allEntries : allEntries.slice(0, limits.items))
-      if (left > 0) retained.push([cut(name), copy(child)]);
-    if (retained.length < allEntries.length) retained.push(['...', `(${allEntries.length - retained.length} more)`]);
-    return isRecord(value) ? Object.fromEntries(retained) : retained.map(([, item]) => item);
+      if (left > 0) retainedEntries.push([cut(name), copy(child)]);
+    if (retainedEntries.length < allEntries.length) retainedEntries.push(['...', `(${allEntries.length - retainedEntries.length} more)`]);
+    return isRecord(value) ? Object.fromEntries(retainedEntries) : retainedEntries.map(([, item]) => item);
   };
   return copy(body);
 }

@@ -96,10 +96,10 @@ interface Secret {
 }
 
 function redactSecret(secret: Secret): object {
-  const hide = (values: Values | undefined, retained: readonly string[] = []) =>
+  const hide = (values: Values | undefined, visibleKeys: readonly string[] = []) =>
     values &&
     Object.fromEntries(
-      Object.keys(values).map((key) => [key, retained.includes(key) ? values[key] : hiddenValue]),
+      Object.keys(values).map((key) => [key, visibleKeys.includes(key) ? values[key] : hiddenValue]),
     );
   const annotations = hide(secret.metadata?.annotations, harmlessAnnotations);
   return {

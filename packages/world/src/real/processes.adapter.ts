@@ -76,9 +76,9 @@ function collectOutput(stream: NodeJS.ReadableStream | null, bytesMax: number): 
   const chunks: Buffer[] = [];
   let size = 0;
   stream?.on('data', (chunk: Buffer) => {
-    const retained = chunk.subarray(0, Math.max(0, bytesMax - size));
-    size += retained.length;
-    if (retained.length > 0) chunks.push(retained);
+    const keptPart = chunk.subarray(0, Math.max(0, bytesMax - size));
+    size += keptPart.length;
+    if (keptPart.length > 0) chunks.push(keptPart);
   });
   return () => new Uint8Array(Buffer.concat(chunks));
 }

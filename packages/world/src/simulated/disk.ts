@@ -57,8 +57,8 @@ export class SimulatedDisk {
   crash(): void {
     this.#locks.clear();
     const { random } = this.#kernel;
-    const retained = this.#nameChanges.slice(0, random.int(this.#nameChanges.length + 1));
-    for (const change of retained) this.#makeDurable(change);
+    const survivingChanges = this.#nameChanges.slice(0, random.int(this.#nameChanges.length + 1));
+    for (const change of survivingChanges) this.#makeDurable(change);
     this.#nameChanges = [];
     this.#filesByPath = new Map(this.#durableFilesByPath);
     for (const file of new Set(this.#filesByPath.values())) this.#tear(file);

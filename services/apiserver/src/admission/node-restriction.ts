@@ -239,9 +239,9 @@ function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
       conditions: _d,
       allocatedResources: _e,
       allocatedResourceStatuses: _f,
-      ...retained
+      ...protectedStatus
     } = status ?? {};
-    return { ...rest, metadata: identity, status: retained };
+    return { ...rest, metadata: identity, status: protectedStatus };
   };
   if (!deepEqual(comparable(write.object), comparable(write.old ?? write.object)))
     throw refuse(

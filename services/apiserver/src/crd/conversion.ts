@@ -150,8 +150,8 @@ function validateConverted(
     const [was, is] = [original.metadata[key] ?? '', metadata[key] ?? ''];
     if (was !== is) throw invalidError('object', `must have the same ${label}: ${was} != ${String(is)}`);
   }
-  const { labels: _labels, annotations: _annotations, ...retained } = original.metadata;
-  const restored: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...retained } };
+  const { labels: _labels, annotations: _annotations, ...fixedMetadata } = original.metadata;
+  const restored: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...fixedMetadata } };
   for (const field of ['labels', 'annotations'] as const) {
     const returnedMap = metadata[field];
     if (returnedMap === undefined || returnedMap === null) continue;

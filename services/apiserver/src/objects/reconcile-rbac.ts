@@ -24,10 +24,10 @@ export function reconciledRole(
   if (isProtected(existing)) return existing;
   const next: ClusterRole = { ...existing, metadata: mergedMetadata(existing, desired) };
   if (desired.aggregationRule === undefined) {
-    const retained = without(existing.rules ?? [], withdrawn);
-    const rulesToAdd = missingRules(retained, desired.rules ?? []);
-    if (rulesToAdd.length > 0 || retained.length < (existing.rules ?? []).length)
-      next.rules = [...retained, ...rulesToAdd];
+    const keptRules = without(existing.rules ?? [], withdrawn);
+    const rulesToAdd = missingRules(keptRules, desired.rules ?? []);
+    if (rulesToAdd.length > 0 || keptRules.length < (existing.rules ?? []).length)
+      next.rules = [...keptRules, ...rulesToAdd];
   } else {
     // The aggregation controller writes the rules of this role.
     const currentSelectors = existing.aggregationRule?.clusterRoleSelectors ?? [];

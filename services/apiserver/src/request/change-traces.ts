@@ -33,7 +33,7 @@ export class WriteTraceSampler {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #perSecond: number;
   #windowStartMs = Number.NEGATIVE_INFINITY;
-  #retained = 0;
+  #sampledInWindow = 0;
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, perSecond: number) {
     this.#clock = clock;
@@ -49,10 +49,10 @@ export class WriteTraceSampler {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#windowStartMs >= 1_000) {
       this.#windowStartMs = nowMs;
-      this.#retained = 0;
+      this.#sampledInWindow = 0;
     }
-    if (this.#retained >= this.#perSecond) return false;
-    this.#retained += 1;
+    if (this.#sampledInWindow >= this.#perSecond) return false;
+    this.#sampledInWindow += 1;
     return true;
   }
 }

@@ -22,7 +22,7 @@ export function undoEvents(
     if (key.startsWith(prefix) && key > after && !originalByKey.has(key)) originalByKey.set(key, previous);
   }
   if (originalByKey.size === 0) return objects;
-  const retained = objects.filter(({ key }) => !originalByKey.has(key));
-  for (const previous of originalByKey.values()) if (previous !== undefined) retained.push(previous);
-  return retained.sort((a, b) => (a.key < b.key ? -1 : 1));
+  const pastObjects = objects.filter(({ key }) => !originalByKey.has(key));
+  for (const previous of originalByKey.values()) if (previous !== undefined) pastObjects.push(previous);
+  return pastObjects.sort((a, b) => (a.key < b.key ? -1 : 1));
 }

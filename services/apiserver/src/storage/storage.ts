@@ -377,11 +377,11 @@ export class Storage {
     options: WriteOptions,
   ): Promise<KubeObject> {
     const expected = before === undefined ? 0 : revisionOf(before);
-    const isRetained =
+    const skipsPruning =
       kind.custom !== undefined && before !== undefined && (await this.#isUnpruned(kind, before));
-    const stored = kind.custom === undefined || isRetained ? object : await convertToStored(kind, object);
+    const stored = kind.custom === undefined || skipsPruning ? object : await convertToStored(kind, object);
     const keyText = objectKeyText(kind, object.metadata.namespace ?? '', object.metadata.name);
-    const written = new WrittenValue(storedText(kind, stored, !isRetained));
+    const written = new WrittenValue(storedText(kind, stored, !skipsPruning));
     const [key, value] = [Buffer.from(keyText), written.bytes];
     if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.own.add(keyText, written);
     const { revision, timeMs } = await this.#execute(

@@ -38,11 +38,11 @@ export class UndecodableError extends Error {
 
 /**
  * Size limit for sharing equal parts between objects. Larger objects seldom resemble each other, and
- * `lastRetained` would hold on to them after their deletion.
+ * `lastDecodedByKind` would hold on to them after their deletion.
  */
 const sharingBytesMax = 32 * 1024;
 /** The most recently decoded object of each kind. The next object reuses its equal parts, to save memory. */
-const lastRetained = new WeakMap<KindInfo, KubeObject>();
+const lastDecodedByKind = new WeakMap<KindInfo, KubeObject>();
 
 /** An object at one revision. All readers share it, so it must not be changed. */
 export class StoredObject {
@@ -105,8 +105,8 @@ export class StoredObject {
   /** Lets the decoded object, if there is one, share its equal parts with other objects of its kind. */
   shareParts(): void {
     if (this.#object === undefined || this.bytes > sharingBytesMax) return;
-    shareParts(this.#object, lastRetained.get(this.#kind));
-    lastRetained.set(this.#kind, this.#object);
+    shareParts(this.#object, lastDecodedByKind.get(this.#kind));
+    lastDecodedByKind.set(this.#kind, this.#object);
   }
 
   /** Like `object`, for a single use: the decoded object is not kept in memory. */

@@ -67,8 +67,8 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
     undefined,
     'a binding with a changed roleRef must be recreated',
   );
-  const retained = binding('edit', [], { [autoupdate]: 'false' });
-  t.equal(reconciledBinding(retained, binding('view', [])), retained);
+  const protectedBinding = binding('edit', [], { [autoupdate]: 'false' });
+  t.equal(reconciledBinding(protectedBinding, binding('view', [])), protectedBinding);
   t.end();
 });
 

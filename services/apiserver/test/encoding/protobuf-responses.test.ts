@@ -29,7 +29,7 @@ const hexOfText = (value: string) => Buffer.from(value).toString('hex');
 function withoutZeros(value: unknown): unknown {
   if (Array.isArray(value)) return value.map((item) => withoutZeros(item) ?? {});
   if (!isObject(value)) return value === '' || value === 0 || value === false ? undefined : value;
-  const retained = Object.entries(value)
+  const nonZeroEntries = Object.entries(value)
     .map(
       ([key, fieldValue]) => [key, key === 'divisor' && fieldValue === '0' ? undefined : withoutZeros(fieldValue)] as const,
     )
@@ -37,7 +37,7 @@ function withoutZeros(value: unknown): unknown {
       ([, fieldValue]) => fieldValue !== undefined && fieldValue !== null && !(Array.isArray(fieldValue) && fieldValue.length === 0),
     )
     .sort(([a], [b]) => (a < b ? -1 : 1));
-  return retained.length === 0 ? undefined : Object.fromEntries(retained);
+  return nonZeroEntries.length === 0 ? undefined : Object.fromEntries(nonZeroEntries);
 }
 
 function sampleOf(kind: KindInfo): Record<string, unknown> {

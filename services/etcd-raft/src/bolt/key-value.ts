@@ -72,7 +72,7 @@ export function readVersion(
   const { main, sub, deleted } = readRevisionKey(key);
   const kv = keyValue.decode(value);
   if (!deleted && kv.version < 1) throw new BoltError(`revision ${main}.${sub} has no version of its key`);
-  const retained = deleted
+  const fields = deleted
     ? { ...kv, createRevision: 0, version: 0, lease: 0n, value: new Uint8Array(0) }
     : kv;
   const name = Buffer.from(kv.key.buffer, kv.key.byteOffset, kv.key.byteLength).toString('latin1');
@@ -81,11 +81,11 @@ export function readVersion(
     name,
     main,
     sub,
-    createRevision: retained.createRevision,
-    version: retained.version,
-    lease: retained.lease,
-    valueLength: retained.value.byteLength,
+    createRevision: fields.createRevision,
+    version: fields.version,
+    lease: fields.lease,
+    valueLength: fields.value.byteLength,
     traceLength: trace.byteLength,
   });
-  return { version, parts: [kv.key, retained.value, trace] };
+  return { version, parts: [kv.key, fields.value, trace] };
 }

@@ -176,7 +176,7 @@ function entryPiece(entries: readonly (readonly [Uint8Array, Uint8Array])[]): En
 class VersionPiece implements EntryPiece {
   readonly #allVersions: readonly Version[];
   readonly #view: StoreView;
-  #retained: readonly Version[] | undefined;
+  #cachedVersions: readonly Version[] | undefined;
 
   constructor(versions: readonly Version[], view: StoreView) {
     this.#allVersions = versions;
@@ -203,11 +203,11 @@ class VersionPiece implements EntryPiece {
 
   /** Computed only when the batch is needed, because there may be a million versions. */
   get #versions(): readonly Version[] {
-    this.#retained ??= this.#retainedVersions();
-    return this.#retained;
+    this.#cachedVersions ??= this.#dropCompacted();
+    return this.#cachedVersions;
   }
 
-  #retainedVersions(): readonly Version[] {
+  #dropCompacted(): readonly Version[] {
     const { compactRevision } = this.#view.state;
     const isCompacted = (version: Version) => version.compactedBy(compactRevision);
     return this.#allVersions.some(isCompacted) ? this.#allVersions.filter((version) => !isCompacted(version)) : this.#allVersions;

@@ -18,7 +18,7 @@ export interface HashedVersions {
  * compacted versions a member has already freed. If no key exists at `revision`, etcd hashes all versions
  * that it stores, so this selects all that the compaction keeps.
  */
-export function retainedAt(options: {
+export function createHashFilter(options: {
   readonly revision: number;
   readonly compactRevision: number;
   readonly isEmpty: boolean;

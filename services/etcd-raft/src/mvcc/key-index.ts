@@ -166,10 +166,10 @@ export class KeyIndex {
       if (versions.compactedBy(revision)) this.#remove(leafIndex, leaf, position);
       return;
     }
-    const retained = versions.filter((version) => !version.compactedBy(revision));
-    const [only] = retained;
+    const retainedVersions = versions.filter((version) => !version.compactedBy(revision));
+    const [only] = retainedVersions;
     if (only === undefined) this.#remove(leafIndex, leaf, position);
-    else leaf.versions[position] = retained.length === 1 ? only : retained;
+    else leaf.versions[position] = retainedVersions.length === 1 ? only : retainedVersions;
   }
 
   clear(): void {

@@ -12,7 +12,7 @@ import {
 import type { Traceparent } from '@kubelab/telemetry';
 import type { Timers } from '@kubelab/world';
 import type { Backend, BackendMeta, BackendState } from './backend.js';
-import { type HashedVersions, hashMeta, hashVersions, retainedAt } from './hash.js';
+import { type HashedVersions, hashMeta, hashVersions, createHashFilter } from './hash.js';
 import { KeyIndex, nameBounds, now } from './key-index.js';
 import { type RangeResult, readRange } from './range.js';
 import { Readers } from './readers.js';
@@ -438,7 +438,7 @@ export class MvccStore {
     readonly result: Omit<HashResult, 'hash'>;
   } {
     const compactRevision = this.#compactRevision;
-    const kept = retainedAt({ revision, compactRevision, isEmpty: !this.#index.anyAt(revision) });
+    const kept = createHashFilter({ revision, compactRevision, isEmpty: !this.#index.anyAt(revision) });
     const hashed = { pieces: this.#log.pieces(), kept, body: (version: Version) => this.#body(version) };
     return { hashed, result: { revision, compactRevision } };
   }

@@ -56,10 +56,10 @@ export class VersionLog {
       for (let index = 0; index < this.#chunks.length; index += 1) {
         const chunk = this.#chunks[index] ?? [];
         if ((chunk[0]?.main ?? 0) > through) break;
-        const retained: Version[] = [];
+        const retainedVersions: Version[] = [];
         const dropped: Version[] = [];
-        for (const version of chunk) (drops(version) ? dropped : retained).push(version);
-        if (dropped.length > 0) this.#chunks[index] = retained;
+        for (const version of chunk) (drops(version) ? dropped : retainedVersions).push(version);
+        if (dropped.length > 0) this.#chunks[index] = retainedVersions;
         this.#length -= dropped.length;
         yield dropped;
       }

@@ -138,10 +138,10 @@ export class RaftLog {
 
   /** Returns an index after which the log has at most `bytes` of data. */
   indexKeeping(bytes: number): number {
-    let retained = 0;
+    let retainedBytes = 0;
     for (let position = this.#entries.length - 1; position >= 0; position -= 1) {
-      retained += dataBytesOf(this.#entries[position]);
-      if (retained > bytes) return this.firstIndex + position;
+      retainedBytes += dataBytesOf(this.#entries[position]);
+      if (retainedBytes > bytes) return this.firstIndex + position;
     }
     return this.#snapshot.index;
   }

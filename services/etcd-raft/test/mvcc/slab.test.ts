@@ -27,10 +27,10 @@ t.test('values stay intact when their slab is compressed, and when they move to 
   );
   t.ok([...values, noise, place(Buffer.from('later'))].every(isIntact));
 
-  const retained = values.filter((_, index) => index % 10 === 0);
+  const retainedValues = values.filter((_, index) => index % 10 === 0);
   for (const { placed } of values.filter((_, index) => index % 10 !== 0))
     if (placed.slab !== undefined) arena.free(placed.slab, placed.bodyLength);
-  for (const { placed } of retained) arena.move(placed);
+  for (const { placed } of retainedValues) arena.move(placed);
   t.not(values[2_000]?.placed.slab, slabs[0]);
-  t.ok(retained.every(isIntact));
+  t.ok(retainedValues.every(isIntact));
 });

@@ -40,22 +40,22 @@ export class Latest<T> {
   }
 
   #trim(): void {
-    const retained: Entry<T>[] = [];
+    const retainedEntries: Entry<T>[] = [];
     const keys = new Set<string | undefined>();
     const distinct = this.#entries
       .sort((a, b) => b.timeMs - a.timeMs)
       .filter(({ key }) => key === undefined || (!keys.has(key) && keys.add(key)));
     this.#bytes = 0;
     for (const entry of distinct) {
-      const isFull = retained.length >= this.#limit || this.#bytes + entry.bytes > responseBytesMax;
+      const isFull = retainedEntries.length >= this.#limit || this.#bytes + entry.bytes > responseBytesMax;
       if (isFull) {
         this.cutoffMs = Math.max(this.cutoffMs, entry.timeMs);
         break;
       }
-      retained.push(entry);
+      retainedEntries.push(entry);
       this.#bytes += entry.bytes;
     }
-    this.omittedCount += distinct.length - retained.length;
-    this.#entries = retained;
+    this.omittedCount += distinct.length - retainedEntries.length;
+    this.#entries = retainedEntries;
   }
 }

@@ -124,11 +124,11 @@ export class Chronicle {
   /** Returns the availability of the API and Services in a period, independently of incidents. */
   async availability(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<Availability> {
     const { world, steps, surroundings } = this.#dependencies;
-    const { retained, evidenceFromMs } = this.#tracker.startingPoint({
+    const { retainedEvidence, evidenceFromMs } = this.#tracker.startingPoint({
       changedMs: Math.min(period.sinceMs, this.#changedMs),
       quietMs: this.#quietBefore(period.sinceMs),
     });
-    const records = retained.records.concat(await this.#store.read(evidenceFromMs, { cache: false }));
+    const records = retainedEvidence.records.concat(await this.#store.read(evidenceFromMs, { cache: false }));
     const evidence = { ...(await surroundings(period)), records, nowMs: world.clock.nowMs() };
     const oldestMs = steps.status().oldestMs ?? period.untilMs;
     const requested = { fromMs: period.sinceMs, toMs: period.untilMs };

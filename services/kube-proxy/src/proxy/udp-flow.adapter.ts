@@ -22,8 +22,8 @@ const streamAfterMs = 2_000;
  */
 const refusalMs = 250;
 /** Limits of the datagrams that are kept per flow: their number, and the length of each. */
-const retainedMax = 4;
-const retainedBytesMax = 2_048;
+const pendingDatagramsMax = 4;
+const pendingDatagramBytesMax = 2_048;
 
 export interface Client {
   readonly address: string;
@@ -57,7 +57,7 @@ export class UdpFlow {
   #socket: Socket | undefined;
   #connected = false;
   /** The client's latest datagrams, without a response so far. */
-  #retained: { readonly data: Uint8Array; readonly atMs: number }[] = [];
+  #pendingDatagrams: { readonly data: Uint8Array; readonly atMs: number }[] = [];
   #lastMs: number;
   #isStream = false;
   answered = false;
@@ -96,7 +96,7 @@ export class UdpFlow {
    */
   leaveBackend(): boolean {
     const sinceMs = this.#options.clock.monotonicMs() - refusalMs;
-    if (this.#socket === undefined || !this.#retained.some(({ atMs }) => atMs >= sinceMs)) return false;
+    if (this.#socket === undefined || !this.#pendingDatagrams.some(({ atMs }) => atMs >= sinceMs)) return false;
     this.#switchBackend(this.#socket, 'removed');
     return true;
   }
@@ -106,7 +106,7 @@ export class UdpFlow {
     this.#socket?.close();
     this.#socket = undefined;
     this.#connected = false;
-    this.#retained = [];
+    this.#pendingDatagrams = [];
   }
 
   #connect(): void {
@@ -129,7 +129,7 @@ export class UdpFlow {
     socket.on('message', (data) => {
       this.#lastMs = this.#options.clock.monotonicMs();
       // A reply settles only one datagram. Several may be pending, such as a resolver's A and AAAA queries.
-      this.#retained.shift();
+      this.#pendingDatagrams.shift();
       this.#refusedBackends = [];
       this.#sendThroughLink('toClient', data, () => {
         this.#options.answer(data, this);
@@ -141,8 +141,8 @@ export class UdpFlow {
       this.#connected = true;
       const trace = this.#options.report?.trace;
       if (trace?.isRecorded) trace.dialed(socketText(socket.address()));
-      for (const { data } of this.#retained) this.#transmit(data);
-      this.#retained = this.#retained.filter(({ data }) => data.byteLength <= retainedBytesMax);
+      for (const { data } of this.#pendingDatagrams) this.#transmit(data);
+      this.#pendingDatagrams = this.#pendingDatagrams.filter(({ data }) => data.byteLength <= pendingDatagramBytesMax);
     });
     socket.connect(backend.port, backend.host);
   }
@@ -179,15 +179,15 @@ export class UdpFlow {
       this.#options.report?.trace?.tried(this.#backend, result);
     }
     const nowMs = this.#options.clock.monotonicMs();
-    this.#retained = this.#retained.filter(({ atMs }) => nowMs - atMs <= refusalMs);
+    this.#pendingDatagrams = this.#pendingDatagrams.filter(({ atMs }) => nowMs - atMs <= refusalMs);
     this.#connect();
   }
 
   #retain(data: Uint8Array, atMs: number): void {
     // No size limit applies before the socket is connected, because the buffered datagrams have not been sent
     // yet.
-    if (this.#connected && data.byteLength > retainedBytesMax) return;
-    if (this.#retained.length >= retainedMax) this.#retained.shift();
-    this.#retained.push({ data, atMs });
+    if (this.#connected && data.byteLength > pendingDatagramBytesMax) return;
+    if (this.#pendingDatagrams.length >= pendingDatagramsMax) this.#pendingDatagrams.shift();
+    this.#pendingDatagrams.push({ data, atMs });
   }
 }

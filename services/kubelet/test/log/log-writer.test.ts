@@ -140,13 +140,13 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   const verboseContainer = runContainer(`seq -f '%016000g' ${written}`);
   await verboseContainer.ended;
   await waitUntilDrained(verboseContainer.directory);
-  const retained = readdirSync(`${verboseContainer.directory}/log`).map((name) =>
+  const retainedFiles = readdirSync(`${verboseContainer.directory}/log`).map((name) =>
     readFileSync(`${verboseContainer.directory}/log/${name}`),
   );
-  t.equal(retained.length, logPartsMax);
+  t.equal(retainedFiles.length, logPartsMax);
   const removed = await readRemovedParts(world, `${verboseContainer.directory}/log`);
   t.equal(
-    removed.lines + countLines(Buffer.concat(retained)).lines,
+    removed.lines + countLines(Buffer.concat(retainedFiles)).lines,
     written,
     'the deleted lines are counted',
   );

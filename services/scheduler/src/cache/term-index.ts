@@ -32,9 +32,9 @@ export class TermIndex {
     const countAfter = newNode?.podsWithAffinity ?? 0;
     if (countBefore === 0 && countAfter === 0) return;
     const sameLabels = oldNode?.labels === newNode?.labels;
-    const retained = sameLabels ? commonPrefixLength(oldNode?.pods ?? [], newNode?.pods ?? []) : 0;
-    if (oldNode !== undefined) this.#adjustCounts(oldNode, retained, -1);
-    if (newNode !== undefined) this.#adjustCounts(newNode, retained, 1);
+    const unchangedPodCount = sameLabels ? commonPrefixLength(oldNode?.pods ?? [], newNode?.pods ?? []) : 0;
+    if (oldNode !== undefined) this.#adjustCounts(oldNode, unchangedPodCount, -1);
+    if (newNode !== undefined) this.#adjustCounts(newNode, unchangedPodCount, 1);
   }
 
   #adjustCounts(node: NodeInfo, startIndex: number, sign: 1 | -1): void {

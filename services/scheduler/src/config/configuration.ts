@@ -191,11 +191,11 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
  * listed in `enabled` keeps its position and gets the configured weight.
  */
 function resolveMultiPoint({ enabled, disabled }: PluginSet, weights: Map<string, number>): string[] {
-  const retained = allPlugins
+  const defaultNames = allPlugins
     .map(({ name }) => name)
     .filter((name) => !disabled.includes('*') && !disabled.includes(name));
   for (const { name, weight } of enabled) if (weight !== undefined) weights.set(name, weight);
-  return [...new Set([...retained, ...enabled.map(({ name }) => name)])];
+  return [...new Set([...defaultNames, ...enabled.map(({ name }) => name)])];
 }
 
 /**

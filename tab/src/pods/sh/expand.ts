@@ -181,8 +181,8 @@ async function expandFallback(
 
 async function trim(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: Expansions) {
   const source = wildcardSource(await expandPattern(pattern, shell), operator === '#' ? '.*?' : '.*');
-  const retained = operator === '%%' ? '(.*?)' : '(.*)';
-  const whole = operator.startsWith('#') ? source + retained : retained + source;
+  const remainderGroup = operator === '%%' ? '(.*?)' : '(.*)';
+  const whole = operator.startsWith('#') ? source + remainderGroup : remainderGroup + source;
   return compileRe2(`(?s)^${whole}$`).replace(value, ([, rest = '']) => rest);
 }
 

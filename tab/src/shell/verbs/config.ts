@@ -54,10 +54,10 @@ const view = readVerb(
   (config, { args, printer }) => {
     if (args.has('minify')) {
       const { cluster, user } = requireEntry(config, 'context', config.currentContext);
-      const retained = { cluster, user, context: config.currentContext };
+      const retainedNames = { cluster, user, context: config.currentContext };
       for (const section of sections)
         for (const name of config.entries(section).keys())
-          if (name !== retained[section]) config.set(section, name, undefined);
+          if (name !== retainedNames[section]) config.set(section, name, undefined);
     }
     if (!args.has('raw') && !args.has('flatten'))
       for (const user of config.entries('user').values())

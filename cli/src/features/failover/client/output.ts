@@ -49,7 +49,7 @@ export function excerptOf(lines: readonly string[]): string[] {
   const withoutVaryingParts = (line = '') => line.replace(/^\S+ | (write|ms)=\S+/g, '');
   return lines
     .filter((line) => !/^\S+ kubelab (ok( (write|ms)=\S+){0,2}$|read\b)/.test(line))
-    .filter((line, index, retained) => withoutVaryingParts(line) !== withoutVaryingParts(retained[index + 1]))
+    .filter((line, index, retainedLines) => withoutVaryingParts(line) !== withoutVaryingParts(retainedLines[index + 1]))
     .slice(-excerptLinesMax)
     .map(shorten);
 }

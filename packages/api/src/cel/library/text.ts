@@ -75,8 +75,8 @@ function split(text: string, separator: string, limit = -1n): string[] {
   const parts = separator === '' ? [...text] : text.split(separator);
   if (limit < 0n || BigInt(parts.length) <= limit) return parts;
   if (limit === 0n) return [];
-  const retained = Number(limit) - 1;
-  return [...parts.slice(0, retained), parts.slice(retained).join(separator)];
+  const splitCount = Number(limit) - 1;
+  return [...parts.slice(0, splitCount), parts.slice(splitCount).join(separator)];
 }
 
 /** The characters that Go treats as white space. */

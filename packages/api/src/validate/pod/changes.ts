@@ -65,8 +65,8 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
 
 function checkRetainedTolerations(tolerations: Cursor<Toleration[]>, old: readonly Toleration[] = []): void {
   const identity = (toleration: Toleration) => equalityText({ ...toleration, tolerationSeconds: undefined });
-  const retained = new Set(tolerations.value?.map(identity));
-  if (!old.every((toleration) => retained.has(identity(toleration))))
+  const newIdentities = new Set(tolerations.value?.map(identity));
+  if (!old.every((toleration) => newIdentities.has(identity(toleration))))
     tolerations.forbidden('existing toleration can not be modified except its tolerationSeconds');
 }
 

@@ -85,11 +85,11 @@ const comparedMax = 500;
 function withoutCovered(tolerations: readonly Toleration[]): Toleration[] {
   const distinct = [...new Map(tolerations.map((toleration) => [equalityText(toleration), toleration])).values()];
   if (distinct.length > comparedMax) return distinct;
-  const retained = new Set(distinct);
+  const neededTolerations = new Set(distinct);
   for (const toleration of distinct)
-    if ([...retained].some((other) => other !== toleration && covers(other, toleration)))
-      retained.delete(toleration);
-  return [...retained];
+    if ([...neededTolerations].some((other) => other !== toleration && covers(other, toleration)))
+      neededTolerations.delete(toleration);
+  return [...neededTolerations];
 }
 
 function covers(wide: Toleration, narrow: Toleration): boolean {

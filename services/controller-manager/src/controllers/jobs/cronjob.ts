@@ -298,8 +298,8 @@ async function startDueJob(
   }
   const created = await createJob(context, cronJob, atMs, callContext);
   if (created === undefined) return undefined;
-  const retained = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
-  return { ...withLastScheduleTime(input, atMs), active: [...retained, referenceTo(created)] };
+  const retainedReferences = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
+  return { ...withLastScheduleTime(input, atMs), active: [...retainedReferences, referenceTo(created)] };
 }
 
 function withLastScheduleTime({ status }: ScheduleInput, atMs: number): CronJobStatus {

@@ -56,11 +56,11 @@ export function planPods(
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
 function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] {
-  const retained = new Set<Pod | number | undefined>();
+  const retainedSlots = new Set<Pod | number | undefined>();
   const excessPods: Pod[] = [];
   for (const pod of deletionOrder(active).reverse()) {
     const slot = isIndexed(job.spec) ? indexOf(pod) : pod;
-    if (retained.size < desiredCount && !retained.has(slot) && hasValidIndex(job, pod)) retained.add(slot);
+    if (retainedSlots.size < desiredCount && !retainedSlots.has(slot) && hasValidIndex(job, pod)) retainedSlots.add(slot);
     else excessPods.push(pod);
   }
   return excessPods;

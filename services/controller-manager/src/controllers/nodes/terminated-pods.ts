@@ -13,14 +13,14 @@ const deletionsAtOnce = 16;
  * Returns the terminated pods beyond the limit, evicted ones first, then the oldest. A limit of 0 disables
  * the cleanup. Pure.
  */
-export function surplusPods(pods: readonly Pod[], retained: number): Pod[] {
-  if (retained <= 0) return [];
+export function surplusPods(pods: readonly Pod[], threshold: number): Pod[] {
+  if (threshold <= 0) return [];
   const finished = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
   const isEvicted = ({ status }: Pod) => status?.phase === 'Failed' && status.reason === 'Evicted';
   const creationKey = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
   return finished
     .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || (creationKey(a) < creationKey(b) ? -1 : 1))
-    .slice(0, Math.max(0, finished.length - retained));
+    .slice(0, Math.max(0, finished.length - threshold));
 }
 
 /**
@@ -30,8 +30,8 @@ export async function sweepTerminated(
   context: ControllerContext,
   callContext: CallContext,
 ): Promise<{ requeueAfterMs: number }> {
-  const retained = context.options.terminatedPodsMax ?? terminatedPodsMaxDefault;
-  const surplus = surplusPods(context.informer<Pod>(podKind).list(), retained);
+  const threshold = context.options.terminatedPodsMax ?? terminatedPodsMaxDefault;
+  const surplus = surplusPods(context.informer<Pod>(podKind).list(), threshold);
   const client = context.client.for<Pod>(podKind);
   const removeAll = async () => {
     for (let pod = surplus.shift(); pod !== undefined; pod = surplus.shift()) {

@@ -72,14 +72,14 @@ export function planSlices(
     while (unplacedEndpoints.length > 0) create.push({ ...group, endpoints: unplacedEndpoints.splice(0, endpointsMax) });
     const nonEmpty = drafts.filter(({ endpoints }) => endpoints.length > 0);
     // A Service without endpoints keeps one empty slice, from which clients learn that it has no endpoints.
-    const retained = group.endpoints.length === 0 ? drafts.slice(0, 1) : nonEmpty;
-    remove.push(...drafts.filter((draft) => !retained.includes(draft)).map(({ slice }) => slice));
+    const retainedDrafts = group.endpoints.length === 0 ? drafts.slice(0, 1) : nonEmpty;
+    remove.push(...drafts.filter((draft) => !retainedDrafts.includes(draft)).map(({ slice }) => slice));
     update.push(
-      ...retained
+      ...retainedDrafts
         .filter(({ changed }) => changed)
         .map(({ slice, endpoints }) => ({ slice, group: { ...group, endpoints } })),
     );
-    if (retained.length === 0 && group.endpoints.length === 0) create.push(group);
+    if (retainedDrafts.length === 0 && group.endpoints.length === 0) create.push(group);
   }
   return recycleSlices({ create, update, remove });
 }

@@ -200,12 +200,12 @@ class AttachDetach {
     const reported = node.status?.volumesAttached ?? [];
     // Keeps non-CSI entries and those that are still attached. Afterwards, `unreportedNames` holds only the attachments
     // that the Node does not list yet.
-    const retained = reported.filter((volume) => {
+    const retainedVolumes = reported.filter((volume) => {
       const attachment = attachmentOf(volume.name, name);
       return attachment === undefined || unreportedNames.delete(attachment);
     });
     const added = [...unreportedNames].flatMap((attachment) => desiredVolumes.get(attachment) ?? []);
-    const updatedVolumes = [...retained, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
+    const updatedVolumes = [...retainedVolumes, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
     if (deepEqual(updatedVolumes, reported)) return;
     const patch = {
       metadata: { resourceVersion },

@@ -216,10 +216,10 @@ class ClaimBinder {
   }
 
   async #markLost(reason: string, message: string): Promise<void> {
-    const { phase, accessModes, capacity, currentVolumeAttributesClassName, ...retained } =
+    const { phase, accessModes, capacity, currentVolumeAttributesClassName, ...otherFields } =
       this.#claim.status ?? {};
     if (phase === 'Lost') return;
-    await this.#setStatus({ ...retained, phase: 'Lost' });
+    await this.#setStatus({ ...otherFields, phase: 'Lost' });
     this.#warn(reason, message);
   }
 

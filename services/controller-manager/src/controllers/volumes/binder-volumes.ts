@@ -60,11 +60,11 @@ export async function setPhase(
   desiredStatus: { readonly phase: 'Available' | 'Bound' | 'Released' | 'Failed'; readonly message?: string },
   callContext: CallContext,
 ): Promise<PersistentVolume> {
-  const { phase, message, ...retained } = volume.status ?? {};
+  const { phase, message, ...otherFields } = volume.status ?? {};
   if (phase === desiredStatus.phase) return volume;
   return client
     .for<PersistentVolume>(persistentVolumeKind)
-    .updateStatus({ ...volume, status: { ...retained, ...desiredStatus } }, callContext);
+    .updateStatus({ ...volume, status: { ...otherFields, ...desiredStatus } }, callContext);
 }
 
 async function findBoundClaim(context: ControllerContext, volume: PersistentVolume, callContext: CallContext) {

@@ -2,7 +2,7 @@
 
 import { isRoutineMessage, type ListedMessage, subjectOf } from '@kubelab/telemetry/contents';
 
-const retainedMax = 3_000;
+const messagesMax = 3_000;
 const rowsMax = 80;
 
 /**
@@ -20,7 +20,7 @@ export function withMessages(
       const identity = isRoutineMessage(message) ? `${message.from} ${message.kind}` : message.id;
       return !seenIdentities.has(identity) && seenIdentities.add(identity);
     })
-    .slice(0, retainedMax);
+    .slice(0, messagesMax);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { type Connection, failedAttempts, hasFailed, resultOf } from '@kubelab/telemetry/connections';
 
 /** Failed and stalled connections have a separate limit, so that successful ones do not evict them. */
-const retainedMax = { good: 1_000, troubled: 300 };
+const connectionsMax = { good: 1_000, troubled: 300 };
 
 /** Whether the connection has failed or stalled, or a proxy's attempt to reach a backend has failed. */
 export function hasProblem(connection: Connection): boolean {
@@ -34,19 +34,19 @@ export function unresolvedFailures(oldestFirst: readonly Connection[]): Connecti
  * ID.
  */
 export class RecentConnections {
-  readonly #retained = { good: new Map<string, Connection>(), troubled: new Map<string, Connection>() };
+  readonly #byCategory = { good: new Map<string, Connection>(), troubled: new Map<string, Connection>() };
 
   add(connection: Connection): void {
-    for (const map of Object.values(this.#retained)) map.delete(connection.id);
+    for (const map of Object.values(this.#byCategory)) map.delete(connection.id);
     const category = hasProblem(connection) ? 'troubled' : 'good';
-    const retained = this.#retained[category].set(connection.id, connection);
-    const [oldest = ''] = retained.keys();
-    if (retained.size > retainedMax[category]) retained.delete(oldest);
+    const connections = this.#byCategory[category].set(connection.id, connection);
+    const [oldest = ''] = connections.keys();
+    if (connections.size > connectionsMax[category]) connections.delete(oldest);
   }
 
   /** Oldest first. */
   all(): Connection[] {
-    const { good, troubled } = this.#retained;
+    const { good, troubled } = this.#byCategory;
     return [...good.values(), ...troubled.values()].sort((a, b) => lastSeenMs(a) - lastSeenMs(b));
   }
 }

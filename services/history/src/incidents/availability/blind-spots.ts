@@ -24,8 +24,8 @@ export function blindSpotsIn(model: ClusterModel): BlindSpot[] {
   }
   for (const { source, timeMs } of gaps) {
     if (!isOneOf(source, 'apiserver')) continue;
-    const lastRetained = model.events.findLast((event) => event.instance === source && event.timeMs < timeMs);
-    const period = { fromMs: lastRetained?.timeMs ?? 0, toMs: timeMs };
+    const lastRetainedEvent = model.events.findLast((event) => event.instance === source && event.timeMs < timeMs);
+    const period = { fromMs: lastRetainedEvent?.timeMs ?? 0, toMs: timeMs };
     spots.push({ ...period, hides: 'api', observer: source, reason: 'droppedRecords' });
   }
   return spots;

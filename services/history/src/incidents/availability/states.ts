@@ -89,9 +89,9 @@ export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: num
     index < intervalsMax - 2 || index === fewer.length - 1
       ? span
       : { ...span, state: 'down', isPartial: true };
-  const retained = fewer.length > intervalsMax ? coalesced(fewer.map(merge)) : fewer;
+  const retainedSpans = fewer.length > intervalsMax ? coalesced(fewer.map(merge)) : fewer;
   return {
     ...target,
-    intervals: retained.map(({ fromMs, toMs, ...state }) => ({ ...intervalOf({ fromMs, toMs }), ...state })),
+    intervals: retainedSpans.map(({ fromMs, toMs, ...state }) => ({ ...intervalOf({ fromMs, toMs }), ...state })),
   };
 }

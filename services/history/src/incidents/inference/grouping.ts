@@ -22,10 +22,10 @@ import { Suspects } from './suspects.js';
 export function groupIntoIncidents(model: ClusterModel): Incidents {
   const grouping = new Grouping(model);
   const graphs = grouping.run().filter(({ root }) => !isPartOfShutdown(root, model));
-  const retained = new Set(graphs);
+  const retainedGraphs = new Set(graphs);
   return {
     graphs: graphs.sort((a, b) => a.startMs - b.startMs),
-    ownerOf: (event) => grouping.incidentsByEvent.list(event).find((graph) => retained.has(graph)),
+    ownerOf: (event) => grouping.incidentsByEvent.list(event).find((graph) => retainedGraphs.has(graph)),
   };
 }
 

@@ -63,7 +63,7 @@ function subjectsOf({ root, roots, links }: IncidentGraph): string[] {
 
 function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'failure'> {
   const { api, services, observed, servedMs } = assessment;
-  const retained = (spans: readonly Span[]) =>
+  const limitIntervals = (spans: readonly Span[]) =>
     [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
   const affected = new Set(services.map(({ measured }) => `service/${measured.service}`));
   // Rank the Services that this incident affected first, then others that were down, then those observed to
@@ -77,9 +77,9 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
     .sort((a, b) => priority(b) - priority(a));
   return {
     ...impactOf(assessment, model),
-    noWrites: retained(api.writes),
-    noReads: retained(api.reads),
-    unmeasured: retained(spansIn(observed.api, 'not-observed')),
+    noWrites: limitIntervals(api.writes),
+    noReads: limitIntervals(api.reads),
+    unmeasured: limitIntervals(spansIn(observed.api, 'not-observed')),
     servers: notableServerStalls(assessment, model)
       .slice(0, intervalsMax)
       .map((span) => ({ server: span.server, ...intervalOf(span) })),
@@ -87,9 +87,9 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
       .slice(0, servicesMax)
       .map(({ measured, noPod, failing, possiblyDown, failed, succeeded, isRecoveryObserved }) => ({
         service: measured.service,
-        noPod: retained(noPod),
-        failing: retained(failing),
-        possiblyDown: possiblyDown.length > 0 ? retained(possiblyDown) : undefined,
+        noPod: limitIntervals(noPod),
+        failing: limitIntervals(failing),
+        possiblyDown: possiblyDown.length > 0 ? limitIntervals(possiblyDown) : undefined,
         failed,
         succeeded,
         isRecoveryObserved,

@@ -71,14 +71,14 @@ export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
   }
   const keepsMain = graph.omission === undefined && main.size <= stepsMax / 2;
   const edge = Math.floor((stepsMax - (keepsMain ? main.size : 0)) / 2);
-  const retained = [...shownMs]
+  const retainedEvents = [...shownMs]
     .sort(([, a], [, b]) => a - b)
     .filter(
       ([event], index, { length }) =>
         length <= stepsMax || index < edge || index >= length - edge || (keepsMain && main.has(event)),
     );
-  const stepNumbers = new Map(retained.map(([event], index) => [event, index + 1]));
-  return retained.map(([event, timeMs], index) => ({
+  const stepNumbers = new Map(retainedEvents.map(([event], index) => [event, index + 1]));
+  return retainedEvents.map(([event, timeMs], index) => ({
     number: index + 1,
     timeMs,
     instance: event.actor ?? event.instance,

@@ -26,23 +26,23 @@ export interface Checkpoint {
   readonly originMs: number;
   readonly atMs: number;
   readonly evidenceFromMs: number;
-  readonly retained: RetainedEvidence;
+  readonly retainedEvidence: RetainedEvidence;
   /** Retained items that belong to no tracked incident, but whose removal would have changed a report. */
   readonly pinned: readonly (readonly EvidenceItem[])[];
   readonly past?: PastStates;
 }
 
 export function emptyCheckpoint(atMs: number): Checkpoint {
-  const retained = { records: [], services: [] };
-  return { originMs: atMs, atMs, evidenceFromMs: atMs - longestTimeoutMs, retained, pinned: [] };
+  const retainedEvidence = { records: [], services: [] };
+  return { originMs: atMs, atMs, evidenceFromMs: atMs - longestTimeoutMs, retainedEvidence, pinned: [] };
 }
 
 /**
  * `recent` is the evidence since `evidenceFromMs`. The result omits the incidents that could no longer change
  * at the time of the checkpoint.
  */
-export function analyzeFrom({ retained, past, atMs }: Checkpoint, recent: Evidence): Analysis {
-  return analyzeAfter(atMs, withRetained(retained, recent), past);
+export function analyzeFrom({ retainedEvidence, past, atMs }: Checkpoint, recent: Evidence): Analysis {
+  return analyzeAfter(atMs, withRetained(retainedEvidence, recent), past);
 }
 
 function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undefined): Analysis {
@@ -83,8 +83,8 @@ export function advance(previous: Checkpoint, analysis: Analysis, atMs: number):
     beforeMs: evidenceFromMs,
     analyze: (reduced) => analyzeAfter(atMs, reduced, past),
   });
-  const retained = selectRetained(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
-  return { originMs: previous.originMs, atMs, evidenceFromMs, retained, pinned, past: shortened(past) };
+  const retainedEvidence = selectRetained(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
+  return { originMs: previous.originMs, atMs, evidenceFromMs, retainedEvidence, pinned, past: shortened(past) };
 }
 
 /** Serializes the reports and the cluster state after `atMs`, so that two analyses can be compared. */

@@ -72,17 +72,17 @@ export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): Reta
   return { ...oldEvidence, services, omissions: evidence.omissions };
 }
 
-export function withRetained(retained: RetainedEvidence, recent: Evidence): Evidence {
+export function withRetained(retainedEvidence: RetainedEvidence, recent: Evidence): Evidence {
   const services = new Map(recent.services.map((service) => [service.service, service]));
-  for (const oldService of retained.services) {
+  for (const oldService of retainedEvidence.services) {
     const current = services.get(oldService.service);
     services.set(oldService.service, current === undefined ? oldService : joinedService(oldService, current));
   }
   return {
     ...recent,
-    omissions: retained.omissions,
-    records: retained.records.concat(recent.records),
-    apiConnections: joinedSamples(retained.apiConnections, recent.apiConnections),
+    omissions: retainedEvidence.omissions,
+    records: retainedEvidence.records.concat(recent.records),
+    apiConnections: joinedSamples(retainedEvidence.apiConnections, recent.apiConnections),
     services: [...services.values()],
   };
 }

@@ -71,8 +71,8 @@ export class IncidentTracker {
 
   /** Discards the checkpoints that retain expired records, so that the disk limit also bounds the memory. */
   expire(oldestMs: number): void {
-    this.#checkpoints = this.#checkpoints.filter(({ retained }) =>
-      retained.records.every(({ timeMs }) => timeMs >= oldestMs),
+    this.#checkpoints = this.#checkpoints.filter(({ retainedEvidence }) =>
+      retainedEvidence.records.every(({ timeMs }) => timeMs >= oldestMs),
     );
   }
 

@@ -98,11 +98,11 @@ function withinLimits({ servers, searches, options }: DnsConfig) {
     warnings.push(
       `Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: ${nameservers.join(' ')}`,
     );
-  const retained = searches.slice(0, searchesMax);
-  while (retained.join(' ').length > searchLengthMax) retained.pop();
-  if (retained.length < searches.length)
+  const retainedSearches = searches.slice(0, searchesMax);
+  while (retainedSearches.join(' ').length > searchLengthMax) retainedSearches.pop();
+  if (retainedSearches.length < searches.length)
     warnings.push(
-      `Search Line limits were exceeded, some search paths have been omitted, the applied search line is: ${retained.join(' ')}`,
+      `Search Line limits were exceeded, some search paths have been omitted, the applied search line is: ${retainedSearches.join(' ')}`,
     );
-  return { dnsConfig: { servers: nameservers, searches: retained, options }, warnings };
+  return { dnsConfig: { servers: nameservers, searches: retainedSearches, options }, warnings };
 }

@@ -140,7 +140,7 @@ async function removeStaleLinks(folder: string, desiredLinks: ReadonlyMap<string
   const paths = [...desiredLinks.keys()];
   for (const entry of await entriesOf(folder)) {
     const path = `${folder}/${entry.name}`;
-    if (entry.isDirectory() && paths.some((retained) => retained.startsWith(`${path}/`)))
+    if (entry.isDirectory() && paths.some((linkPath) => linkPath.startsWith(`${path}/`)))
       await removeStaleLinks(path, desiredLinks);
     else if (!desiredLinks.has(path)) await rm(path, { recursive: true, force: true });
   }

@@ -124,7 +124,7 @@ export class HollowRuntime implements SimulatedRuntime {
     const { name, attempt, image, annotations = {} } = config;
     // To save memory, annotations are stored only if they include the restart round, which
     // RestartAllContainers needs.
-    const retained = roundAnnotation in annotations ? { annotations } : {};
+    const annotationsField = roundAnnotation in annotations ? { annotations } : {};
     this.#addContainer({
       id,
       podSandboxId,
@@ -132,7 +132,7 @@ export class HollowRuntime implements SimulatedRuntime {
       attempt,
       image,
       ...createdStatus,
-      ...retained,
+      ...annotationsField,
       createdAtMs,
     });
     return id;

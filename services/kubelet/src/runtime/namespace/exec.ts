@@ -98,11 +98,11 @@ export async function execSyncIn(
 
 /** Reads the whole stream, but keeps only the first `execOutputBytesMax` bytes. */
 function captureOutput(stream: AsyncIterable<Uint8Array>): { readonly ended: Promise<void>; text(): string } {
-  let retained = Buffer.alloc(0);
+  let capturedBytes = Buffer.alloc(0);
   const read = async () => {
     for await (const chunk of stream)
-      if (retained.length < execOutputBytesMax)
-        retained = Buffer.concat([retained, chunk]).subarray(0, execOutputBytesMax);
+      if (capturedBytes.length < execOutputBytesMax)
+        capturedBytes = Buffer.concat([capturedBytes, chunk]).subarray(0, execOutputBytesMax);
   };
-  return { ended: read(), text: () => retained.toString() };
+  return { ended: read(), text: () => capturedBytes.toString() };
 }

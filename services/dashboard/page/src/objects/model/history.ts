@@ -32,8 +32,8 @@ export function withoutManagedFields(object: JsonObject): JsonObject {
 function withoutNoise(object: JsonObject): JsonObject {
   const { metadata, ...rest } = withoutManagedFields(object);
   if (!isObject(metadata)) return object;
-  const { resourceVersion: _version, ...retained } = metadata;
-  return { ...rest, metadata: retained };
+  const { resourceVersion: _version, ...stableMetadata } = metadata;
+  return { ...rest, metadata: stableMetadata };
 }
 
 /** Formats an object as YAML, or '' if it does not exist. */

@@ -42,9 +42,9 @@ function appended(output: readonly Output[], { stream, text }: Output): Output[]
       : [...output, { stream, text }];
   let excess = chunks.reduce((sum, part) => sum + part.text.length, 0) - outputLengthMax;
   return chunks.flatMap((part) => {
-    const retained = part.text.slice(Math.max(0, excess));
+    const retainedText = part.text.slice(Math.max(0, excess));
     excess -= part.text.length;
-    return retained === '' ? [] : [{ stream: part.stream, text: retained }];
+    return retainedText === '' ? [] : [{ stream: part.stream, text: retainedText }];
   });
 }
 

@@ -53,7 +53,7 @@ function setUp(of: KnownCluster) {
   };
 }
 
-const refusal = "the cluster is in use by 'kubelab backup'. Try again when it has finished";
+const inUseMessage = "the cluster is in use by 'kubelab backup'. Try again when it has finished";
 
 for (const [name, cluster] of Object.entries({ processes, containers }))
   t.test(`with ${name}, a second command waits for the lock or is refused`, async (t) => {
@@ -65,7 +65,7 @@ for (const [name, cluster] of Object.entries({ processes, containers }))
       await command('restore', 0);
       await Promise.all([runningBackup, command('add', 10_000)]);
     });
-    t.strictSame(lines, [refusal, "waiting for 'kubelab backup'", 'backup done', 'add done']);
+    t.strictSame(lines, [inUseMessage, "waiting for 'kubelab backup'", 'backup done', 'add done']);
   });
 
 t.test('a command starts without a supervisor, and keeps the lock across supervisor restarts', async (t) => {
@@ -82,5 +82,5 @@ t.test('a command starts without a supervisor, and keeps the lock across supervi
     await serve({});
     await command('add', 0);
   });
-  t.strictSame(lines, [refusal, refusal, 'backup done', 'add done']);
+  t.strictSame(lines, [inUseMessage, inUseMessage, 'backup done', 'add done']);
 });

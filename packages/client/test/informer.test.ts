@@ -61,8 +61,8 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   informer.stop();
 });
 
-/** Returns the times in ms at which an informer opens watches that all fail with `refusal`. */
-async function watchTimes(refusal: Pick<ApiStream, 'code' | 'headers'>): Promise<number[]> {
+/** Returns the times in ms at which an informer opens watches that all fail with `errorResponse`. */
+async function watchTimes(errorResponse: Pick<ApiStream, 'code' | 'headers'>): Promise<number[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler');
   const { log } = silentTelemetry(world, 'scheduler', 'scheduler-0');
@@ -73,7 +73,7 @@ async function watchTimes(refusal: Pick<ApiStream, 'code' | 'headers'>): Promise
     request: async () => ({ code: 200, headers: {}, body: encode(list) }),
     stream: async () => {
       times.push(simulation.nowMs - startMs);
-      return { ...refusal, cancel: () => undefined, [Symbol.asyncIterator]: async function* () {} };
+      return { ...errorResponse, cancel: () => undefined, [Symbol.asyncIterator]: async function* () {} };
     },
     close: async () => undefined,
   };

@@ -199,16 +199,16 @@ t.test('documents that are not images are refused', async (t) => {
 t.test('the client waits for Retry-After, and errors explain rate limits', async (t) => {
   const { registry, pull, host } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);
-  let refusals: Record<string, string>[] = [{ 'retry-after': '0' }, {}, { 'retry-after': '0' }];
+  let rateLimitHeaders: Record<string, string>[] = [{ 'retry-after': '0' }, {}, { 'retry-after': '0' }];
   registry.instead = (_, response) => {
-    const headers = refusals.shift();
+    const headers = rateLimitHeaders.shift();
     if (headers !== undefined) response.writeHead(429, headers).end();
     return headers !== undefined;
   };
   await pull(`${host}/app`);
-  refusals = [{ 'retry-after': '900' }];
+  rateLimitHeaders = [{ 'retry-after': '900' }];
   await t.rejects(pull(`${host}/app:2`), /try again in 900 s/);
-  refusals = [{ 'ratelimit-limit': '100;w=21600' }];
+  rateLimitHeaders = [{ 'ratelimit-limit': '100;w=21600' }];
   await t.rejects(pull(`${host}/app:2`), /limit of 100 pulls in 6 hours; log in with an imagePullSecret/);
 });
 

@@ -104,8 +104,8 @@ class Client implements WireClient {
   request(method: string, message: Message, options: CallOptions = {}): Promise<Message> {
     return new Promise((resolve, reject) => {
       const { signal, trace } = options;
-      const refusal = this.#refusal(signal);
-      if (refusal !== undefined) return reject(refusal);
+      const admissionError = this.#admissionError(signal);
+      if (admissionError !== undefined) return reject(admissionError);
       const label = labelOf(this.#options.describe, method, message, trace);
       const deadlineAtMs = this.#deadline(options);
       const pending: PendingRequest = {
@@ -132,8 +132,8 @@ class Client implements WireClient {
     const label = labelOf(this.#options.describe, method, message, trace);
     const deadlineAtMs = this.#deadline(options);
     const pending: PendingStream = { method, message, label, deadlineAtMs, carrier: undefined, end };
-    const refusal = this.#refusal(signal);
-    if (refusal !== undefined) end.failLocally(refusal);
+    const admissionError = this.#admissionError(signal);
+    if (admissionError !== undefined) end.failLocally(admissionError);
     else {
       signal?.addEventListener('abort', abort, { once: true });
       this.#send(pending);
@@ -165,7 +165,7 @@ class Client implements WireClient {
     return Promise.resolve();
   }
 
-  #refusal(signal: AbortSignal | undefined): WireError | undefined {
+  #admissionError(signal: AbortSignal | undefined): WireError | undefined {
     if (this.#closed) return new WireError('canceled', 'the client was closed');
     if (signal?.aborted === true) return canceled();
     const pendingCount = this.#queuedCalls.size + (this.#session?.inFlightCount ?? 0);

@@ -27,15 +27,15 @@ t.test('other encodings and huge files are refused with the cause', async (t) =>
 });
 
 t.test("JSON errors name the file and line, and never quote the file's content", async (t) => {
-  const refusal = (json: string) => {
+  const errorMessageFor = (json: string) => {
     try {
       return parseUserFile('a.json', Buffer.from(json), parseJsonText);
     } catch (error) {
       return error instanceof UserFileError ? error.message : error;
     }
   };
-  t.match(refusal('{\n"a": 1,\n}'), /^a\.json, line 3: not valid JSON: Expected/);
-  t.equal(refusal('{\n"password":\nsecret\n}\n'), 'a.json, line 3: not valid JSON');
+  t.match(errorMessageFor('{\n"a": 1,\n}'), /^a\.json, line 3: not valid JSON: Expected/);
+  t.equal(errorMessageFor('{\n"password":\nsecret\n}\n'), 'a.json, line 3: not valid JSON');
 });
 
 t.test('certificates are read in UTF-16, and with surrounding text in any encoding', async (t) => {

@@ -116,21 +116,21 @@ const config = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration => ({
 
 function levelOf(type: 'Queue' | 'Reject', limit: number) {
   const simulation = createSimulation({ seed: 1 });
-  const refusals: string[] = [];
-  const observer = { rejected: (_schema: string, why: string) => refusals.push(why), waited: () => {} };
+  const rejectionReasons: string[] = [];
+  const observer = { rejected: (_schema: string, why: string) => rejectionReasons.push(why), waited: () => {} };
   const level = new PriorityLevel(simulation.world('a'), config(type), observer);
   level.limit = limit;
   const ask = (who: string, seats = 1, signal = new AbortController().signal) =>
     level.acquire({ schema: 's', distinguisher: () => who, seats, signal });
-  return { simulation, level, refusals, ask };
+  return { simulation, level, refusals: rejectionReasons, ask };
 }
 
 t.test('without queues, one request too many is rejected', async (t) => {
-  const { refusals, ask } = levelOf('Reject', 2);
+  const { refusals: rejectionReasons, ask } = levelOf('Reject', 2);
   const releaseFirst = ask('jane');
   ask('jane');
   t.throws(() => ask('jane'), { code: 429, status: { details: { retryAfterSeconds: 1 } } });
-  t.strictSame(refusals, ['concurrency-limit']);
+  t.strictSame(rejectionReasons, ['concurrency-limit']);
   if (!(releaseFirst instanceof Promise)) {
     releaseFirst();
     releaseFirst();
@@ -140,7 +140,7 @@ t.test('without queues, one request too many is rejected', async (t) => {
 });
 
 t.test('a flow with many requests does not delay others', async (t) => {
-  const { level, refusals, ask } = levelOf('Queue', 1);
+  const { level, refusals: rejectionReasons, ask } = levelOf('Queue', 1);
   const releaseRunning = ask('elephant');
   const order: string[] = [];
   const wait = (who: string) =>
@@ -154,7 +154,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
     Promise.resolve().then(() => ask('elephant')),
     { code: 429 },
   );
-  t.strictSame(refusals, ['queue-full']);
+  t.strictSame(rejectionReasons, ['queue-full']);
   if (!(releaseRunning instanceof Promise)) releaseRunning();
   await Promise.all(queuedRequests);
   t.ok(order.indexOf('mouse') <= 1, order.join());
@@ -162,7 +162,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
 });
 
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
-  const { simulation, level, refusals, ask } = levelOf('Queue', 4);
+  const { simulation, level, refusals: rejectionReasons, ask } = levelOf('Queue', 4);
   const releaseRunning = ask('a', 4);
   const disconnect = new AbortController();
   const cancelled = Promise.resolve(ask('b', 1, disconnect.signal));
@@ -172,7 +172,7 @@ t.test('a request leaves the queue when it waited too long or its client has dis
   t.throws(() => ask('b', 1, disconnect.signal), { code: 429 }, 'a client that has already disconnected');
   await simulation.run({ untilMs: 16_000 });
   await Promise.all(rejections);
-  t.strictSame(refusals, ['cancelled', 'cancelled', 'time-out']);
+  t.strictSame(rejectionReasons, ['cancelled', 'cancelled', 'time-out']);
   t.equal(level.demandedSeats, 4);
   if (!(releaseRunning instanceof Promise)) releaseRunning();
   t.notOk(ask('c', 9) instanceof Promise, 'an idle level admits an oversized request');

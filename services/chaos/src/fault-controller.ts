@@ -201,23 +201,23 @@ export class FaultController {
     )
       return undefined;
     const { inject } = planObject(planInput());
-    let refusal: WireError | undefined;
+    let rejection: WireError | undefined;
     if (inject !== undefined) {
       try {
         const reason = intent.reason ?? `fault/${object.metadata.name}`;
         await engine.inject(intent.fault, { origin: 'object', reason, object: injectionKey(uid, inject) });
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
-        refusal = error;
+        rejection = error;
       }
     }
     const { status, recheckAfterMs, inject: stillDue } = planObject(planInput());
-    if (refusal !== undefined && stillDue !== undefined) {
+    if (rejection !== undefined && stillDue !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
-      const isTemporary = refusal.code === 'unavailable';
+      const isTemporary = rejection.code === 'unavailable';
       await this.#writeStatus(object, {
         phase: isTemporary ? 'Pending' : 'Failed',
-        message: refusal.message,
+        message: rejection.message,
       });
       const requeueAfterMs = isTemporary ? retryMs : intent.schedule.everyMs;
       return requeueAfterMs === undefined ? undefined : { requeueAfterMs };

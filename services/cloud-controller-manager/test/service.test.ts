@@ -156,8 +156,8 @@ t.test('the suggested sysctl command allows all ports of the Service', async (t)
     metadata: { name: 'web', namespace: 'default' },
     spec: { ports: [{ port: 443 }, { port: 80 }] },
   };
-  const refusal = await loadBalancers?.ensure(service, []).catch(String);
-  t.strictSame(String(refusal).match(/port_start=\d+/g), ['port_start=80', 'port_start=80']);
+  const errorMessage = await loadBalancers?.ensure(service, []).catch(String);
+  t.strictSame(String(errorMessage).match(/port_start=\d+/g), ['port_start=80', 'port_start=80']);
 });
 
 t.test('after a change of the range, Services get new addresses', async (t) => {

@@ -140,7 +140,7 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
       ...overrides,
     });
   const source = (name: string) => ({ dataSource: { kind: 'PersistentVolumeClaim', name } });
-  const refusals = {
+  const specsByExpectedError = {
     'use ReadWriteOnce': { accessModes: ['ReadWriteMany'] },
     'volumeMode Block': { volumeMode: 'Block' },
     'claim Selector': { selector: { matchLabels: { a: 'b' } } },
@@ -152,7 +152,7 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
     'default/absent, does not exist': source('absent'),
     'at least as large': { ...source('small'), resources: { requests: { storage: '1Mi' } } },
   };
-  for (const [index, [reason, spec]] of Object.entries(refusals).entries()) {
+  for (const [index, [reason, spec]] of Object.entries(specsByExpectedError).entries()) {
     await createClaim(`c${index}`, spec);
     t.match((await cluster.events('ProvisioningFailed')).join('\n'), reason);
   }

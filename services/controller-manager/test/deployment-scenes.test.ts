@@ -236,10 +236,10 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
 
 t.test('a failed ReplicaSet creation records an Event; creating an empty set does not', async (t) => {
   const scene = new Scene(deploymentController, deployment({ replicas: 0 }));
-  scene.refusals.set('POST', apiError('Forbidden', 'quota'));
+  scene.writeErrors.set('POST', apiError('Forbidden', 'quota'));
   await scene.run();
   t.hasStrict(scene.status, { conditions: [{ status: 'False', reason: 'ReplicaSetCreateError' }] });
-  scene.refusals.clear();
+  scene.writeErrors.clear();
   t.strictSame(await scene.run(10), ['POST replicasets']);
   t.match(scene.events.join('\n'), /^ReplicaSetCreateError: .*quota$/);
 });

@@ -101,7 +101,7 @@ t.test('a refused write causes an Event, and a conflict does not', async (t) => 
     [[], 'Conflict', /^$/],
   ] as const) {
     const scene = new Scene(endpointSliceController, service, ...slices);
-    for (const method of ['POST', 'PUT']) scene.refusals.set(method, apiError(reason, 'no'));
+    for (const method of ['POST', 'PUT']) scene.writeErrors.set(method, apiError(reason, 'no'));
     await scene.run();
     t.match(scene.events.join(), expected);
   }

@@ -113,9 +113,9 @@ t.test('the CA is published as the only bundle of its signer', async (t) => {
 });
 
 t.test('a migration rewrites old objects, and prunes storedVersions only if it succeeds', async (t) => {
-  let refusal: string | undefined = 'locked';
+  let rejectionMessage: string | undefined = 'locked';
   const { lab, create } = await startCluster(t, ['storage-version-migrator'], {
-    refuse: ({ method }) => (method === 'PATCH' ? refusal : undefined),
+    refuse: ({ method }) => (method === 'PATCH' ? rejectionMessage : undefined),
   });
   const schema = { openAPIV3Schema: { type: 'object' } };
   const versions = (stored: string) =>
@@ -139,7 +139,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   };
   t.equal(await migrate('typo', 'tois'), 'Failed v1,v2');
   t.equal(await migrate('refused'), 'Failed v1,v2');
-  refusal = undefined;
+  rejectionMessage = undefined;
   t.equal(await migrate('again'), 'Succeeded v2');
   t.not((await lab.get(toys, 'old')).metadata.resourceVersion, oldObject.metadata.resourceVersion);
   t.equal((await lab.get(toys, 'fresh')).metadata.resourceVersion, fresh.metadata.resourceVersion);

@@ -29,7 +29,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     podInState('Running', 'y'),
   );
   const foreignLease = baseObject('Lease', 'a');
-  scene.refusals.set('PATCH pods', apiError('NotFound', 'gone'));
+  scene.writeErrors.set('PATCH pods', apiError('NotFound', 'gone'));
   await scene.run(39_500);
   t.strictSame(await scene.put(foreignLease, makeNode('a'), makeNode('b', 'True', {}, 39)).run(5_000), []);
   t.strictSame(await scene.put(foreignLease).run(1_000), ['PATCH nodes/a']);

@@ -52,7 +52,7 @@ for (const [kind, controller, availableField] of [
     ] as const) {
       const eager = { ...owner, spec: { ...owner.spec, minReadySeconds: 0 } };
       const scene = createScene(eager).put(...pods);
-      scene.refusals.set(rejectedWrite, apiError('Forbidden', 'no'));
+      scene.writeErrors.set(rejectedWrite, apiError('Forbidden', 'no'));
       await scene.run();
       await scene.put({ ...eager, status: scene.status }).run();
       t.ok((await scene.run(100)).some((target) => target.startsWith(rejectedWrite)));
@@ -113,7 +113,7 @@ t.test("a ReplicaSet's status reports missing labels and a failed deletion", asy
   const template = { metadata: { labels: { tier: 'front', ...labels } } };
   const set = { ...baseObject('ReplicaSet', 'web'), spec: { ...workload, template, replicas: 0 } };
   const scene = new Scene(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
-  scene.refusals.set('DELETE', apiError('Forbidden', 'no'));
+  scene.writeErrors.set('DELETE', apiError('Forbidden', 'no'));
   await scene.run();
   t.hasStrict(scene.status, {
     replicas: 1,

@@ -26,7 +26,7 @@ export class Scene {
   /** The trace steps that the controller has recorded. */
   readonly steps: Step[] = [];
   /** Maps a request prefix, such as `POST pods`, to the error with which matching writes fail. */
-  readonly refusals = new Map<string, ApiError>();
+  readonly writeErrors = new Map<string, ApiError>();
   /** Responses to reads and deletions by path, for APIs that are not built in. */
   readonly answers = new Map<string, object>();
   readonly #simulation = createSimulation({ seed: 1, startMs: sceneStartMs });
@@ -102,7 +102,7 @@ export class Scene {
     const target = `${method} ${path.replace(/^.*?\/v1\/(namespaces\/[^/]+\/)?/, '')}`;
     const body: KubeObject = JSON.parse(new TextDecoder().decode(request.body));
     this.#writes.push({ target, body });
-    for (const [prefix, error] of this.refusals) if (target.startsWith(prefix)) throw error;
+    for (const [prefix, error] of this.writeErrors) if (target.startsWith(prefix)) throw error;
     if (method === 'PATCH' || method === 'DELETE') return this.#read({ method: 'GET', path });
     const stored = { ...body, metadata: { ...body.metadata, resourceVersion: '1000' } };
     return { code: 200, headers: {}, body: Buffer.from(JSON.stringify(stored)) };

@@ -125,7 +125,7 @@ t.test('an error caused by a stale cache records no Event', async (t) => {
     ['Failed', 'DELETE', 'NotFound'],
   ] as const) {
     const scene = sceneOf({}, pods);
-    scene.refusals.set(rejectedMethod, apiError(reason, 'stale'));
+    scene.writeErrors.set(rejectedMethod, apiError(reason, 'stale'));
     t.strictSame([(await scene.run()).length, scene.events], [1, []]);
   }
 });

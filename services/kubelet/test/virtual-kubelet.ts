@@ -20,7 +20,7 @@ export class ScriptedRuntime extends HollowRuntime {
   /** Results by the first word of the command. Other commands succeed. */
   readonly commands = new Map<string, () => ExecResult>();
   /** If set, UpdateContainerResources fails with this message. */
-  refusal: string | undefined;
+  resizeError: string | undefined;
   now: () => number = () => 0;
 
   override async StartContainer(id: string): Promise<void> {
@@ -36,7 +36,7 @@ export class ScriptedRuntime extends HollowRuntime {
   override async UpdateContainerResources(id: string, resources: LinuxContainerResources): Promise<void> {
     const { memoryLimitInBytes, cpuQuota } = resources;
     this.calls.push(`${this.now()} update ${shortId(id)} cpu ${cpuQuota} memory ${memoryLimitInBytes}`);
-    if (this.refusal !== undefined) throw new RuntimeError(this.refusal);
+    if (this.resizeError !== undefined) throw new RuntimeError(this.resizeError);
     await super.UpdateContainerResources(id, resources);
   }
 

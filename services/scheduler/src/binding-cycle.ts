@@ -47,7 +47,7 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
     () => undefined,
   );
   const decided = Promise.all(waits.map(({ wait }) => wait)).then((statuses) =>
-    statuses.find((refusal) => refusal !== undefined),
+    statuses.find((rejection) => rejection !== undefined),
   );
   const status = await Promise.race([decided, timeout]);
   stopTimer.abort();

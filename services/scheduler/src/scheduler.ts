@@ -321,14 +321,14 @@ export class Scheduler {
     const { queue, queued, profile, startedMs } = binding;
     const { info } = queued;
     this.#cache.assume(info, node.name);
-    const refusalOrWaits = reserve(profile, info, node) ?? permit(profile, info, node.name);
-    if ('code' in refusalOrWaits) {
+    const rejectionOrWaits = reserve(profile, info, node) ?? permit(profile, info, node.name);
+    if ('code' in rejectionOrWaits) {
       this.#undo(queue, profile, info, node.name);
-      this.#metrics?.attempt(resultOf(refusalOrWaits), profile.schedulerName, startedMs);
-      this.#handleRejection(queue, queued, refusalOrWaits);
+      this.#metrics?.attempt(resultOf(rejectionOrWaits), profile.schedulerName, startedMs);
+      this.#handleRejection(queue, queued, rejectionOrWaits);
       return undefined;
     }
-    return this.#bind({ ...binding, waits: refusalOrWaits });
+    return this.#bind({ ...binding, waits: rejectionOrWaits });
   }
 
   /** Waits for the permits, then runs the bind plugin, which sends the Binding to an apiserver. */

@@ -109,23 +109,23 @@ function handleConnect(
   client.on('error', () => client.destroy());
   const target = parseAuthority(request.url ?? '');
   if (target === undefined) {
-    client.end(refusal('400 Bad Request'));
+    client.end(errorResponse('400 Bad Request'));
     return;
   }
   if (head.length > 0) client.unshift(head);
-  if (isInCluster(target, ranges)) client.end(refusal('502 EHOSTUNREACH'));
+  if (isInCluster(target, ranges)) client.end(errorResponse('502 EHOSTUNREACH'));
   else if (request.headers['kubelab-protocol'] === 'UDP') openUdp(client, target);
   else openTcp(client, target);
 }
 
 const established = 'HTTP/1.1 200 Connection established\r\n\r\n';
-const refusal = (status: string) => `HTTP/1.1 ${status}\r\nconnection: close\r\n\r\n`;
+const errorResponse = (status: string) => `HTTP/1.1 ${status}\r\nconnection: close\r\n\r\n`;
 const statusOf = ({ code = '' }: NodeJS.ErrnoException) =>
   `502 ${/^[A-Z_]+$/.test(code) ? code : 'Bad Gateway'}`;
 
 function openUdp(client: Socket, { host, port }: Address): void {
   const udp = createSocket(host.includes(':') ? 'udp6' : 'udp4');
-  const onError = (error: Error) => void client.end(refusal(statusOf(error))).resume();
+  const onError = (error: Error) => void client.end(errorResponse(statusOf(error))).resume();
   client.once('close', () => udp.close());
   client.setTimeout(idleTimeoutMs, () => client.destroy());
   udp.once('error', onError);
@@ -145,7 +145,7 @@ function openTcp(client: Socket, target: Address): void {
   });
   const refuse = (status: string) => {
     server.destroy();
-    client.end(refusal(status));
+    client.end(errorResponse(status));
   };
   const onError = (error: Error) => refuse(statusOf(error));
   const onClientClose = () => server.destroy();

@@ -31,8 +31,8 @@ export async function enable(
   if (options.definitions !== undefined && !usesGatewayApi)
     throw new UsageError(`${name} needs no CRDs; omit --definitions`, 2);
   await withApi(host, dataDirectory, async (client, inContainers) => {
-    const refusal = whyNoImages((await client.for<Node>(nodeKind).list()).items, inContainers);
-    if (refusal !== undefined) throw new UsageError(refusal);
+    const imageProblem = whyNoImages((await client.for<Node>(nodeKind).list()).items, inContainers);
+    if (imageProblem !== undefined) throw new UsageError(imageProblem);
     const addonObjects = await readAddonObjects(host.world.disk, host.root, name);
     const conflicting = (await fetchExisting(client, addonObjects)).find((object) => !belongsTo(name, object));
     if (conflicting !== undefined)

@@ -55,9 +55,9 @@ function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
   const problems = pods
     .filter((pod) => pod.metadata.labels?.app === spec?.selector.matchLabels?.app)
     .flatMap((pod) => problemOf(pod) ?? []);
-  const refusal = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
+  const replicaFailure = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
   // Reports only the first problem, because the pods of a DaemonSet often all fail for the same reason.
-  const problem = refusal ?? problems[0];
+  const problem = replicaFailure ?? problems[0];
   const summary = `${title} has ${Math.min(ready, updated)} of ${desired} pods ready`;
   return [problem === undefined ? summary : `${summary}: ${problem}`];
 }

@@ -22,7 +22,7 @@ export interface Context {
 /** Reduces a response to its error, or to the fields that differ from the baseline. */
 export function outcomeOf({ code, warnings, body }: ApiResult, context: Context): unknown {
   const codeAndWarnings = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
-  if (code >= 300) return { ...codeAndWarnings, ...refusalOf(body, context) };
+  if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
   const fields = fieldsOf(body, context.sent);
   const changed = [...new Set([...fields.keys(), ...context.usual.keys()])]
     .filter((path) => context.recorded.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
@@ -59,7 +59,7 @@ function maskRandom(text: string): string {
     .replace(/a{300}/g, 'LONG');
 }
 
-function refusalOf(status: unknown, { unordered }: Context): object {
+function summarizeError(status: unknown, { unordered }: Context): object {
   if (!isObject(status)) return { body: status };
   const { reason, message, details } = status;
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];

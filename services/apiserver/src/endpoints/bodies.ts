@@ -57,13 +57,13 @@ function unrecognized({ call, kind }: BodyRequest, why: string): ApiError {
   );
 }
 
-/** `refusal` makes the error for a body that is not valid JSON. */
-function parseOrRefuse(call: ApiCall, refusal: (why: string) => ApiError): ParsedBody {
+/** `makeError` makes the error for a body that is not valid JSON. */
+function parseOrRefuse(call: ApiCall, makeError: (why: string) => ApiError): ParsedBody {
   try {
     return parseBody(call);
   } catch (error) {
     const [, why] = /^error decoding JSON: (.*)$/s.exec(error instanceof ApiError ? error.message : '') ?? [];
-    throw why === undefined ? error : refusal(why.replace(/^Unexpected end/, 'unexpected end'));
+    throw why === undefined ? error : makeError(why.replace(/^Unexpected end/, 'unexpected end'));
   }
 }
 

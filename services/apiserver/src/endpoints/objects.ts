@@ -232,10 +232,10 @@ export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
   const propagationPolicy = (['Orphan', 'Background', 'Foreground'] as const).find(
     (known) => known === policy,
   );
-  const refusal = (error: FieldError) =>
+  const invalidOptionsError = (error: FieldError) =>
     statusErrors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', [error]);
   if (explicitPolicy !== undefined && older !== undefined)
-    throw refusal(
+    throw invalidOptionsError(
       fieldErrors.invalid(
         'propagationPolicy',
         explicitPolicy,
@@ -243,7 +243,7 @@ export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
       ),
     );
   if (policy !== undefined && propagationPolicy === undefined)
-    throw refusal(
+    throw invalidOptionsError(
       fieldErrors.notSupported('propagationPolicy', policy, ['Foreground', 'Background', 'Orphan', 'nil']),
     );
   const conditions = isObject(body.preconditions) ? body.preconditions : {};

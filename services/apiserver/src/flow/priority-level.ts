@@ -133,12 +133,12 @@ export class PriorityLevel {
   #enqueue({ schema, distinguisher, seats, signal }: SeatRequest): Promise<Release> {
     // Rejects now: a signal that is already aborted fires no event, so the request would keep its place until
     // it gets seats.
-    if (signal.aborted) throw this.#refusal(schema, 'cancelled');
+    if (signal.aborted) throw this.#rejectionError(schema, 'cancelled');
     const { type, queuing } = this.config.spec?.limited?.limitResponse ?? {};
-    if (type !== 'Queue') throw this.#refusal(schema, 'concurrency-limit');
+    if (type !== 'Queue') throw this.#rejectionError(schema, 'concurrency-limit');
     const { queues = 64, handSize = 8, queueLengthLimit = 50 } = queuing ?? {};
     const queue = this.#shortest(dealtQueues(schema, distinguisher(), queues, handSize));
-    if (queue.waitingRequests.length >= queueLengthLimit) throw this.#refusal(schema, 'queue-full');
+    if (queue.waitingRequests.length >= queueLengthLimit) throw this.#rejectionError(schema, 'queue-full');
     const beganMs = this.#world.clock.monotonicMs();
     return new Promise((resolve, reject) => {
       const settled = (executed: boolean) => {
@@ -155,7 +155,7 @@ export class PriorityLevel {
       const leave = (reason: Rejection) => {
         queue.waitingRequests = queue.waitingRequests.filter((other) => other !== entry);
         settled(false);
-        reject(this.#refusal(schema, reason));
+        reject(this.#rejectionError(schema, reason));
         this.dispatch();
       };
       const cancelled = () => leave('cancelled');
@@ -179,7 +179,7 @@ export class PriorityLevel {
     return best;
   }
 
-  #refusal(schema: string, reason: Rejection): Error {
+  #rejectionError(schema: string, reason: Rejection): Error {
     this.#observer.rejected(schema, reason);
     return statusErrors.tooManyRequests('Too many requests, please try again later.', 1);
   }

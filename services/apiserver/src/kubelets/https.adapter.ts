@@ -11,7 +11,7 @@ import { type KubeletPage, type LinkOptions, responseDeadlineMs } from './contra
 const connectTimeoutMs = 10_000;
 /** TCP keep-alive probes begin after this idle time. */
 const keepAliveMs = 15_000;
-const refusalBytesMax = 64 * 1024;
+const errorBodyBytesMax = 64 * 1024;
 const errorCodes: Readonly<Record<number, WireErrorCode>> = { 400: 'invalidArgument', 404: 'notFound' };
 
 interface Exchange {
@@ -55,7 +55,7 @@ export class KubeletHttps {
   /** Returns the body of a response with the status 200. */
   async stream(path: string, { endless }: { readonly endless: boolean }): Promise<AsyncIterable<Uint8Array>> {
     const { response, keep } = await this.#send({ method: 'GET', path }, responseDeadlineMs);
-    if (response.statusCode !== 200) throw await this.#refusal(response);
+    if (response.statusCode !== 200) throw await this.#responseError(response);
     if (endless) keep();
     return this.#chunks(response);
   }
@@ -65,7 +65,7 @@ export class KubeletHttps {
     const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': protocol };
     const sent = { method: 'POST', path, headers };
     const { response, socket, upgraded, keep } = await this.#send(sent, responseDeadlineMs);
-    if (upgraded === undefined) throw await this.#refusal(response);
+    if (upgraded === undefined) throw await this.#responseError(response);
     keep();
     return socketTransport(this.#options.context.world, socket, upgraded);
   }
@@ -148,9 +148,9 @@ export class KubeletHttps {
     return Buffer.concat(parts);
   }
 
-  async #refusal(response: IncomingMessage): Promise<WireError> {
+  async #responseError(response: IncomingMessage): Promise<WireError> {
     const { statusCode = 502 } = response;
-    const text = new TextDecoder().decode(await this.#readBody(response, refusalBytesMax)).trim();
+    const text = new TextDecoder().decode(await this.#readBody(response, errorBodyBytesMax)).trim();
     const code = errorCodes[statusCode];
     if (code !== undefined) return new WireError(code, text);
     const remedy = statusCode === 403 ? "; 'kubelab join-command' gives the apiservers this right" : '';

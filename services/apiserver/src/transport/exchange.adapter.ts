@@ -144,19 +144,19 @@ export async function readBody(
     return whole;
   }
   const chunks: Buffer[] = [];
-  let refusal: unknown;
+  let rejection: unknown;
   const refuse = (error: unknown) => {
-    refusal = error;
+    rejection = error;
     chunks.length = 0;
     share.release();
   };
   const received = new Promise<void>((resolve, reject) => {
     let size = 0;
-    const settle = () => (refusal === undefined ? resolve() : reject(refusal));
+    const settle = () => (rejection === undefined ? resolve() : reject(rejection));
     request.on('data', (chunk: Buffer) => {
       size += chunk.length;
       try {
-        if (refusal !== undefined) return;
+        if (rejection !== undefined) return;
         if (size > bytesMax) throw statusErrors.tooLarge(bytesMax);
         share.take(chunk.length);
         chunks.push(chunk);
@@ -167,7 +167,7 @@ export async function readBody(
         if (size > 8 * bodyBytesMax) request.destroy();
       }
     });
-    const broken = () => reject(refusal ?? statusErrors.badRequest('the body of the request is incomplete'));
+    const broken = () => reject(rejection ?? statusErrors.badRequest('the body of the request is incomplete'));
     request.on('end', settle).on('close', () => request.readableEnded || broken());
     if (request.destroyed) broken();
   });

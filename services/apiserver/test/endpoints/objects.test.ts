@@ -326,22 +326,22 @@ t.test('objects', async (t) => {
 
   t.test('options of logs are checked before the kubelet gets the request', async (t) => {
     const log = '/api/v1/namespaces/default/pods/none/log';
-    const refusal = async (query: Record<string, string>) => {
+    const requestLogs = async (query: Record<string, string>) => {
       const response = await call('GET', log, { query });
       return [response.code, response.at('message')];
     };
     const invalid = (text: string) => [422, `PodLogOptions "none" is invalid: ${text}`];
     t.strictSame(
-      await refusal({ limitBytes: '0' }),
+      await requestLogs({ limitBytes: '0' }),
       invalid('limitBytes: Invalid value: 0: must be greater than 0'),
     );
-    const tail = await refusal({ tailLines: '-1' });
+    const tail = await requestLogs({ tailLines: '-1' });
     t.strictSame(tail, invalid('tailLines: Invalid value: -1: must be greater than or equal to 0'));
-    const both = await refusal({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
+    const both = await requestLogs({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
     t.equal(both[0], 422);
     t.match(both[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
-    t.equal((await refusal({ sinceTime: 'x' }))[0], 400);
-    t.equal((await refusal({ tailLines: '1' }))[0], 404);
+    t.equal((await requestLogs({ sinceTime: 'x' }))[0], 400);
+    t.equal((await requestLogs({ tailLines: '1' }))[0], 404);
   });
 
   t.test('a namespace keeps its finalizers until finalize removes them, and is then deleted', async (t) => {

@@ -85,7 +85,7 @@ t.test('HTTPS', async (t) => {
       if (pair === undefined) throw new Error('no certificate');
       const utf8 = (name: string) => Buffer.from(name).toString('latin1');
       const path = '/api/v1/namespaces/default/pods';
-      for (const [headers, code, refusal] of [
+      for (const [headers, code, expectedText] of [
         [{ 'impersonate-user': 'ann', 'impersonate-group': 'x,system:masters' }, 403, 'User \\"ann\\"'],
         [{ 'impersonate-user': 'ann', 'impersonate-group': ['x', 'system:masters'] }, 200, ''],
         [{ 'impersonate-user': utf8('jürgen') }, 403, 'User \\"jürgen\\"'],
@@ -97,7 +97,7 @@ t.test('HTTPS', async (t) => {
         );
         const response = await sendRequest(server, path, { pair, headers: sent });
         t.equal(response.code, code, JSON.stringify(headers));
-        t.ok(response.text.includes(refusal), response.text.slice(0, 300));
+        t.ok(response.text.includes(expectedText), response.text.slice(0, 300));
       }
     },
   );

@@ -114,7 +114,7 @@ function dial(server: TestServer, path: string, protocols: string[], who = 'admi
 }
 
 /** Returns the HTTP error of a rejected WebSocket handshake. */
-async function refusal(ws: WebSocket): Promise<{ code: number; text: string }> {
+async function readHandshakeError(ws: WebSocket): Promise<{ code: number; text: string }> {
   const [, response] = await once(ws, 'unexpected-response');
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk);
@@ -264,14 +264,14 @@ t.test('streams', async (t) => {
     t.strictSame(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
     ws.close();
     t.equal(
-      (await refusal(dial(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
+      (await readHandshakeError(dial(server, `${podsPath}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
       400,
     );
   });
 
   t.test('a connection that cannot be upgraded gets an ordinary response', async (t) => {
     const v5 = ['v5.channel.k8s.io'];
-    const tryHandshake = async (path: string) => refusal(dial(server, path, v5));
+    const tryHandshake = async (path: string) => readHandshakeError(dial(server, path, v5));
     t.equal((await tryHandshake(`${podsPath}/none/exec?command=a&stdout=1`)).code, 404);
     t.match(await tryHandshake(`${podsPath}/nowhere/exec?command=a&stdout=1`), {
       code: 400,
@@ -287,7 +287,7 @@ t.test('streams', async (t) => {
       code: 404,
       text: 'container not found ("main")',
     });
-    t.match(await refusal(dial(server, exec, ['v9.channel.k8s.io'])), { code: 400, text: /v9\.channel/ });
+    t.match(await readHandshakeError(dial(server, exec, ['v9.channel.k8s.io'])), { code: 400, text: /v9\.channel/ });
     t.match(await sendHttp(server, 'POST', exec, {}), { code: 400, text: /Upgrade request required/ });
     const spdy = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
     t.match(await sendHttp(server, 'POST', exec, spdy), { code: 403, text: /unable to negotiate protocol/ });
@@ -342,7 +342,7 @@ t.test('streams', async (t) => {
     });
     const asReader = () => dial(server, exec, ['v5.channel.k8s.io'], 'reader');
     await eventually('get alone is not enough', async () =>
-      /cannot create resource \\"pods\/exec\\"/.test((await refusal(asReader())).text),
+      /cannot create resource \\"pods\/exec\\"/.test((await readHandshakeError(asReader())).text),
     );
     await server.call('PUT', `${rbac}/roles/streams`, { body: role(['get', 'create']) });
     await server.world.timers.sleep(200);

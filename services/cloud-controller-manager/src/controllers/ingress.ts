@@ -145,10 +145,10 @@ class IngressReconciler {
     const { client, events } = this.#context;
     const { nodePorts } = this.#options;
     if (nodePorts === undefined) return;
-    const refusal = await ensureNodePorts(client, service, nodePorts, callContext);
-    if (refusal === undefined) return;
+    const rejectionMessage = await ensureNodePorts(client, service, nodePorts, callContext);
+    if (rejectionMessage === undefined) return;
     const need = `Ingresses need the NodePorts ${nodePorts.http} and ${nodePorts.https}`;
-    const message = `${need}. Give other ones to the Service that has them. ${refusal}`;
+    const message = `${need}. Give other ones to the Service that has them. ${rejectionMessage}`;
     events.record(service, { type: 'Warning', reason: 'NodePortTaken', message, trace: callContext.trace });
   }
 

@@ -65,7 +65,7 @@ export class RequestReports {
       trace.tried(backend, result);
     };
     return {
-      backendFailed: (backend, error) => recordAttempt(backend, isRefusal(error) ? 'refused' : 'timeout'),
+      backendFailed: (backend, error) => recordAttempt(backend, isConnectionRefused(error) ? 'refused' : 'timeout'),
       answered: (backend, status) => {
         recordAttempt(backend, 'connected');
         recordOutcome('succeeded', status);
@@ -91,6 +91,6 @@ export class RequestReports {
   }
 }
 
-function isRefusal(error: unknown): boolean {
+function isConnectionRefused(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED';
 }

@@ -143,12 +143,12 @@ export class IngressServer {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const route = this.#route(request);
-    const refusal = refusalOf(route);
+    const errorResponse = findRoutingError(route);
     const report = this.#options.reports.start(request, route);
     response.once('close', () => report.closed(response.writableFinished));
-    if (route === undefined || refusal !== undefined) {
-      report.requestRejected((refusal ?? notFound).code);
-      respond(response, refusal ?? notFound);
+    if (route === undefined || errorResponse !== undefined) {
+      report.requestRejected((errorResponse ?? notFound).code);
+      respond(response, errorResponse ?? notFound);
       return;
     }
     // Do not retry a request with a body, because the body can be streamed only once.
@@ -173,12 +173,12 @@ export class IngressServer {
 
   async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const route = this.#route(request);
-    const refusal = refusalOf(route);
+    const errorResponse = findRoutingError(route);
     const [target] = route === undefined ? [] : this.#roundRobin.next(route.service, route.backends);
     const report = this.#options.reports.start(request, route);
     socket.once('close', () => report.closed(true));
-    if (refusal !== undefined || target === undefined) {
-      const { code, text } = refusal ?? notFound;
+    if (errorResponse !== undefined || target === undefined) {
+      const { code, text } = errorResponse ?? notFound;
       report.requestRejected(code);
       socket.end(`HTTP/1.1 ${code} ${text}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
       return;
@@ -258,27 +258,27 @@ function serveWithoutUpgrade(
   server.emit('encrypted' in socket ? 'secureConnection' : 'connection', socket);
 }
 
-interface Refusal {
+interface ErrorResponse {
   readonly code: number;
   readonly text: string;
   /** An explanation in the body. */
   readonly reason?: string;
 }
 
-const notFound: Refusal = { code: 404, text: 'Not Found' };
-const badGateway: Refusal = { code: 502, text: 'Bad Gateway' };
-const blocked: Refusal = {
+const notFound: ErrorResponse = { code: 404, text: 'Not Found' };
+const badGateway: ErrorResponse = { code: 502, text: 'Bad Gateway' };
+const blocked: ErrorResponse = {
   ...badGateway,
   reason: 'a NetworkPolicy forbids connections from the ingress controller to the pods of this Service',
 };
 
-function refusalOf(route: Route | undefined): Refusal | undefined {
+function findRoutingError(route: Route | undefined): ErrorResponse | undefined {
   if (route === undefined) return notFound;
   if (route.forbidden !== undefined) return blocked;
   return route.backends.length === 0 ? { code: 503, text: 'Service Unavailable' } : undefined;
 }
 
-function respond(response: ServerResponse, { code, text, reason }: Refusal): void {
+function respond(response: ServerResponse, { code, text, reason }: ErrorResponse): void {
   response.writeHead(code, { 'content-type': 'text/plain; charset=utf-8' });
   response.end(reason === undefined ? `${code} ${text}\n` : `${code} ${text}: ${reason}\n`);
 }

@@ -76,10 +76,10 @@ t.test('two wiped members do not bootstrap a new cluster, whether the third is d
     const startBoth = (reason: RegExp) =>
       Promise.all(['a', 'b'].map((name) => t.rejects(cluster.start(name, memberNames), reason)));
     await startBoth(/only founds a new store when all members have none. It waits for c$/);
-    const refusals = startBoth(/c knows that the store has run/);
+    const failedStarts = startBoth(/c knows that the store has run/);
     await cluster.wait(3_000);
     await cluster.start('c', memberNames);
-    await refusals;
+    await failedStarts;
     const { kvs } = await cluster.of('c').range({ key: bytes('kept'), serializable: true }, caller());
     t.equal(kvs.length, 1, 'the survivor keeps its data');
   });

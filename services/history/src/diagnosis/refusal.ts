@@ -90,7 +90,7 @@ const admissionErrors: readonly (readonly [RegExp, (source: Ref, name: string) =
  * Returns the changes that made the apiserver refuse the pods of `source`. Undefined if the message is not an
  * admission error, for example a timeout.
  */
-export async function blameRefusal(
+export async function blameAdmissionError(
   evidence: Evidence,
   message: string,
   source: Ref,

@@ -3,7 +3,7 @@ import { isFinished } from '@kubelab/network-policy';
 import type { Evidence, Finding } from './contract.js';
 import { conditionOf, finding, refOf, timeOf, warningOf } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
-import { blameRefusal } from './refusal.js';
+import { blameAdmissionError } from './refusal.js';
 import { controllerOf, countsOf, is, sourceOf, type Workload } from './workload-state.js';
 
 /** Explains why one of the controllers that own the pods cannot create more. */
@@ -68,7 +68,7 @@ async function rejectionFinding(
   owner: KubeObject,
   { objectLabel, message }: { readonly objectLabel: string; readonly message: string },
 ): Promise<Finding> {
-  const changes = await blameRefusal(evidence, message, refOf(await sourceOf(evidence, owner)));
+  const changes = await blameAdmissionError(evidence, message, refOf(await sourceOf(evidence, owner)));
   const diagnosis = finding(
     changes ? 'broken' : 'waiting',
     refOf(owner),

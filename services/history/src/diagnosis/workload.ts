@@ -5,7 +5,7 @@ import { because, conditionOf, finding, markExpected, refOf, timeOf, warningOf }
 import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isNew } from './on-time.js';
 import { diagnosePods } from './pod.js';
-import { blameRefusal } from './refusal.js';
+import { blameAdmissionError } from './refusal.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {
   controllerOf,
@@ -154,7 +154,7 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
       'broken',
       ref,
       `cannot create Jobs: ${message}`,
-      await blameRefusal(evidence, message, ref),
+      await blameAdmissionError(evidence, message, ref),
     );
   if (job === undefined)
     return finding('works', ref, `has no Job at the moment; its schedule is ${cronJob.spec?.schedule}`);

@@ -20,7 +20,7 @@ const streamAfterMs = 2_000;
  * An endpoint refuses a datagram within this time, if at all. Until then the datagram is kept, to send it to
  * another endpoint if this one refuses it or exits.
  */
-const refusalMs = 250;
+const resendWindowMs = 250;
 /** Limits of the datagrams that are kept per flow: their number, and the length of each. */
 const pendingDatagramsMax = 4;
 const pendingDatagramBytesMax = 2_048;
@@ -95,7 +95,7 @@ export class UdpFlow {
    * Returns false if there are none.
    */
   leaveBackend(): boolean {
-    const sinceMs = this.#options.clock.monotonicMs() - refusalMs;
+    const sinceMs = this.#options.clock.monotonicMs() - resendWindowMs;
     if (this.#socket === undefined || !this.#pendingDatagrams.some(({ atMs }) => atMs >= sinceMs)) return false;
     this.#switchBackend(this.#socket, 'removed');
     return true;
@@ -179,7 +179,7 @@ export class UdpFlow {
       this.#options.report?.trace?.tried(this.#backend, result);
     }
     const nowMs = this.#options.clock.monotonicMs();
-    this.#pendingDatagrams = this.#pendingDatagrams.filter(({ atMs }) => nowMs - atMs <= refusalMs);
+    this.#pendingDatagrams = this.#pendingDatagrams.filter(({ atMs }) => nowMs - atMs <= resendWindowMs);
     this.#connect();
   }
 

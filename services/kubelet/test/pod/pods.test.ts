@@ -168,15 +168,15 @@ t.test('a container whose status cannot be read right after its start has not fa
   t.teardown(() => kubelet.destroy());
   const { runtime } = kubelet;
   const status = runtime.ContainerStatus.bind(runtime);
-  let refusals = 0;
+  let failedCalls = 0;
   runtime.ContainerStatus = async (id) => {
-    if (refusals > 0) return status(id);
-    refusals += 1;
+    if (failedCalls > 0) return status(id);
+    failedCalls += 1;
     throw new RuntimeError('context deadline exceeded');
   };
   const readinessProbe = { exec: { command: ['true'] }, periodSeconds: 1 };
   api.putPod(shellPod('busy', 'exec sleep 60', {}, { readinessProbe }));
   await eventually('the pod is ready', () => main(api.pod('busy'))?.ready === true);
-  t.equal(refusals, 1);
+  t.equal(failedCalls, 1);
   t.notOk(api.reasons().includes('Failed'));
 });

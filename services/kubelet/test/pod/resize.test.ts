@@ -108,7 +108,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
   const kubelet = virtualKubelet(nodeResources);
   kubelet.addPod('web', withRequests('500m'));
   await kubelet.advanceTime(1_000);
-  kubelet.runtime.refusal = 'no such cgroup';
+  kubelet.runtime.resizeError = 'no such cgroup';
   kubelet.updatePod('web', withRequests('700m'));
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), {
@@ -120,7 +120,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
     allocatedResources: { cpu: '700m' },
     resources: { requests: { cpu: '500m' } },
   });
-  kubelet.runtime.refusal = undefined;
+  kubelet.runtime.resizeError = undefined;
   await kubelet.advanceTime(60_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), undefined, 'the retry succeeded');
   kubelet.stop();

@@ -85,12 +85,12 @@ export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise
 }
 
 async function verify(behaviour: Behaviour, node: TestNode): Promise<void> {
-  const refusal = behaviour.rejectedBy?.[node.runtimeName];
+  const rejectionPattern = behaviour.rejectedBy?.[node.runtimeName];
   const { sinceContainerd } = behaviour;
   const isSupported = node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
-  if (refusal === undefined || isSupported) return behaviour.run(node);
+  if (rejectionPattern === undefined || isSupported) return behaviour.run(node);
   const name = `refused-${behaviours.indexOf(behaviour)}`;
   const pod = behaviour.createRejectedPod?.(node, name);
   assert.ok(pod, `${behaviour.name} needs a refusedPod`);
-  await pod.until(`refused: ${refusal}`, () => pod.events().some((event) => refusal.test(event)));
+  await pod.until(`refused: ${rejectionPattern}`, () => pod.events().some((event) => rejectionPattern.test(event)));
 }

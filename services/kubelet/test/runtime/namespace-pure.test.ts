@@ -11,7 +11,7 @@ import { chooseManifest, imageTag } from '../../src/runtime/namespace/image/oci.
 import { nodeNames } from '../../src/runtime/namespace/records.js';
 import { scriptPath } from '../../src/runtime/namespace/shell.js';
 import { identityOf } from '../../src/runtime/namespace/user.js';
-import { firstHostIdOf, refusalOfUserNamespace } from '../../src/runtime/namespace/user-namespace.js';
+import { firstHostIdOf, findUserNamespaceProblem } from '../../src/runtime/namespace/user-namespace.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
 
 const container = { name: 'main', image: 'busybox' };
@@ -156,11 +156,11 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
     linux: linuxSandbox(makePod(overrides)),
   });
   const fullIdCount = 2 ** 32 - 1;
-  t.equal(refusalOfUserNamespace(config({}), fullIdCount), undefined);
-  t.match(refusalOfUserNamespace(config({}), 65_537), /needs 65536 user ids .* with 65537/);
-  t.equal(refusalOfUserNamespace(config({ hostUsers: true }), 1), undefined);
-  t.match(refusalOfUserNamespace(config({ hostPID: true }), fullIdCount), /cannot be combined/);
-  t.match(refusalOfUserNamespace(config({}, true), fullIdCount), /cannot be combined/);
+  t.equal(findUserNamespaceProblem(config({}), fullIdCount), undefined);
+  t.match(findUserNamespaceProblem(config({}), 65_537), /needs 65536 user ids .* with 65537/);
+  t.equal(findUserNamespaceProblem(config({ hostUsers: true }), 1), undefined);
+  t.match(findUserNamespaceProblem(config({ hostPID: true }), fullIdCount), /cannot be combined/);
+  t.match(findUserNamespaceProblem(config({}, true), fullIdCount), /cannot be combined/);
   t.equal(firstHostIdOf({ ...config({}), ip: '10.244.1.2' }), 258 * 65_536);
   t.equal(firstHostIdOf({ ...config({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
 });

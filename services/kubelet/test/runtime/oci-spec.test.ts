@@ -13,7 +13,7 @@ import {
   ociSpec,
   type SpecInput,
 } from '../../src/runtime/namespace/spec.js';
-import { refusalOfSysctls, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
+import { findSysctlProblem, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
 import { assertIdsExist } from '../../src/runtime/namespace/user.js';
 import { type VolumeMountsOptions, volumeMounts } from '../../src/runtime/namespace/volume-mounts.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
@@ -164,13 +164,13 @@ t.test('sysctls that affect the host are rejected, and pod sysctls override the 
   const sandboxWithSysctl = (name: string, overrides: object = {}) =>
     sandboxOf({ securityContext: { sysctls: [{ name, value: '5' }] }, ...overrides });
   const portStartSysctl = 'net.ipv4.ip_unprivileged_port_start';
-  t.equal(refusalOfSysctls(sandboxWithSysctl(portStartSysctl)), undefined);
+  t.equal(findSysctlProblem(sandboxWithSysctl(portStartSysctl)), undefined);
   for (const pod of [
     sandboxWithSysctl(portStartSysctl, { hostNetwork: true }),
     sandboxWithSysctl('kernel/shm_rmid_forced', { hostIPC: true }),
     sandboxWithSysctl('vm.swappiness'),
   ])
-    t.match(refusalOfSysctls(pod), /forbidden sysctl/);
+    t.match(findSysctlProblem(pod), /forbidden sysctl/);
   t.strictSame(sysctlsOf(sandboxWithSysctl(portStartSysctl), 65_537), [
     ['net/ipv4/ip_unprivileged_port_start', '5'],
     ['net/ipv4/ping_group_range', '0 65536'],

@@ -124,7 +124,7 @@ export interface FailedCycle {
   /**
    * The nodes that the filters rejected. Preemption can only help on nodes with the status `unschedulable`.
    */
-  readonly refusals: readonly RejectedNode[];
+  readonly rejectedNodes: readonly RejectedNode[];
   /** Runs all filters of the cycle, taking nominated pods into account. */
   filter(node: NodeInfo): Status | undefined;
   addPod(added: PodInfo, node: NodeInfo): void;

@@ -9,7 +9,7 @@ export interface Diagnosis {
   /** The total number of nodes in the cluster. */
   readonly nodes: number;
   /** The nodes that a filter plugin rejected. */
-  readonly refusals: readonly RejectedNode[];
+  readonly rejectedNodes: readonly RejectedNode[];
   /** The status of nodes that were excluded from the search. */
   readonly absent: Status | undefined;
   /** Set if preFilter rejected the pod for all nodes. */
@@ -24,8 +24,8 @@ export function fitMessage(diagnosis: Diagnosis): string {
   const countReasons = (status: Status, nodes: number) => {
     for (const reason of status.reasons) nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);
   };
-  for (const [status, nodes] of countStatuses(diagnosis.refusals)) countReasons(status, nodes);
-  const absent = diagnosis.nodes - diagnosis.refusals.length;
+  for (const [status, nodes] of countStatuses(diagnosis.rejectedNodes)) countReasons(status, nodes);
+  const absent = diagnosis.nodes - diagnosis.rejectedNodes.length;
   if (absent > 0 && diagnosis.absent !== undefined) countReasons(diagnosis.absent, absent);
   // Sorts as text, like Kubernetes: `10 x` is before `2 y`.
   const reasons = [...nodeCountByReason].map(([reason, count]) => `${count} ${reason}`).sort();

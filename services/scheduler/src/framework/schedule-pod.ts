@@ -66,7 +66,7 @@ export function feasibleNodesToFind(nodes: number, percentage: number | undefine
 export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const { profile, snapshot } = context;
   if (snapshot.nodes.length === 0) {
-    const diagnosis = { nodes: 0, refusals: [], absent: undefined, preFilterRejection: undefined };
+    const diagnosis = { nodes: 0, rejectedNodes: [], absent: undefined, preFilterRejection: undefined };
     return {
       kind: 'unfit',
       message: 'no nodes available to schedule pods',
@@ -77,7 +77,7 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   }
   const search = new NodeSearch(context, pod);
   const feasible = search.run();
-  const refused = search.refusals;
+  const refused = search.rejectedNodes;
   if (search.broken !== undefined) {
     const { reasons, plugin } = search.broken;
     return { kind: 'error', message: `running "${plugin}" filter plugin: ${reasons.join(', ')}`, plugin };
@@ -118,9 +118,9 @@ function selectBestNode(
 }
 
 function unschedulableDecision(context: CycleContext, search: NodeSearch): Decision {
-  const { absent, preFilterRejection, refusals } = search;
-  const diagnosis = { nodes: context.snapshot.nodes.length, refusals, absent, preFilterRejection };
-  const plugins = new Set([...countStatuses(refusals).keys()].map(({ plugin }) => plugin));
+  const { absent, preFilterRejection, rejectedNodes } = search;
+  const diagnosis = { nodes: context.snapshot.nodes.length, rejectedNodes, absent, preFilterRejection };
+  const plugins = new Set([...countStatuses(rejectedNodes).keys()].map(({ plugin }) => plugin));
   for (const status of [absent, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
   const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.toFailedCycle());
   const message = postFilterResult?.message
@@ -159,7 +159,7 @@ class NodeSearch {
   /** The nodes to which preFilter plugins limit the search. Undefined if there is no restriction. */
   #allowedNodes: ReadonlySet<string> | undefined;
   /** The nodes that a filter rejected. */
-  readonly refusals: RejectedNode[] = [];
+  readonly rejectedNodes: RejectedNode[] = [];
   /** The reason why nodes outside `#allowedNodes` were not checked. */
   absent: Status | undefined;
   /** Set if a preFilter plugin rejected the pod for every node. */
@@ -243,7 +243,7 @@ class NodeSearch {
       else if (status.code === 'error') {
         this.broken = status;
         return [];
-      } else this.refusals.push({ node: node.name, status });
+      } else this.rejectedNodes.push({ node: node.name, status });
     }
     if (only === undefined && nodes.length > 0) start.index = (startIndex + checked) % nodes.length;
     return feasible;
@@ -293,7 +293,7 @@ class NodeSearch {
       pod: this.#pod,
       snapshot: this.#context.snapshot,
       preFilterRejection: this.preFilterRejection,
-      refusals: this.refusals,
+      rejectedNodes: this.rejectedNodes,
       filter: (node) => this.filter(node),
       addPod: (added, node) => this.addPod(added, node),
       removePod: (removed, node) => this.removePod(removed, node),

@@ -22,11 +22,11 @@ export interface RejectedNode {
  * Counts the rejected nodes per status. Consecutive nodes usually share a status, so the map is updated only
  * when the status changes.
  */
-export function countStatuses(refusals: readonly RejectedNode[]): Map<Status, number> {
+export function countStatuses(rejectedNodes: readonly RejectedNode[]): Map<Status, number> {
   const counts = new Map<Status, number>();
   let previousStatus: Status | undefined;
   let count = 0;
-  for (const { status } of refusals) {
+  for (const { status } of rejectedNodes) {
     if (status === previousStatus) {
       count += 1;
       continue;

@@ -73,12 +73,12 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
 }
 
 function ineligibilityReason(
-  { pod, snapshot, refusals }: FailedCycle,
+  { pod, snapshot, rejectedNodes }: FailedCycle,
   { nominations }: Handle,
 ): string | undefined {
   if (pod.pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.';
   const nominated = nominations.nodeOf(pod.key) ?? pod.pod.status?.nominatedNodeName ?? '';
-  if (nominated === '' || isUnresolvableOn(refusals, nominated)) return undefined;
+  if (nominated === '' || isUnresolvableOn(rejectedNodes, nominated)) return undefined;
   const hasTerminatingVictim = snapshot
     .node(nominated)
     ?.pods.some((other) => other.priority < pod.priority && isBeingPreempted(other));
@@ -100,9 +100,9 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
  * Builds the result when preemption helps on no node, which also clears the pod's nomination. Nodes that were
  * not evaluated get the reason `notHelpful`.
  */
-function noCandidateResult({ snapshot }: FailedCycle, refusals: readonly RejectedNode[]): PostFilterResult {
+function noCandidateResult({ snapshot }: FailedCycle, rejectedNodes: readonly RejectedNode[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
-  const text = fitMessage({ nodes, refusals, absent: notHelpful, preFilterRejection: undefined });
+  const text = fitMessage({ nodes, rejectedNodes, absent: notHelpful, preFilterRejection: undefined });
   return { nominatedNode: '', message: `preemption: ${text}` };
 }
 
@@ -114,7 +114,7 @@ function findCandidates(
   const candidates: Candidate[] = [];
   const refusals: RejectedNode[] = [];
   const nodeNames: string[] = [];
-  for (const { node: name, status } of failedCycle.refusals) {
+  for (const { node: name, status } of failedCycle.rejectedNodes) {
     if (status.code === 'unschedulable') nodeNames.push(name);
   }
   if (nodeNames.length === 0) return { candidates, refusals };

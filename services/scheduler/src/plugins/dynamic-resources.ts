@@ -30,7 +30,7 @@ import { failure, type Status, unresolvable } from '../framework/status.js';
 
 const name = 'DynamicResources';
 const claimUnavailable = unresolvable(name, 'resourceclaim not available on the node');
-const refusals = {
+const searchFailures = {
   impossible: unresolvable(name, 'cannot allocate all claims'),
   abandoned: unresolvable(name, 'timed out trying to allocate devices'),
 };
@@ -123,7 +123,7 @@ function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): 
   const choose = (node: Node) => {
     try {
       const choices = new DeviceSearch(requests, poolsOn(node), inUse).run();
-      if (typeof choices === 'string') return refusals[choices];
+      if (typeof choices === 'string') return searchFailures[choices];
       const unreachableClaims = claims.filter((claim) => !canAccess(node, claim));
       for (const claim of unreachableClaims) obstacles.add(claim);
       return unreachableClaims.length > 0 ? claimUnavailable : choices;

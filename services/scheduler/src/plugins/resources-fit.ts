@@ -36,7 +36,7 @@ const statusesMax = 1_000;
  */
 const singleReasonStatuses = new Map<string, Readonly<Record<'final' | 'open', Status>>>();
 
-function refusal(reasons: readonly string[], isUnresolvable: boolean): Status {
+function rejectionStatus(reasons: readonly string[], isUnresolvable: boolean): Status {
   const [only = ''] = reasons;
   if (reasons.length > 1) return cachedStatus(reasons, isUnresolvable);
   let both = singleReasonStatuses.get(only);
@@ -94,7 +94,7 @@ function checkResources(
     const capacity = allocatable.scalars?.get(resource) ?? 0;
     if (amount > capacity - (node.scalars?.get(resource) ?? 0)) addShortage(resource, amount, capacity);
   }
-  return reasons.length === 0 ? undefined : refusal(reasons, isUnresolvable);
+  return reasons.length === 0 ? undefined : rejectionStatus(reasons, isUnresolvable);
 }
 
 /**
@@ -149,9 +149,9 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   };
 }
 
-const tooManyPods = refusal(['Too many pods'], false);
-const tooLittleCpu = refusal(['Insufficient cpu'], false);
-const cpuAboveCapacity = refusal(['Insufficient cpu'], true);
+const tooManyPods = rejectionStatus(['Too many pods'], false);
+const tooLittleCpu = rejectionStatus(['Insufficient cpu'], false);
+const cpuAboveCapacity = rejectionStatus(['Insufficient cpu'], true);
 
 function checkPodCount(node: NodeInfo): Status | undefined {
   return node.podCount + 1 > node.podsMax ? tooManyPods : undefined;

@@ -13,7 +13,7 @@ const statuses = new Map<string, Status>();
  */
 const tainted = unresolvable(name, 'node(s) had untolerated taint(s)');
 
-function refusal({ key, value, effect }: Taint): Status {
+function statusForTaint({ key, value, effect }: Taint): Status {
   const detail = `${key}${value ? `=${value}` : ''}:${effect}`;
   const cached = statuses.get(detail);
   if (cached !== undefined) return cached;
@@ -53,7 +53,7 @@ export function taintToleration(): Plugin {
           filter: ({ hardTaints }) => {
             if (hardTaints === undefined) return undefined;
             const taint = untoleratedTaint(tolerations, hardTaints);
-            return taint === undefined ? undefined : refusal(taint);
+            return taint === undefined ? undefined : statusForTaint(taint);
           },
         },
       };

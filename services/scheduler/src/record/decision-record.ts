@@ -40,12 +40,12 @@ export interface DecisionRecord {
   /** The number of nodes that were evaluated. In large clusters, the scheduler evaluates only a sample. */
   readonly looked: number;
   readonly feasible: number;
-  readonly refused: readonly Refusal[];
+  readonly refused: readonly RejectionGroup[];
   readonly scores: readonly NodeScore[];
 }
 
 /** Nodes that one plugin rejected for the same reasons. */
-export interface Refusal {
+export interface RejectionGroup {
   readonly plugin: string;
   readonly reasons: readonly string[];
   readonly nodes: readonly string[];
@@ -79,11 +79,11 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         message: '',
         looked: decision.feasible.length + decision.refused.length,
         feasible: decision.feasible.length,
-        refused: groupRefusals(decision.refused),
+        refused: groupRejections(decision.refused),
         scores: bestScores(decision.feasible, decision.scored),
       };
     case 'unfit': {
-      const { refusals: nodeRefusals, preFilterRejection } = decision.diagnosis;
+      const { rejectedNodes: nodeRefusals, preFilterRejection } = decision.diagnosis;
       const preFilterRefusals =
         preFilterRejection === undefined ? [] : [{ ...describeStatus(preFilterRejection), nodes: [], more: metadata.nodes }];
       return {
@@ -94,7 +94,7 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         message: decision.message,
         looked: nodeRefusals.length,
         feasible: 0,
-        refused: [...preFilterRefusals, ...groupRefusals(nodeRefusals)],
+        refused: [...preFilterRefusals, ...groupRejections(nodeRefusals)],
         scores: [],
       };
     }
@@ -135,7 +135,7 @@ function describeStatus({ plugin, reasons, detail }: Status): { plugin: string; 
 }
 
 /** Groups the rejected nodes by reason. */
-function groupRefusals(refused: readonly RejectedNode[]): Refusal[] {
+function groupRejections(refused: readonly RejectedNode[]): RejectionGroup[] {
   const limit = refused.length <= nodeNamesMax ? nodeNamesMax : nodeNamesSampleSize;
   const groups = new Map<Status, { nodes: string[]; more: number }>();
   let previousStatus: Status | undefined;

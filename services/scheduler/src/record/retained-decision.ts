@@ -1,5 +1,5 @@
 import type { Journal } from '@kubelab/telemetry';
-import type { DecisionRecord, Refusal } from './decision-record.js';
+import type { DecisionRecord, RejectionGroup } from './decision-record.js';
 
 /**
  * Earlier releases stored the decision that placed a pod in this annotation. The scheduler still reads the
@@ -30,7 +30,7 @@ export function journalDecision(journal: Journal, uid: string, record: DecisionR
   const otherNodeScores = record.scores.filter(({ node }) => node !== record.node);
   const decision: DecisionRecord = {
     ...record,
-    refused: record.refused.slice(0, retainedReasonsMax).map(truncateRefusal),
+    refused: record.refused.slice(0, retainedReasonsMax).map(truncateRejection),
     scores: [...chosenNodeScores, ...otherNodeScores].slice(0, retainedNodesMax),
   };
   defer(journal, { uid, decision });
@@ -41,7 +41,7 @@ function defer(journal: Journal, line: object): void {
   journal.defer('decisions', () => JSON.stringify(line), retainedBytesMax);
 }
 
-function truncateRefusal({ nodes, more, ...rest }: Refusal): Refusal {
+function truncateRejection({ nodes, more, ...rest }: RejectionGroup): RejectionGroup {
   return {
     ...rest,
     nodes: nodes.slice(0, retainedNodesMax),

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
 import { UnsupportedError } from '../system/errors.js';
 import { unescaped } from '../system/escapes.js';
-import { EarlyEnd, type Refusal, type Source } from './source.js';
+import { EarlyEnd, type UnsupportedSyntax, type Source } from './source.js';
 import {
   type Command,
   joinTexts,
@@ -14,12 +14,12 @@ import {
 
 export const endOfWord = /$|[ \t\r\n;&|()]|[<>](?!\()/y;
 
-const wordRefusals: readonly Refusal[] = [
+const unsupportedInWords: readonly UnsupportedSyntax[] = [
   [/>\(/y, 'process substitution with >(...)'],
   [/\\$/y, 'a backslash at the end of a script'],
   [/\$"/y, 'translated strings, $"..."'],
 ];
-const expansionRefusals: readonly Refusal[] = [
+const unsupportedExpansions: readonly UnsupportedSyntax[] = [
   [/\$\[/y, 'arithmetic with $[...]'],
   [/\$\\\n/y, 'a line continuation after $'],
   [/\$\{[#!]?\w+\[/y, 'arrays'],
@@ -86,7 +86,7 @@ export class WordParser {
 
   #unquotedParts(): Part[] {
     const source = this.#source;
-    source.refuse(wordRefusals);
+    source.refuse(unsupportedInWords);
     if (source.accept(/\$'/y)) {
       const text = unescaped(this.#readQuotedText(/(\\.|[^'\\])*'/sy));
       if (text.includes('\0')) throw new UnsupportedError("a null character in $'...'");
@@ -124,7 +124,7 @@ export class WordParser {
   #expansion(isQuoted: boolean): Part | undefined {
     const source = this.#source;
     if (!source.sees(/[`$]/y)) return undefined;
-    source.refuse(expansionRefusals);
+    source.refuse(unsupportedExpansions);
     const opening = source.take(/`|\$(\(\(?|\{|[A-Za-z_]\w*|[\d?#@*$!-])/y);
     switch (opening) {
       case undefined:

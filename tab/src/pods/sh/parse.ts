@@ -1,7 +1,7 @@
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { parseCondition } from './parse-condition.js';
 import { endOfWord, WordParser } from './parse-word.js';
-import { EarlyEnd, type Refusal, Source } from './source.js';
+import { EarlyEnd, type UnsupportedSyntax, Source } from './source.js';
 import {
   type Branch,
   type ChainLink,
@@ -18,16 +18,16 @@ const compoundKeyword = keyword('if|while|until|for|case|\\{|\\[\\[');
 const allArguments: Word = [{ kind: 'variable', name: '@', isQuoted: true, hasBraces: false }];
 const emptyList: Command = { kind: 'list', commands: [] };
 
-const commandRefusals: readonly Refusal[] = [
+const unsupportedCommands: readonly UnsupportedSyntax[] = [
   [keyword('select'), 'select'],
   [keyword('coproc'), 'coproc'],
   [/time +([({]|(if|while|until|for|case) )/y, 'time before a compound command'],
 ];
-const assignmentRefusals: readonly Refusal[] = [
+const unsupportedAssignments: readonly UnsupportedSyntax[] = [
   [/[A-Za-z_]\w*\[/y, 'arrays'],
   [/[A-Za-z_]\w*\+=(?!\()/y, 'appending with +='],
 ];
-const argumentRefusals: readonly Refusal[] = [
+const unsupportedArguments: readonly UnsupportedSyntax[] = [
   [/[A-Za-z_]\w*\+?=\(/y, 'arrays'],
   [/(\d{2,}|[3-9]|\{\w+\})[<>](?!\()|0>|[12]<(?!\()/y, 'file descriptors other than 0, 1 and 2'],
   [/0?<&/y, 'the redirection <&'],
@@ -141,7 +141,7 @@ class Parser {
   #command(): Command {
     const source = this.#source;
     source.skipBlanks();
-    source.refuse(commandRefusals);
+    source.refuse(unsupportedCommands);
     if (source.sees(endOfList) || source.sees(keyword('in|!|\\]\\]'))) throw source.unexpected();
     const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
     if (functionHeader !== undefined) return this.#function(functionHeader.replace(/^function |[ ()]/g, ''));
@@ -161,7 +161,7 @@ class Parser {
     const redirects = this.#redirects();
     let hasName = false;
     while (!source.sees(endOfWord)) {
-      if (!hasName) source.refuse(assignmentRefusals);
+      if (!hasName) source.refuse(unsupportedAssignments);
       const word = this.#wordParser.parseWord();
       hasName ||= !isAssignment(word);
       words.push(word);
@@ -277,7 +277,7 @@ class Parser {
     const redirects: Redirect[] = [];
     for (;;) {
       source.skipBlanks();
-      source.refuse(argumentRefusals);
+      source.refuse(unsupportedArguments);
       const operator = source.take(/0?(<<[-<]?|<(?!\())|[12]?>&|[12&]?>>?(?!\()/y)?.replace('0', '');
       if (operator === undefined) return redirects;
       const redirect = { operator, target: this.#wordParser.parseWord() };

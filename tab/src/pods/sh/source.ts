@@ -7,7 +7,7 @@ const depthMax = 32;
 export class EarlyEnd extends ProgramError {}
 
 /** A pattern, and the name of the unsupported syntax that it matches. */
-export type Refusal = readonly [pattern: RegExp, feature: string];
+export type UnsupportedSyntax = readonly [pattern: RegExp, feature: string];
 
 /** The text of a shell script, with the position and nesting depth of its parser. */
 export class Source extends Scanner {
@@ -50,9 +50,9 @@ export class Source extends Scanner {
     this.position += text.length;
   }
 
-  refuse(refusals: readonly Refusal[]): void {
-    const refusal = refusals.find(([pattern]) => this.sees(pattern));
-    if (refusal !== undefined) throw new UnsupportedError(refusal[1]);
+  refuse(patterns: readonly UnsupportedSyntax[]): void {
+    const match = patterns.find(([pattern]) => this.sees(pattern));
+    if (match !== undefined) throw new UnsupportedError(match[1]);
   }
 
   unexpected(expected?: string): ProgramError {

@@ -95,7 +95,7 @@ class Translator {
       this.#groupCount += 1;
       this.#previous = 'start';
     } else if (operator === ')') {
-      if (this.#openGroups === 0) throw refusal('an unmatched )');
+      if (this.#openGroups === 0) throw unsupportedError('an unmatched )');
       this.#requireAlternative();
       this.#openGroups -= 1;
       this.#previous = 'group';
@@ -109,23 +109,23 @@ class Translator {
   }
 
   #requireAlternative(): void {
-    if (this.#previous === 'start') throw refusal('an empty group or alternative');
+    if (this.#previous === 'start') throw unsupportedError('an empty group or alternative');
   }
 
   #interval(): string {
     const bounds = this.#scanner.take(/(0|[1-9]\d*)(,(0|[1-9]\d*)?)?/y);
     if (bounds === undefined || !this.#scanner.accept(this.#syntax.isExtended ? /\}/y : /\\\}/y)) {
-      throw refusal('a { that does not start {N}, {N,} or {N,M}');
+      throw unsupportedError('a { that does not start {N}, {N,} or {N,M}');
     }
     return `{${bounds}}`;
   }
 
   #repetition(operator: string): string {
     if (this.#previous !== 'character' && this.#previous !== 'group') {
-      throw refusal(`a ${operator} that does not follow a character or a group`);
+      throw unsupportedError(`a ${operator} that does not follow a character or a group`);
     }
     if (this.#previous === 'group') {
-      if (this.#hasAnchorInGroup) throw refusal('repeating a group after an anchor inside a group');
+      if (this.#hasAnchorInGroup) throw unsupportedError('repeating a group after an anchor inside a group');
       this.#hasAmbiguousGroups ||= operator !== '?';
     }
     this.#previous = 'repetition';
@@ -143,7 +143,7 @@ class Translator {
     if (character === '^' || character === '$') {
       const isAtEdge = character === '^' ? isAtStart : scanner.sees(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
       if (isAtEdge) return this.#anchor(character);
-      if (isExtended) throw refusal(`an unescaped ${character} in the middle`);
+      if (isExtended) throw unsupportedError(`an unescaped ${character} in the middle`);
     }
     this.#previous = 'character';
     if (character === '\\') return this.#escape();
@@ -161,8 +161,8 @@ class Translator {
     const { program } = this.#syntax;
     const followsWord = this.#scanner.sees(/(?<=(?<!\\)\w\\)/y);
     const character = this.#scanner.next();
-    if (character === undefined) throw refusal('a trailing backslash');
-    if (/[1-9]/.test(character)) throw refusal(`the back-reference \\${character}`);
+    if (character === undefined) throw unsupportedError('a trailing backslash');
+    if (/[1-9]/.test(character)) throw unsupportedError(`the back-reference \\${character}`);
     if (program !== 'grep' && 'nrt'.includes(character)) return `\\${character}`;
     if (program !== 'awk') {
       const gnuClass = gnuClasses.get(character);
@@ -171,20 +171,20 @@ class Translator {
       const startsWord = character === '<' && this.#scanner.sees(/\w(?![*?{]|\\[?{])/y);
       if (character === 'b' || startsWord || (character === '>' && followsWord)) return this.#anchor('\\b');
     }
-    if (/[\dA-Za-z<>`']/.test(character)) throw refusal(`the escape \\${character}`);
+    if (/[\dA-Za-z<>`']/.test(character)) throw unsupportedError(`the escape \\${character}`);
     return literalPattern(character);
   }
 
   #bracket(): string {
     const { program } = this.#syntax;
-    if (this.#scanner.sees(/\^?:[^\]]*:\]/y)) throw refusal('[:class:] outside of a bracket expression');
+    if (this.#scanner.sees(/\^?:[^\]]*:\]/y)) throw unsupportedError('[:class:] outside of a bracket expression');
     const takeEscape = (scanner: Scanner) => {
       if (program === 'grep') return undefined;
       // In sed, a backslash before punctuation is a member of the set.
       const character = scanner.take(program === 'sed' ? /\\[\\acdfnortvx]/y : /\\./sy)?.slice(1);
       if (character === undefined || !/\w/.test(character)) return character;
       if ('nrt'.includes(character)) return controlCharacters.get(character);
-      throw refusal(`the escape \\${character}`);
+      throw unsupportedError(`the escape \\${character}`);
     };
     const source = translateBracket(this.#scanner, { negation: /\^/y, takeEscape });
     if (source === undefined) throw new ProgramError('unmatched [ in a regular expression', 2);
@@ -192,4 +192,4 @@ class Translator {
   }
 }
 
-const refusal = (feature: string) => new UnsupportedError(`${feature} in a regular expression`);
+const unsupportedError = (feature: string) => new UnsupportedError(`${feature} in a regular expression`);

@@ -77,18 +77,18 @@ export function clientPod(
  */
 export async function createClientPod(session: Session, pod: Pod): Promise<void> {
   const tryCreate = async (): Promise<string | undefined> => {
-    let refusal = '';
+    let rejection = '';
     for (const variant of session.test.client?.probe ? await probeVariants(session, pod) : [pod]) {
       try {
         await session.api.for<Pod>(podKind).create(variant);
         return undefined;
       } catch (error) {
         if (!(error instanceof ApiError && [400, 403, 422].includes(error.code))) throw error;
-        refusal = `the client did not start: ${error.message}`;
+        rejection = `the client did not start: ${error.message}`;
       }
     }
-    if (/(exceeded|unknown for) quota/.test(refusal)) return refusal;
-    throw new UsageError(`${refusal}; with client.job, you can specify the whole pod`);
+    if (/(exceeded|unknown for) quota/.test(rejection)) return rejection;
+    throw new UsageError(`${rejection}; with client.job, you can specify the whole pod`);
   };
   const refusal = await pollUntilClear(session, tryCreate, quotaWaitMs);
   if (refusal !== undefined) throw new UsageError(refusal);

@@ -89,9 +89,9 @@ async function workloadObstacle(session: Session, name: ObjectName): Promise<str
   if (name.kind.kind === 'Job') return jobObstacle(workload);
   const pods = await podsOf(session, workload);
   const pod = pods.find((item) => !isReady(item) || item.metadata.deletionTimestamp !== undefined);
-  const refusal = workload.status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
+  const replicaFailure = workload.status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
   return pod === undefined
-    ? (refusal ?? rolloutObstacle(workload))
+    ? (replicaFailure ?? rolloutObstacle(workload))
     : `pod ${pod.metadata.name}: ${podState(pod)}`;
 }
 

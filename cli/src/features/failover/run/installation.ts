@@ -203,7 +203,7 @@ export class Installation {
       );
       if (obstacle !== undefined) throw new UsageError(`timed out waiting ${obstacle}`);
     };
-    const refusal = await pollUntilClear(this.#session, async () => {
+    const applyError = await pollUntilClear(this.#session, async () => {
       try {
         await applyAll({ client: api, until, makesServiceAccounts: true }, [{ object, file: undefined }]);
         return undefined;
@@ -215,7 +215,7 @@ export class Installation {
         throw new UsageError(error.message);
       }
     });
-    if (refusal !== undefined) throw new UsageError(refusal);
+    if (applyError !== undefined) throw new UsageError(applyError);
   }
 
   #read({ kind, namespace, name }: Target): Promise<KubeObject | undefined> {

@@ -75,7 +75,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
         if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
           snapshots.set(invocation.key, jsonText(object));
       }
-      if (failures.length > 0) throw refusal(kind, object, failures);
+      if (failures.length > 0) throw denialError(kind, object, failures);
       return again !== true && jsonText(object) !== originalJson ? 'again' : undefined;
     },
   };
@@ -163,7 +163,7 @@ async function invoke(
 }
 
 /** As in Kubernetes, the HTTP status is 403, whatever the reason. */
-function refusal(kind: KindInfo, { metadata }: KubeObject, failures: readonly Failure[]): Error {
+function denialError(kind: KindInfo, { metadata }: KubeObject, failures: readonly Failure[]): Error {
   const [firstFailure] = failures;
   const causes = failures.map(({ message }) => ({ message }));
   const { details } = statusErrors.forbidden(kind, nameForError(metadata), '', causes).status;

@@ -90,7 +90,7 @@ class Policies {
       const configurationError = this.#bound.configurationError(policy);
       if (configurationError !== undefined) {
         const text = `ValidatingAdmissionPolicy '${policy.metadata.name}' denied request: failed to configure policy: ${configurationError}`;
-        if (policy.spec?.failurePolicy !== 'Ignore') denied ??= refusal(attributes, 'Invalid', text);
+        if (policy.spec?.failurePolicy !== 'Ignore') denied ??= denialError(attributes, 'Invalid', text);
         continue;
       }
       const description = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
@@ -117,7 +117,7 @@ class Policies {
           attributes.scope.warn(`Validation failed for ${description}: ${message}`);
         // Only the first denial is reported, like in Kubernetes.
         if (validationActions.includes('Deny'))
-          denied ??= refusal(attributes, reason, `${description} denied request: ${message}`);
+          denied ??= denialError(attributes, reason, `${description} denied request: ${message}`);
       }
     }
     const { annotate } = attributes.scope;
@@ -225,7 +225,7 @@ function evaluateMessage(
 }
 
 /** Like in Kubernetes, this is a Forbidden error with another reason and code. */
-function refusal({ scope, kind, object }: ReviewedAttributes, reason: Reason, message: string): ApiError {
+function denialError({ scope, kind, object }: ReviewedAttributes, reason: Reason, message: string): ApiError {
   const name = scope.request?.verb === 'deletecollection' ? 'Unknown' : object.metadata.name;
   const { status } = statusErrors.forbidden(kind, name, message, [{ message }]);
   return apiError(reason, status.message ?? message, {

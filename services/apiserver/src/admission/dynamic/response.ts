@@ -70,7 +70,7 @@ function decodePatch(text: string): unknown[] | undefined {
  * Turns a webhook's denial into the error for the client. Status codes below 400 become 400, because they
  * would not indicate an error.
  */
-export function refusal(
+export function webhookDenial(
   webhookName: string,
   { status, code = 0, message, reason, details }: Partial<Status> = {},
 ): ApiError {

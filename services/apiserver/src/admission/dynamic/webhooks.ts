@@ -32,7 +32,7 @@ import { authorizerValues, ExpressionError, Expressions } from './expressions.js
 import { selectedKind } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
-import { type ReviewResponse, refusal, verifyResponse } from './response.js';
+import { type ReviewResponse, webhookDenial, verifyResponse } from './response.js';
 import { convertRequestObjects, requestOf, reviewGroup, reviewOf } from './review.js';
 
 type Webhook = ValidatingWebhook | MutatingWebhook;
@@ -137,7 +137,7 @@ class Webhooks {
     for (const [key, value] of Object.entries(response.auditAnnotations ?? {}))
       if (typeof value === 'string') scope.annotate?.(`${hook.name}/${key}`, value);
     for (const text of response.warnings ?? []) scope.warn(text);
-    if (!response.allowed) throw refusal(hook.name, response.status);
+    if (!response.allowed) throw webhookDenial(hook.name, response.status);
     return response;
   }
 

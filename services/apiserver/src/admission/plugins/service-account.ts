@@ -43,7 +43,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
     const faults = nameDetails('path', name).join(' ');
     const cause =
       faults === '' ? `serviceaccount "${name}" not found` : `invalid resource name "${name}": [${faults}]`;
-    throw refusal(pod, `error looking up service account ${namespace}/${name}: ${cause}`);
+    throw forbiddenError(pod, `error looking up service account ${namespace}/${name}: ${cause}`);
   };
   const checkEphemeral = async (timers: Timers, pod: Pod) => {
     if (!pod.spec?.serviceAccountName) return;
@@ -66,7 +66,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       spec.serviceAccount = spec.serviceAccountName;
       const account = await accountOf(scope.world.timers, object);
       const [why] = limitsSecrets(account) ? unlistedSecrets(spec, account) : [];
-      if (why !== undefined) throw refusal(object, why);
+      if (why !== undefined) throw forbiddenError(object, why);
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
         spec.imagePullSecrets = account.imagePullSecrets?.map((secret) => ({ ...secret }));
       mountToken(spec, account, scope.world.random);
@@ -76,14 +76,14 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
   };
 }
 
-const refusal = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKind, nameForError(metadata), why);
+const forbiddenError = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKind, nameForError(metadata), why);
 
 function checkMirror(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec): void {
-  if (serviceAccountName) throw refusal(pod, 'a mirror pod may not reference service accounts');
+  if (serviceAccountName) throw forbiddenError(pod, 'a mirror pod may not reference service accounts');
   if (referencedObjects(pod).some((reference) => reference.startsWith('secrets/')))
-    throw refusal(pod, 'a mirror pod may not reference secrets');
+    throw forbiddenError(pod, 'a mirror pod may not reference secrets');
   if (volumes.some(({ projected }) => projected?.sources?.some((source) => source.serviceAccountToken)))
-    throw refusal(pod, 'a mirror pod may not use ServiceAccountToken volume projections');
+    throw forbiddenError(pod, 'a mirror pod may not use ServiceAccountToken volume projections');
 }
 
 function limitsSecrets({ metadata }: ServiceAccount): boolean {

@@ -39,8 +39,8 @@ export function diskController(disks: DiskStore, hasNode: (name: string) => bool
       await requireDisk(disks, volumeId);
       if (!isDiskName(nodeId) || !hasNode(nodeId))
         throw new GrpcError(notFound, `there is no node ${nodeId}`);
-      const refusal = unsupportedReason(volumeCapability === undefined ? [] : [volumeCapability]);
-      if (refusal !== undefined) throw new GrpcError(invalidArgument, refusal);
+      const rejectionReason = unsupportedReason(volumeCapability === undefined ? [] : [volumeCapability]);
+      if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
       if (await disks.attach(volumeId, nodeId)) return {};
       throw new GrpcError(
         failedPrecondition,
@@ -78,11 +78,11 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   const { name, volumeCapabilities, capacityRange, volumeContentSource: contentSource } = request;
   required({ name, volumeCapabilities });
   const [parameter] = Object.keys({ ...request.parameters, ...request.mutableParameters });
-  const refusal =
+  const rejectionReason =
     parameter === undefined
       ? unsupportedReason(volumeCapabilities)
       : `parameter "${parameter}" is not supported`;
-  if (refusal !== undefined) throw new GrpcError(invalidArgument, refusal);
+  if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
   if (contentSource?.snapshot !== undefined)
     throw new GrpcError(invalidArgument, 'snapshots are not supported');
   const volumeId = isDiskName(name) ? name : createHash('sha256').update(name).digest('hex');

@@ -245,7 +245,7 @@ async function reconcileEndpoints(
       ? ['FailedToUpdateEndpoint', 'update endpoint']
       : ['FailedToCreateEndpoint', 'create endpoint for service'];
     const subject = existingEndpoints ?? { apiVersion: 'v1', kind: 'Endpoints', metadata: { name } };
-    if (isRefusal(error))
+    if (needsUserAction(error))
       context.events.record(subject, {
         type: 'Warning',
         reason,
@@ -257,7 +257,7 @@ async function reconcileEndpoints(
 }
 
 /** Whether a user has to act on a failed write, as with a quota or a policy. */
-export function isRefusal(error: unknown): error is ApiError {
+export function needsUserAction(error: unknown): error is ApiError {
   return error instanceof ApiError && [400, 403, 422].includes(error.code) && !isNamespaceTerminating(error);
 }
 

@@ -16,7 +16,7 @@ import {
   groupByPorts,
   hostnameIn,
   isBackend,
-  isRefusal,
+  needsUserAction,
   selectedPods,
   serviceFamilies,
   targetRef,
@@ -76,7 +76,7 @@ export const endpointSliceController: Controller = {
       } catch (error) {
         const [slice] = writer.slicesOf(key);
         const action = slice === undefined ? 'create' : `update ${slice.metadata.name}`;
-        if (isRefusal(error))
+        if (needsUserAction(error))
           warn(context, service, [`failed to ${action} EndpointSlice for Service ${key}: ${error.message}`]);
         throw error;
       }

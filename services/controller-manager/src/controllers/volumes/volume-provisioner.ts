@@ -61,9 +61,9 @@ export async function provision(
     context.events.record(claim, { type, reason, message, trace: callContext.trace });
   const node = nodeFor(context, selected);
   const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
-  const refusal = unsupportedReason(claim);
-  if (node === undefined || refusal !== undefined) {
-    const why = refusal ?? 'no node is ready to hold it';
+  const rejectionReason = unsupportedReason(claim);
+  if (node === undefined || rejectionReason !== undefined) {
+    const why = rejectionReason ?? 'no node is ready to hold it';
     recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${why}`);
     return;
   }

@@ -41,7 +41,7 @@ export class PendingTransfer {
     this.#take()?.reject(reason);
   }
 
-  refusal(to: MemberId): RaftUnavailableError {
+  badTransfereeError(to: MemberId): RaftUnavailableError {
     return new RaftUnavailableError('badTransferee', `${to} is no voting member`, {
       leader: this.#raft.leader,
     });

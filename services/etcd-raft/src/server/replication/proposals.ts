@@ -41,7 +41,7 @@ export class Proposals {
   }
 
   /** The reason why this member cannot propose; undefined if it can. */
-  refusal(): RaftUnavailableError | undefined {
+  checkCanPropose(): RaftUnavailableError | undefined {
     const { role, leader, transferee } = this.#raft;
     if (role === 'leader' && transferee !== undefined)
       return new RaftUnavailableError('transferring', `leadership is moving to ${transferee}`, {
@@ -55,8 +55,8 @@ export class Proposals {
 
   /** Queues a proposal. All proposals of one turn of the event loop are appended together. */
   add(data: Uint8Array): Promise<unknown> {
-    const refusal = this.refusal();
-    if (refusal !== undefined) return Promise.reject(refusal);
+    const error = this.checkCanPropose();
+    if (error !== undefined) return Promise.reject(error);
     if (this.#queued.length + this.#appended.size >= proposalsMax)
       return Promise.reject(
         new RaftUnavailableError('tooManyProposals', `more than ${proposalsMax} proposals wait`),
@@ -75,7 +75,7 @@ export class Proposals {
     switch (outcome) {
       case 'notLeader':
       case 'transferring':
-        return Promise.reject(this.refusal() ?? backlogFullError());
+        return Promise.reject(this.checkCanPropose() ?? backlogFullError());
       case 'tooMuch':
         return Promise.reject(backlogFullError());
       case 'changing':
@@ -104,7 +104,7 @@ export class Proposals {
     this.#queuedBytes = 0;
     const outcome = this.#raft.append(proposals.map((proposal) => proposal.data));
     if (typeof outcome === 'string') {
-      const error = outcome === 'tooMuch' ? backlogFullError() : (this.refusal() ?? backlogFullError());
+      const error = outcome === 'tooMuch' ? backlogFullError() : (this.checkCanPropose() ?? backlogFullError());
       for (const proposal of proposals) proposal.reject(error);
       return;
     }

@@ -234,8 +234,8 @@ class RaftLoop implements RaftNode, RaftReceiver {
     if (this.#stopReason !== undefined) return Promise.reject(this.#stopReason);
     const outcome = this.#raft.transferLeadership(to);
     if (outcome === 'notLeader')
-      return Promise.reject(this.#proposals.refusal() ?? this.#transfer.refusal(to));
-    if (outcome === 'badTransferee') return Promise.reject(this.#transfer.refusal(to));
+      return Promise.reject(this.#proposals.checkCanPropose() ?? this.#transfer.badTransfereeError(to));
+    if (outcome === 'badTransferee') return Promise.reject(this.#transfer.badTransfereeError(to));
     if (to === this.#raft.id) return Promise.resolve();
     this.#schedule();
     return this.#transfer.wait(to, this.#timeouts.electionTimeoutMs);

@@ -5,7 +5,7 @@ import type { ContainerConfig } from '../cri.js';
  * Returns why the namespace runtime cannot run a container, or undefined if it can. Unsupported features are
  * rejected instead of being silently ignored (docs/reference/runtime-behaviour.md). Pure.
  */
-export function refusalOfContainer({ linux, mounts }: ContainerConfig): string | undefined {
+export function findContainerProblem({ linux, mounts }: ContainerConfig): string | undefined {
   const [unsupported] = linux?.securityContext.unsupported ?? [];
   if (unsupported !== undefined) return `this runtime does not support ${unsupported}`;
   if (mounts.some(({ containerPath }) => posix.resolve('/', containerPath) === '/'))

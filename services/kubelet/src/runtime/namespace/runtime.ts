@@ -53,13 +53,13 @@ import { type PodNetwork, setUpPodNetwork } from './network/pod-network.js';
 import { forwardTo } from './network/port-forward.js';
 import { Notices } from './notices.js';
 import { nodeFileName, nodeNames, type SandboxFile } from './records.js';
-import { refusalOfContainer } from './refusals.js';
+import { findContainerProblem } from './refusals.js';
 import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { missingCapabilities } from './spec.js';
 import { killRecordedProcesses, waitUntilStarted } from './started.js';
-import { refusalOfSysctls } from './sysctls.js';
-import { refusalOfUserNamespace } from './user-namespace.js';
+import { findSysctlProblem } from './sysctls.js';
+import { findUserNamespaceProblem } from './user-namespace.js';
 
 export interface NamespaceRuntimeOptions {
   readonly world: World;
@@ -203,8 +203,8 @@ export class NamespaceRuntime implements ContainerRuntime {
     const { world, nodeIp, log } = this.#options;
     const existingSandbox = this.#inventory.findSandbox(config.uid);
     if (existingSandbox?.pause !== undefined && (await world.processes.isAlive(existingSandbox.pause))) return existingSandbox;
-    const refusal = refusalOfSysctls(config, world) ?? refusalOfUserNamespace(config, userIdCount());
-    if (refusal !== undefined) throw new RuntimeError(refusal);
+    const rejectionReason = findSysctlProblem(config, world) ?? findUserNamespaceProblem(config, userIdCount());
+    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
     const directory = `${this.#inventory.podsDirectory}/${config.uid}`;
     const record = existingSandbox ?? {
       ...config,
@@ -261,8 +261,8 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
-    const refusal = refusalOfContainer(config);
-    if (refusal !== undefined) throw new RuntimeError(refusal, { reason: 'CreateContainerError' });
+    const rejectionReason = findContainerProblem(config);
+    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
     return this.#inventory.createContainer(podSandboxId, config);
   }
 

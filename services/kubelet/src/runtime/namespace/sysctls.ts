@@ -15,7 +15,7 @@ const safeForTuning = ['net/ipv4/tcp_slow_start_after_idle', 'net/ipv4/tcp_notse
 const pathOf = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
 
 /** Returns an error message if the pod sets a forbidden sysctl, and undefined otherwise. Pure. */
-export function refusalOfSysctls(
+export function findSysctlProblem(
   { linux, hostNetwork }: PodSandboxConfig,
   cluster: Versioned = {},
 ): string | undefined {

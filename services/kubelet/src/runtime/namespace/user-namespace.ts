@@ -15,7 +15,7 @@ export const hasIdsForPods = (idCount: number): boolean => idCount >= 2 ** 32 - 
  * Returns why a pod cannot have a user namespace. Returns undefined if there is no problem or the pod does
  * not request a user namespace. Pure.
  */
-export function refusalOfUserNamespace(
+export function findUserNamespaceProblem(
   { linux, hostNetwork }: PodSandboxConfig,
   idCount: number,
 ): string | undefined {

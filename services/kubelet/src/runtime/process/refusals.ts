@@ -5,7 +5,7 @@ import type { ContainerConfig, PodSandboxConfig } from '../cri.js';
  * make the pod fail in confusing ways. docs/reference/runtime-behaviour.md lists the settings that are
  * ignored instead, such as limits. Pure.
  */
-export function refusalOfSandbox({ linux }: PodSandboxConfig): string | undefined {
+export function findSandboxProblem({ linux }: PodSandboxConfig): string | undefined {
   const { pid, userns } = linux?.namespaceOptions ?? {};
   if (userns === 'POD')
     return 'hostUsers: false requires a user namespace, which the process runtime does not create';
@@ -17,7 +17,7 @@ export function refusalOfSandbox({ linux }: PodSandboxConfig): string | undefine
     : `sysctl "${sysctl}" requires a network namespace, which the process runtime does not create`;
 }
 
-export function refusalOfContainer({ linux, mounts }: ContainerConfig): string | undefined {
+export function findContainerProblem({ linux, mounts }: ContainerConfig): string | undefined {
   const {
     unsupported: [unsupported] = [],
     seccompLocalhost,

@@ -35,7 +35,7 @@ import { commandOf, type Image, ImageCatalogue } from './images.js';
 import { type DnsServers, PodDnsSetup } from './names.js';
 import { addPodAddress, deviceOf, type NetworkMode, removePodAddress } from './network.js';
 import { hostPathOf, replaceTerminationLogPath } from './paths.js';
-import { refusalOfContainer, refusalOfSandbox } from './refusals.js';
+import { findContainerProblem, findSandboxProblem } from './refusals.js';
 import { processStats, sharedNetworkPods } from './stats.js';
 import { connectTcp } from './tcp.adapter.js';
 
@@ -125,8 +125,8 @@ export class ProcessRuntime implements ContainerRuntime {
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const existingSandbox = this.#inventory.findSandbox(config.uid);
     if (existingSandbox !== undefined) return existingSandbox;
-    const refusal = refusalOfSandbox(config);
-    if (refusal !== undefined) throw new RuntimeError(refusal);
+    const rejectionReason = findSandboxProblem(config);
+    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
     const { world, nodeIp } = this.#options;
     const sandbox: PodSandbox = {
       ...config,
@@ -167,8 +167,8 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async CreateContainer(podSandboxId: string, config: ContainerConfig): Promise<string> {
-    const refusal = refusalOfContainer(config);
-    if (refusal !== undefined) throw new RuntimeError(refusal, { reason: 'CreateContainerError' });
+    const rejectionReason = findContainerProblem(config);
+    if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason, { reason: 'CreateContainerError' });
     const directory = this.#inventory.directory(`${podSandboxId}_${config.name}_${config.attempt}`);
     const mounts = await copyImageVolumes(config.mounts, this.#images, directory);
     return this.#inventory.createContainer(podSandboxId, { ...config, mounts });

@@ -11,7 +11,7 @@ interface RuntimeFeatures {
  * ignores newer CRI fields, so the runtime's features or version are checked if the container needs such a
  * field.
  */
-export async function refusalOf(
+export async function findContainerProblem(
   { runtimeHandler = '' }: PodSandboxConfig,
   { linux, mounts }: ContainerConfig,
   status: () => Promise<RuntimeFeatures>,
@@ -19,7 +19,7 @@ export async function refusalOf(
 ): Promise<string | undefined> {
   const { unsupported = [], strictGroups = false } = linux?.securityContext ?? {};
   if (unsupported.length > 0) return `not supported: ${unsupported.join(', ')}`;
-  const tooOld = mounts.some(({ image }) => image) ? imageVolumeRefusal(mounts, await version()) : undefined;
+  const tooOld = mounts.some(({ image }) => image) ? findImageVolumeProblem(mounts, await version()) : undefined;
   if (tooOld !== undefined) return tooOld;
   const isRecursive = mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true);
   if (!strictGroups && !isRecursive) return undefined;
@@ -42,7 +42,7 @@ const imageVolumesSince = new Map([
 ]);
 
 /** `runtime` has the form `containerd://v2.1.4`. */
-function imageVolumeRefusal(mounts: ContainerConfig['mounts'], runtime: string): string | undefined {
+function findImageVolumeProblem(mounts: ContainerConfig['mounts'], runtime: string): string | undefined {
   const [name = '', version = ''] = runtime.split(/:\/\/v?/);
   const hasSubPath = mounts.some(({ image }) => image?.subPath);
   const needed = imageVolumesSince.get(name)?.[hasSubPath ? 'subPath' : 'whole'];

@@ -45,7 +45,7 @@ import {
 } from './messages.js';
 import { containerMounts } from './mounts.js';
 import { networkNamespaceOf } from './network-namespace.js';
-import { refusalOf } from './refusals.js';
+import { findContainerProblem } from './refusals.js';
 import { listPodStats, toSandboxStats, toStats } from './stats.js';
 import { openCommand, openPort } from './streams.adapter.js';
 import { subPathsFolder } from './sub-path.adapter.js';
@@ -223,7 +223,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const { world, dataDirectory: node } = this.#options;
     const { sandbox, remoteId } = this.#requirePod(podSandboxId);
     const status = () => this.#call(criMethods.status, {});
-    const rejection = await refusalOf(sandbox, config, status, () => this.version());
+    const rejection = await findContainerProblem(sandbox, config, status, () => this.version());
     if (rejection !== undefined) throw new RuntimeError(rejection, createErrorOptions);
     const image = async (name: string) =>
       (await this.#call(criMethods.imageStatus, { image: { image: name } })).image;

@@ -160,9 +160,9 @@ export const processes: readonly Behaviour[] = [
       const slashes = withSysctl('sysctl-slash', { name: 'kernel/shm_rmid_forced', value: '1' });
       const wrong = withSysctl('sysctl-wrong', { name: 'net.ipv4.tcp_syncookies', value: 'on' });
       assert.equal(await slashes.output(), '1\n');
-      const isRefusal = (event: string) =>
+      const isSandboxFailure = (event: string) =>
         /^FailedCreatePodSandBox .*tcp_syncookies: invalid argument/.test(event);
-      await wrong.until('refused', () => wrong.events().some(isRefusal));
+      await wrong.until('refused', () => wrong.events().some(isSandboxFailure));
     },
   },
   {

@@ -13,8 +13,8 @@ const unsupportedNames: readonly (readonly [names: RegExp, kind: string])[] = [
 
 /** Throws UnsupportedError if the name is an awk built-in that this interpreter lacks. */
 export function checkName(name: string): void {
-  const refusal = unsupportedNames.find(([names]) => names.test(name));
-  if (refusal !== undefined) throw new UnsupportedError(`the ${refusal[1]} ${name}`);
+  const unsupportedEntry = unsupportedNames.find(([names]) => names.test(name));
+  if (unsupportedEntry !== undefined) throw new UnsupportedError(`the ${unsupportedEntry[1]} ${name}`);
 }
 
 /** The text of an awk program, with the position and nesting depth of its parser. */

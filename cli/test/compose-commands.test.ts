@@ -121,13 +121,13 @@ t.test('env prints values for the machine, also in a container', async (t) => {
 t.test('`kubelab env prometheus` prints host ports and paths, even in a container', async (t) => {
   const scrapeConfigOf = async (dataDirectory: string) =>
     parse(await kubelab(dataDirectory, 'env', 'prometheus')).scrape_configs[0];
-  const [onMachine, inContainer] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(containerDirectory)];
+  const [onMachine, containerConfig] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(containerDirectory)];
   t.strictSame(
     onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets,
     ['127.0.0.1:27000'],
   );
-  t.strictSame(inContainer.static_configs, onMachine.static_configs);
-  t.equal(inContainer.tls_config.key_file, '.kubelab/compose/pki/prometheus.key');
+  t.strictSame(containerConfig.static_configs, onMachine.static_configs);
+  t.equal(containerConfig.tls_config.key_file, '.kubelab/compose/pki/prometheus.key');
   t.equal(onMachine.tls_config.key_file, `${out}/compose/pki/prometheus.key`);
   t.match(readFileSync(onMachine.tls_config.key_file, 'utf8'), 'PRIVATE KEY');
 });

@@ -68,13 +68,13 @@ t.test('a new node gets routes to the pods of all other nodes', async (t) => {
     '10.64.0.0/16 via 192.0.2.7',
     '10.64.128.0/24 via 192.0.2.8',
   ]);
-  const containers = [
+  const composeNodes = [
     makeNode('10.244.1.0/24', '172.30.64.101', 'v1.33.0+kubelab'),
     makeNode('10.244.128.0/24', 'not an address', 'v1.34.3'),
     makeNode('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
     makeNode('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
   ];
-  t.strictSame(routes(networkCommands(containerJoinNetwork('172.30.64.10:6443'), containers)), [
+  t.strictSame(routes(networkCommands(containerJoinNetwork('172.30.64.10:6443'), composeNodes)), [
     'unreachable 10.244.0.0/16',
     '10.244.1.0/24 via 172.30.64.101',
   ]);

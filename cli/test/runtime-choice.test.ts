@@ -45,7 +45,7 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
       requested,
       { previousOptions: undefined, nodes: 2, ...cluster },
       {
-        containers: async () => (missing.length === 0 ? containerSupport : { missing }),
+        checkContainers: async () => (missing.length === 0 ? containerSupport : { missing }),
         onUnavailable: (feature) => unavailable.push(feature),
       },
     );

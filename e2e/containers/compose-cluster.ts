@@ -48,7 +48,7 @@ export interface ComposeCluster {
   /** Returns standard output, and rejects if Compose fails. */
   compose(command: string, ...args: readonly string[]): Promise<string>;
   /** Returns the id of a service's container. */
-  container(service: string): Promise<string>;
+  containerIdOf(service: string): Promise<string>;
   /** Runs the kubelab CLI directly on the host, which is faster than `./kubelab`. Rejects if it fails. */
   kubelab(...args: readonly string[]): Promise<string>;
   /** Runs `./kubelab`, the script that starts the CLI in a container. */
@@ -105,7 +105,7 @@ export async function composeCluster(options: ComposeOptions): Promise<ComposeCl
     env,
     port: (defaultPort) => (prefix === '' ? defaultPort : Number(prefix) * 10_000 + (defaultPort % 10_000)),
     compose,
-    container: async (service) => (await docker('ps', '--all', '--quiet', ...labels(service))).trim(),
+    containerIdOf: async (service) => (await docker('ps', '--all', '--quiet', ...labels(service))).trim(),
     kubelab,
     wrapper: (args, input) =>
       retryOnTimeout(args, () =>

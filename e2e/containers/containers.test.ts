@@ -144,7 +144,7 @@ t.test('starting one container leaves the other killed containers down', async (
 });
 
 t.test('`kubelab status` suggests a fix for a node that was reconnected without its address', async (t) => {
-  const machine = await cluster.container('machine-2');
+  const machine = await cluster.containerIdOf('machine-2');
   await docker('network', 'disconnect', cluster.network, machine);
   await docker('network', 'connect', cluster.network, machine);
   const advice = async () =>

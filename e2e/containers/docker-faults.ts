@@ -40,7 +40,7 @@ async function dockerFaultsFor(
   const services = victims.map(({ service }) => service);
   const compose = (command: string) => () => cluster.compose(command, ...services);
   const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
-  const ids = await Promise.all(services.map(cluster.container));
+  const ids = await Promise.all(services.map(cluster.containerIdOf));
   // Use `docker start`, because `docker compose start` would first rerun the set-up container.
   const start = () => docker('start', ...ids);
   const faults: DockerFault[] = [
@@ -72,7 +72,7 @@ export async function addressOf(
   cluster: ComposeCluster,
   service: string,
 ): Promise<{ id: string; ip: string }> {
-  const id = await cluster.container(service);
+  const id = await cluster.containerIdOf(service);
   const ip = await docker('inspect', '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', id);
   return { id, ip: ip.trim() };
 }
@@ -93,7 +93,7 @@ export async function untilPausable(id: string): Promise<void> {
 }
 
 export async function pause(cluster: ComposeCluster, service: string): Promise<void> {
-  await untilPausable(await cluster.container(service));
+  await untilPausable(await cluster.containerIdOf(service));
   await cluster.compose('pause', service);
 }
 
@@ -208,7 +208,7 @@ const longPartition: ClusterTest = {
   title: 'a node that stays disconnected becomes NotReady, its pods move, and it comes back',
   run: async (t, cluster) => {
     const { kubectl, network, net } = cluster;
-    const machine = await cluster.container('machine-2');
+    const machine = await cluster.containerIdOf('machine-2');
     await kubectl('rollout', 'restart', 'deployment/echo');
     await kubectl('rollout', 'status', 'deployment/echo');
     // Old pods that are still terminating would be counted below.

@@ -74,7 +74,7 @@ const killedMachines: ClusterTest = {
     };
     for (let kill = 1; kill <= kills; kill += 1) {
       const node = String((await until('one pod runs', onlyPod, waitOptions)).at('spec.nodeName'));
-      const machine = await cluster.container(node.replace('node', 'machine'));
+      const machine = await cluster.containerIdOf(node.replace('node', 'machine'));
       await docker('kill', machine);
       const killedMs = performance.now();
       await sleep(9_000);

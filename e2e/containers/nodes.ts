@@ -92,7 +92,7 @@ const network: ClusterTest = {
     const isLogged = async () => (await cluster.kubectl('logs', 'server')).includes(`${source} - `);
     await until("nginx logs the client's own address", isLogged, waitOptions);
 
-    const machine = await cluster.container('machine-1');
+    const machine = await cluster.containerIdOf('machine-1');
     await docker('network', 'disconnect', cluster.network, machine);
     await docker('network', 'connect', '--ip', `${cluster.net}.101`, cluster.network, machine);
     await t.resolves(until('the routes are back', () => fetchIn(cluster, 'client', url), waitOptions));
@@ -167,7 +167,7 @@ const registryConfig: ClusterTest = {
     await t.rejects(pull(), { message: `${shownPath}: server = "http://host.docker.internal:1"` });
     writeFileSync(join(folder, 'localhost_1_/hosts.toml'), 'server =', { mode: 0o600 });
     await t.rejects(pull(), { message: ` ${shownPath}, line 1` });
-    const lookUp = ['exec', await cluster.container('node-1'), 'getent', 'hosts', 'host.docker.internal'];
+    const lookUp = ['exec', await cluster.containerIdOf('node-1'), 'getent', 'hosts', 'host.docker.internal'];
     t.match(await run('docker', lookUp), { code: 0 });
   },
 };
@@ -188,7 +188,7 @@ const faults: ClusterTest = {
       await cluster.untilReady();
     };
     const processesOf = async (service: string) =>
-      docker('top', await cluster.container(service), '-eo', 'pid,args');
+      docker('top', await cluster.containerIdOf(service), '-eo', 'pid,args');
     const pidsOfPods = async () => (await processesOf('node-2')).match(/^\d+(?=.*server\.mjs)/gm);
     const pidsBefore = await pidsOfPods();
     t.ok(pidsBefore);

@@ -114,7 +114,7 @@ export const serviceRows: readonly ClusterTest[] = [
     (service): ClusterTest => ({
       title: `Services answer while ${service} is paused`,
       run: async (t, cluster) => {
-        const container = await cluster.container(service);
+        const container = await cluster.containerIdOf(service);
         await docker('pause', container);
         try {
           t.pass(`after ${await untilServed(cluster, `without ${service}`, recoveryMs)} ms`);
@@ -128,7 +128,7 @@ export const serviceRows: readonly ClusterTest[] = [
     title: 'Services answer while the machine of the Ingress is disconnected',
     run: async (t, cluster) => {
       const nodeNumber = await ingressMachine(cluster);
-      const container = await cluster.container(`machine-${nodeNumber}`);
+      const container = await cluster.containerIdOf(`machine-${nodeNumber}`);
       await docker('network', 'disconnect', cluster.network, container);
       try {
         t.pass(`after ${await untilServed(cluster, `without machine-${nodeNumber}`, recoveryMs)} ms`);

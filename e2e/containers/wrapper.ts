@@ -11,7 +11,7 @@ const watch = 'kubectl get leases --all-namespaces --watch';
 const idleContainer: ClusterTest = {
   title: './kubelab reuses the idle container, leaves no process in it, and works without it',
   run: async (t, cluster) => {
-    const container = await cluster.container('cli');
+    const container = await cluster.containerIdOf('cli');
     const isWatching = async () => (await docker('top', container, '-eo', 'pid,args')).includes(watch);
     const untilWatchExits = () =>
       until('the watch exits', async () => !(await isWatching()), { timeoutMs: waitTimeoutMs });

@@ -45,14 +45,14 @@ type Action = (cluster: ComposeCluster, services: readonly string[]) => Promise<
 
 const actions: Readonly<Record<string, Action>> = {
   kill: async (cluster, services) => {
-    const ids = await Promise.all(services.map(cluster.container));
+    const ids = await Promise.all(services.map(cluster.containerIdOf));
     await docker('kill', ...ids);
     return () => docker('start', ...ids);
   },
   pause: async (cluster, services) => {
     // A machine container only provides the network namespace, so also pause the containers that use it.
     const hosted = instances.filter((instance) => services.includes(`machine-${machineOf(instance)}`));
-    const ids = await Promise.all([...services, ...hosted.map(({ name }) => name)].map(cluster.container));
+    const ids = await Promise.all([...services, ...hosted.map(({ name }) => name)].map(cluster.containerIdOf));
     await Promise.all(ids.map(untilPausable));
     await docker('pause', ...ids);
     return () => docker('unpause', ...ids);

@@ -8,7 +8,7 @@ const overlays = 'dialog, .topology-side, [role=listbox]';
 /** These have text for screen readers only. */
 const unseen = '.visually-hidden, .skip, .o-cell, option, textarea, style, script';
 /** Text must stay inside of these. */
-const containers = 'button, .badge, .pod, .card, td';
+const containerSelector = 'button, .badge, .pod, .card, td';
 
 const sides = { x: ['left', 'right'], y: ['top', 'bottom'] };
 
@@ -86,7 +86,7 @@ function clip(line, element) {
 }
 
 function spills({ whole, scroller, node }) {
-  const container = node.parentElement.closest(containers);
+  const container = node.parentElement.closest(containerSelector);
   if (container === null || container.contains(scroller) || extent(whole, 'x') <= 0) return false;
   const isBadge = getComputedStyle(node.parentElement).position === 'absolute';
   return !isBadge && exceeds(whole, container.getBoundingClientRect(), 'x');

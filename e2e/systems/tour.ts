@@ -72,9 +72,9 @@ async function assertRuntime(t: Test, { kubectl, kubeconfig, system }: Session):
   const countFiles = (name: string) => files.filter((file) => file === name).length;
   // Without subordinate ids, the container with a USER needs a user namespace, so the built-in launcher runs
   // it.
-  const containers = system.user === 'without ids' ? 3 : 4;
+  const expectedContainerCount = system.user === 'without ids' ? 3 : 4;
   for (const [runtime, name] of Object.entries(stateFiles))
-    t.equal(countFiles(name), runtime === system.runtime ? containers : 0, `containers that ${runtime} runs`);
+    t.equal(countFiles(name), runtime === system.runtime ? expectedContainerCount : 0, `containers that ${runtime} runs`);
 }
 
 function execWithTty({ kubectl, kubeconfig }: Session): Promise<string> {

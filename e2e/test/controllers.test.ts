@@ -7,7 +7,7 @@ const cluster = embeddedCluster({ nodes: 2 });
 const waitOptions = { timeoutMs: 60_000 };
 t.teardown(() => cluster.remove());
 
-const container = (command: string) =>
+const containersYaml = (command: string) =>
   `[{ name: main, image: busybox, args: ['-c', '${command}'], env: [{ name: VERSION, value: one }] }]`;
 const workload = (kind: string, name: string, extraSpec: string) => `
 ---
@@ -21,7 +21,7 @@ spec:
     metadata: { labels: { app: ${name} } }
     spec:
       terminationGracePeriodSeconds: 1
-      containers: ${container('sleep 3600')}
+      containers: ${containersYaml('sleep 3600')}
 `;
 const manifest = `
 apiVersion: batch/v1
@@ -31,7 +31,7 @@ spec:
   completions: 3
   parallelism: 2
   completionMode: Indexed
-  template: { spec: { restartPolicy: Never, containers: ${container('echo index $JOB_COMPLETION_INDEX')} } }
+  template: { spec: { restartPolicy: Never, containers: ${containersYaml('echo index $JOB_COMPLETION_INDEX')} } }
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -39,7 +39,7 @@ metadata: { name: tick }
 spec:
   schedule: '@every 10s'
   jobTemplate:
-    spec: { template: { spec: { restartPolicy: Never, containers: ${container('true')} } } }
+    spec: { template: { spec: { restartPolicy: Never, containers: ${containersYaml('true')} } } }
 ${workload('Deployment', 'web', 'replicas: 3')}
 ${workload('StatefulSet', 'db', 'replicas: 2\n  serviceName: db')}
 ${workload('DaemonSet', 'agent', 'updateStrategy: { type: RollingUpdate }')}

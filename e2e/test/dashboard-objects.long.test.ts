@@ -19,7 +19,7 @@ t.teardown(async () => {
 });
 
 const manifest = (object: object) => JSON.stringify(object);
-const container = (script: string) => ({
+const shellContainer = (script: string) => ({
   name: 'main',
   image: 'busybox',
   args: ['-c', script],
@@ -47,25 +47,25 @@ const crashingPod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'restless' },
-  spec: { containers: [container('echo begun; exit 1')] },
+  spec: { containers: [shellContainer('echo begun; exit 1')] },
 };
 const manifests: readonly object[] = [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'crowd' } },
-  workload('Deployment', 'crowd', { replicas: podCount }, { ...onHollowNodes, containers: [container('')] }),
-  workload('Deployment', 'web', { replicas: 3 }, { containers: [container('sleep 10000')] }),
+  workload('Deployment', 'crowd', { replicas: podCount }, { ...onHollowNodes, containers: [shellContainer('')] }),
+  workload('Deployment', 'web', { replicas: 3 }, { containers: [shellContainer('sleep 10000')] }),
   workload(
     'StatefulSet',
     'db',
     { replicas: 1, serviceName: 'db' },
-    { containers: [container(countingScript)] },
+    { containers: [shellContainer(countingScript)] },
   ),
-  workload('DaemonSet', 'agent', {}, { containers: [container('sleep 10000')] }),
-  workload('Job', 'sum', { completions: 2 }, { restartPolicy: 'Never', containers: [container('true')] }),
+  workload('DaemonSet', 'agent', {}, { containers: [shellContainer('sleep 10000')] }),
+  workload('Job', 'sum', { completions: 2 }, { restartPolicy: 'Never', containers: [shellContainer('true')] }),
   {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'too-big' },
-    spec: { containers: [{ ...container('true'), resources: { requests: { cpu: '500' } } }] },
+    spec: { containers: [{ ...shellContainer('true'), resources: { requests: { cpu: '500' } } }] },
   },
   {
     apiVersion: 'apiextensions.k8s.io/v1',

@@ -45,9 +45,9 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
   const target = join(overlayFolder, checkout);
   mkdirSync(target, { recursive: true });
   cpSync(process.execPath, join(overlayFolder, 'usr/local/bin/node'));
-  const container = (await mustRun('docker', ['create', '--pull=never', image], waitOptions)).trim();
-  await mustRun('docker', ['cp', `${container}:/kubelab/.`, target], waitOptions).finally(() =>
-    mustRun('docker', ['rm', container]),
+  const containerId = (await mustRun('docker', ['create', '--pull=never', image], waitOptions)).trim();
+  await mustRun('docker', ['cp', `${containerId}:/kubelab/.`, target], waitOptions).finally(() =>
+    mustRun('docker', ['rm', containerId]),
   );
   for (const path of ['kubelab', 'docker-compose.yml', 'deploy/compose/rights.yml']) {
     cpSync(join(root, path), join(target, path));

@@ -7,8 +7,8 @@ import type { Shell } from './guest.js';
 export const shellHelpers = `kubectl() { kubelab kubectl "$@"; }
 wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
 
-function buildPod(name: string, script: string, container: object = {}): object {
-  const containers = [{ name: 'main', image: 'tools:1', command: ['sh', '-c', script], ...container }];
+function buildPod(name: string, script: string, containerOverrides: object = {}): object {
+  const containers = [{ name: 'main', image: 'tools:1', command: ['sh', '-c', script], ...containerOverrides }];
   const spec = { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 };
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
 }

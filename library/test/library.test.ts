@@ -204,8 +204,8 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
     return JSON.stringify(body).includes('"phase":"Running"') ? true : undefined;
   });
   const files = readdirSync(folder, { recursive: true }).map(String);
-  const containers = files.filter((file) => file.endsWith('container.json'));
-  const pids = containers.map((file) => {
+  const containerFiles = files.filter((file) => file.endsWith('container.json'));
+  const pids = containerFiles.map((file) => {
     const { process: containerProcess }: { process: { pid: number } } = JSON.parse(
       readFileSync(join(folder, file), 'utf8'),
     );

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { BenchImage } from './bench-image.js';
 import { type Metrics, measureSeconds, runCommand } from './commands.js';
 
-const container = 'kubelab-bench';
+const containerName = 'kubelab-bench';
 
 /**
  * Measures Docker's time from an image source to a running container, as a baseline for kubelab. The Docker
@@ -17,10 +17,10 @@ export async function measureDocker({ archive, references, sources }: BenchImage
   for (const source of sources) {
     const seconds = await measureSeconds(async () => {
       if (source === 'archive') await docker('load', '--input', archive);
-      await docker('run', '--detach', '--name', container, references[source]);
+      await docker('run', '--detach', '--name', containerName, references[source]);
     });
     metrics.set(`${source} to running container, s`, seconds);
-    await docker('rm', '--force', container);
+    await docker('rm', '--force', containerName);
     await docker('rmi', references[source]);
   }
   return metrics;
@@ -46,11 +46,11 @@ export async function measureContainerd({ folder, archive, references, sources }
       const fetch = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', references.registry];
       const seconds = await measureSeconds(async () => {
         await ctr('images', ...fetch);
-        await ctr('run', '--detach', '--null-io', references[source], container);
+        await ctr('run', '--detach', '--null-io', references[source], containerName);
       });
       metrics.set(`${source} to running container, s`, seconds);
-      await ctr('tasks', 'rm', '--force', container);
-      await ctr('containers', 'rm', container);
+      await ctr('tasks', 'rm', '--force', containerName);
+      await ctr('containers', 'rm', containerName);
       await ctr('images', 'rm', '--sync', references[source]);
     }
     return metrics;

@@ -35,8 +35,8 @@ export function sharedPath({ shared, workingDirectory }: SharedDirectory, userPa
   const comparablePath = (path: string) => posix.join(isWindows ? path.toLowerCase() : path, '/');
   if (comparablePath(hostPath).startsWith(comparablePath(shared)))
     return posix.relative(workingDirectory, posix.join(mountPoint, hostPath.slice(shared.length))) || '.';
-  const inContainer = posix.resolve(workingDirectory, typed);
-  if (containerLocalPath.test(inContainer)) return inContainer;
+  const containerPath = posix.resolve(workingDirectory, typed);
+  if (containerLocalPath.test(containerPath)) return containerPath;
   throw new UsageError(
     `cannot access '${userPath}': this command runs in a container that sees only ${shared}. Run it in a directory that contains the file, or pipe the file in and pass - as its name`,
   );

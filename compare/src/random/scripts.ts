@@ -185,13 +185,13 @@ export function classScript(pick: RandomChoice): ScriptMaker {
  */
 export function managerScript(pick: RandomChoice): ScriptMaker {
   const maybe = (field: string) => pick('', `${field}, `);
-  const container = (name: string) =>
+  const makeContainer = (name: string) =>
     `{${maybe(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybe(`args: [${pick('', 'a')}]`)}` +
     maybe(`env: [{name: ${pick('a', 'b')}, value: '${pick('', 'a')}'}]`) +
     `${maybe('ports: [{containerPort: 80}]')}name: ${name}, image: i}`;
   const nextStep = () => {
     const spec = `${maybe(`hostPID: ${pick(true, false)}`)}${maybe(`nodeSelector: {${pick('', 'a: a', 'b: b')}}`)}`;
-    const containers = pick(['a'], ['a'], ['b', 'a']).map(container);
+    const containers = pick(['a'], ['a'], ['b', 'a']).map(makeContainer);
     const body = `{${header('v1', 'PodTemplate', 'a')}, template: {spec: {${spec}containers: [${containers}]}}}`;
     const [verb, force] = pick(
       ['APPLY', ''],

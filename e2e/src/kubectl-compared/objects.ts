@@ -7,10 +7,10 @@ export const objectYaml = (type: string, name: string, fields = '', extraMetadat
 /** `ResettableCluster` replaces the placeholder uid with the owner's real uid. */
 const owner = (kind: string, name: string) =>
   `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;
-const containers = (image = 'old') =>
+const containersYaml = (image = 'old') =>
   `containers: [{ name: app, image: ${image}, ports: [{ containerPort: 80 }], env: [{ name: A, value: a }] }, { name: side, image: side }]`;
 const workload = (app: string, image?: string) =>
-  `selector: { matchLabels: { app: ${app} } }, template: { metadata: { labels: { app: ${app} } }, spec: { ${containers(image)} } }`;
+  `selector: { matchLabels: { app: ${app} } }, template: { metadata: { labels: { app: ${app} } }, spec: { ${containersYaml(image)} } }`;
 const available =
   'status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1, conditions: [{ type: Available, status: "True" }] }';
 const deployment = (name: string, extraMetadata = '') =>
@@ -28,7 +28,7 @@ const revision = (image: string, index: number) =>
     `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
   );
 const makePod = (name: string, spec: string, extraMetadata = '') =>
-  objectYaml('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
+  objectYaml('v1 Pod', name, `spec: { ${containersYaml()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
 const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
 const event = (name: string, type: string, day: number, namespace = 'default') =>
@@ -38,7 +38,7 @@ const event = (name: string, type: string, day: number, namespace = 'default') =
     `type: ${type}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
     `namespace: ${namespace}`,
   );
-const job = `template: { spec: { restartPolicy: Never, ${containers()} } }`;
+const job = `template: { spec: { restartPolicy: Never, ${containersYaml()} } }`;
 const widget = (name: string, spec: unknown) =>
   objectYaml('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
 const rbac = 'rbac.authorization.k8s.io/v1';

@@ -23,7 +23,7 @@ function manifests(random: Random, hasNulls: boolean) {
   const maybe = <T>(value: T) => pick(value, value, value, undefined, hasNulls ? null : undefined);
   const map = () => maybe({ a: maybe(pick('1', '2')), b: maybe('3') });
   const amounts = () => maybe({ cpu: maybe(pick<unknown>(0.5, '1')), memory: maybe('1Gi') });
-  const container = (name: string) => ({
+  const makeContainer = (name: string) => ({
     name,
     image: pick('a', 'b'),
     args: maybe(some('x', 'y')),
@@ -39,7 +39,7 @@ function manifests(random: Random, hasNulls: boolean) {
   };
   const labels = { app: 'new' };
   const podSpec = {
-    containers: ['app', ...some('b', 'c')].map(container),
+    containers: ['app', ...some('b', 'c')].map(makeContainer),
     volumes: maybe(some('v', 'w').map(volume)),
     nodeSelector: map(),
   };

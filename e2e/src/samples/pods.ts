@@ -10,7 +10,7 @@ export function podSample(spec: string, only: readonly string[], overrides: Part
 }
 
 /** A pod whose container has these fields. All paths are relative to the container. */
-function container(fields: string, only: readonly string[], also: Sample['also'] = {}): Sample {
+function containerSample(fields: string, only: readonly string[], also: Sample['also'] = {}): Sample {
   const entries = Object.entries(also).map(([path, values]) => [`spec.containers.0.${path}`, values]);
   return podSample(
     `containers: [{name: c, image: 'i:1', ${fields}}], resourceClaims: [{name: gpu, resourceClaimName: gpu}],
@@ -53,7 +53,7 @@ export const containerSamples: readonly Sample[] = [
       },
     },
   ),
-  container(
+  containerSample(
     `env: [{name: a, value: b}, {name: b, valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}},
        {name: c, valueFrom: {resourceFieldRef: {containerName: c, resource: limits.cpu, divisor: 1m}}},
        {name: d, valueFrom: {configMapKeyRef: {name: a, key: b}}}, {name: e, valueFrom: {secretKeyRef: {name: a, key: b}}}],
@@ -79,14 +79,14 @@ export const containerSamples: readonly Sample[] = [
       ],
     },
   ),
-  container(
+  containerSample(
     `livenessProbe: {httpGet: {path: /, port: 80, scheme: HTTPS, httpHeaders: [{name: a, value: b}]}, initialDelaySeconds: 1,
        timeoutSeconds: 1, periodSeconds: 1, successThreshold: 1, failureThreshold: 1, terminationGracePeriodSeconds: 1},
      readinessProbe: {tcpSocket: {port: web}}, startupProbe: {grpc: {port: 80}},
      lifecycle: {postStart: {exec: {command: [a]}}, preStop: {sleep: {seconds: 1}}}`,
     ['livenessProbe', 'readinessProbe', 'startupProbe', 'lifecycle'],
   ),
-  container(
+  containerSample(
     `resources: {limits: {cpu: 1, memory: 1Gi, hugepages-2Mi: 2Mi, a.io/gpu: 1}, requests: {cpu: 1, a.io/gpu: 1},
        claims: [{name: gpu, request: a}]}`,
     ['resources'],
@@ -99,7 +99,7 @@ export const containerSamples: readonly Sample[] = [
       ],
     },
   ),
-  container(
+  containerSample(
     `volumeMounts: [{name: v, mountPath: /a, subPath: a, mountPropagation: None, readOnly: true, recursiveReadOnly: Enabled},
        {name: v, mountPath: /b, subPathExpr: a, mountPropagation: HostToContainer}],
      volumeDevices: [{name: w, devicePath: /dev/a}]`,
@@ -110,7 +110,7 @@ export const containerSamples: readonly Sample[] = [
       'volumeDevices.0.devicePath': ['/a'],
     },
   ),
-  container(
+  containerSample(
     `securityContext: {${security}, ${windows}, allowPrivilegeEscalation: false, procMount: Default, capabilities: {add: [a]}}`,
     ['securityContext'],
     {

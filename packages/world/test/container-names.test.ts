@@ -12,20 +12,20 @@ echo '127.0.0.4 listed' >/etc/hosts
 exec "$@"`;
 
 /** Runs a command in new mount and network namespaces that look like a container to the DNS lookup code. */
-function inContainer(...command: string[]) {
+function runInContainer(...command: string[]) {
   const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
   const args = [...user, '--mount', '--net', 'sh', '-ec', setUp, 'sh', ...command];
   return spawnSync('unshare', args, { encoding: 'utf8', timeout: 25_000 });
 }
 
 t.test('DNS lookups of stopped containers do not delay other connections', async (t) => {
-  if (inContainer('true').status !== 0) {
+  if (runInContainer('true').status !== 0) {
     return void t.pass(t.name, { skip: 'needs iproute2, and root or user namespaces' });
   }
   // This program starts a mock DNS server, connects to live and dead container names, and prints the address
   // or error code of each attempt.
   const main = fileURLToPath(new URL('./container-names-main.js', import.meta.url));
-  const { status, stdout, stderr } = inContainer(process.execPath, main);
+  const { status, stdout, stderr } = runInContainer(process.execPath, main);
   t.equal(status, 0, 'the clients finish', { stderr });
   t.strictSame(JSON.parse(stdout), {
     first: ['127.0.0.2', '127.0.0.4'],

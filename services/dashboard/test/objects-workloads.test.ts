@@ -38,15 +38,15 @@ t.test('the colour of a pod shows its most important problem', async (t) => {
 });
 
 t.test('pod requests: containers and sidecars, or the largest init container, plus overhead', async (t) => {
-  const container = (cpu: string, memory: string, overrides: object = {}) => ({
+  const buildContainer = (cpu: string, memory: string, overrides: object = {}) => ({
     name: 'c',
     resources: { requests: { cpu, memory } },
     ...overrides,
   });
   const withRequests = buildPod({
     spec: {
-      containers: [container('100m', '64Mi'), container('0.4', '64Mi')],
-      initContainers: [container('50m', '32Mi', { restartPolicy: 'Always' }), container('1', '1Mi')],
+      containers: [buildContainer('100m', '64Mi'), buildContainer('0.4', '64Mi')],
+      initContainers: [buildContainer('50m', '32Mi', { restartPolicy: 'Always' }), buildContainer('1', '1Mi')],
       overhead: { cpu: '10m' },
     },
   });

@@ -116,15 +116,15 @@ export async function killPod(
 }
 
 async function killShims(world: World, podDirectory: string): Promise<ProcessReference[]> {
-  const containers = `${podDirectory}/containers`;
+  const containersDirectory = `${podDirectory}/containers`;
   const killed: ProcessReference[] = [];
-  for (const name of await namesIn(world, containers)) {
+  for (const name of await namesIn(world, containersDirectory)) {
     const containerRecord = await readRecord<{ process?: ProcessReference }>(
       world,
-      `${containers}/${name}/container.json`,
+      `${containersDirectory}/${name}/container.json`,
     );
     // If the kubelet exited before it recorded the shim, use the record that the shim itself wrote.
-    const shim = containerRecord?.process ?? (await recordedProcess(world, `${containers}/${name}/shim`));
+    const shim = containerRecord?.process ?? (await recordedProcess(world, `${containersDirectory}/${name}/shim`));
     if (shim === undefined) continue;
     if (await world.processes.signal(shim, 'SIGKILL', { group: true })) killed.push(shim);
   }
@@ -138,9 +138,9 @@ async function killShims(world: World, podDirectory: string): Promise<ProcessRef
 async function markInterrupted(world: World, podsDirectory: string): Promise<void> {
   const { disk } = world;
   for (const uid of await namesIn(world, podsDirectory)) {
-    const containers = `${podsDirectory}/${uid}/containers`;
-    for (const name of await namesIn(world, containers)) {
-      const directory = `${containers}/${name}`;
+    const containersDirectory = `${podsDirectory}/${uid}/containers`;
+    for (const name of await namesIn(world, containersDirectory)) {
+      const directory = `${containersDirectory}/${name}`;
       if (await disk.exists(`${directory}/exit`)) continue;
       try {
         await writeRecord(world, `${directory}/${interruptedFile}`, {});

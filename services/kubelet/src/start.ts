@@ -57,7 +57,7 @@ import { prometheusResponse, resourceMetrics } from './stats/pages.js';
 import { usageReport } from './stats/snapshot.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
 import { logShipmentService } from './streaming/log-shipment.js';
-import { containerLogs, type LogDependencies } from './streaming/logs.js';
+import { createLogHandler, type LogDependencies } from './streaming/logs.js';
 import { withRuntimeUids } from './streaming/mirror-uids.js';
 import { kubeletPage } from './streaming/pages.js';
 import { streamingHandlers } from './streaming/service.js';
@@ -360,7 +360,7 @@ function kubeletService(
 ): WireService {
   const snapshot = () => dependencies.stats.snapshot();
   const streams = {
-    'kubelet.containerLogs': containerLogs(dependencies),
+    'kubelet.containerLogs': createLogHandler(dependencies),
     ...streamingHandlers(dependencies),
   };
   const readLog = varLogReader(dependencies.world, async () =>

@@ -115,9 +115,9 @@ export async function writeImageCatalogue(targetWorld: World, directory: string)
 }
 
 /** Returns the pod `default/NAME` with one container that runs a shell script. */
-export function shellPod(name: string, script: string, specOverrides: object = {}, container: object = {}): Pod {
+export function shellPod(name: string, script: string, specOverrides: object = {}, containerOverrides: object = {}): Pod {
   const metadata = { name, namespace: 'default', uid: `uid-${name}` };
-  const mainStatus = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...container };
+  const mainStatus = { name: 'main', image: 'busybox', command: ['sh', '-c', script], ...containerOverrides };
   return {
     apiVersion: 'v1',
     kind: podKind.kind,

@@ -11,7 +11,7 @@ import {
 import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet, world } from './cluster.js';
 
 const mebi = 2 ** 20;
-const noUse: LocalStorageUsage = { volumes: new Map(), containers: new Map(), total: 0 };
+const noUse: LocalStorageUsage = { volumes: new Map(), bytesByContainer: new Map(), total: 0 };
 const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemeral-storage': amount } } });
 
 t.test("each exceeded storage limit has Kubernetes' eviction message", async (t) => {
@@ -33,7 +33,7 @@ t.test("each exceeded storage limit has Kubernetes' eviction message", async (t)
     [
       'a container',
       shellPod('p', '', {}, withStorageLimit('1Mi')),
-      { containers: new Map([['main', 2 * mebi]]) },
+      { bytesByContainer: new Map([['main', 2 * mebi]]) },
       'Container main exceeded its local ephemeral storage limit "1Mi". ',
     ],
     ['no limit', shellPod('p', ''), { total: 2 ** 40 }, undefined],

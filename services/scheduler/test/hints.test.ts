@@ -5,7 +5,7 @@ import type { ClusterEvent, NodeEventKind, PodEventKind } from '../src/queue/clu
 import { HintTable } from '../src/queue/hint-table.js';
 import {
   cluster,
-  container,
+  makeContainer,
   type NodeOptions,
   near,
   node,
@@ -54,7 +54,7 @@ const east = { labels: { [zone]: 'east' } };
 const cordon = { unschedulable: true };
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 const port = (hostPort: number) => ({
-  containers: [container({}, { ports: [{ containerPort: 1, hostPort }] })],
+  containers: [makeContainer({}, { ports: [{ containerPort: 1, hostPort }] })],
 });
 const amounts = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi', 'a.io/gpu': '1', 'a.io/nic': '1' };
 const disks = (...names: string[]) => ({
@@ -101,7 +101,7 @@ const cases: [
   [
     'NodeResourcesFit',
     'a node with enough of everything',
-    { containers: [container(amounts)] },
+    { containers: [makeContainer(amounts)] },
     [nodeAdded({ extraResources: amounts })],
     ['pods', ...Object.keys(amounts)].map((name) => nodeAdded({ extraResources: { ...amounts, [name]: '0' } })),
   ],

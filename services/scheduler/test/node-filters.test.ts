@@ -3,7 +3,7 @@
 
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
-import { cluster, container, node, outcome, makePod, withRequests } from './support.js';
+import { cluster, makeContainer, node, outcome, makePod, withRequests } from './support.js';
 
 interface Case {
   readonly title: string;
@@ -43,14 +43,14 @@ const podWithHostPort = (
   const { on, ...port } = options;
   return makePod(name, {
     ...(on === undefined ? {} : { on }),
-    containers: [container({}, { ports: [{ containerPort: 80, hostPort, ...port }] })],
+    containers: [makeContainer({}, { ports: [{ containerPort: 80, hostPort, ...port }] })],
   });
 };
 const affinityMismatch = noNodesMessage(1, "1 node(s) didn't match Pod's node affinity/selector");
 const portConflict = noNodesMessage(1, "1 node(s) didn't have free ports for the requested pod ports");
 const untoleratedTaint = noNodesMessage(1, '1 node(s) had untolerated taint(s)');
 const ssd = node('a', { labels: { disk: 'ssd', size: '5' } });
-const gpu = (amount: string) => ({ containers: [container({ 'example.com/gpu': amount })] });
+const gpu = (amount: string) => ({ containers: [makeContainer({ 'example.com/gpu': amount })] });
 const fitConfig = (args: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
@@ -138,7 +138,7 @@ const resources: readonly Case[] = [
   },
   {
     title: 'ephemeral storage',
-    incomingPod: makePod('p', { containers: [container({ 'ephemeral-storage': '2Gi' })] }),
+    incomingPod: makePod('p', { containers: [makeContainer({ 'ephemeral-storage': '2Gi' })] }),
     nodes: [node('a', { extraResources: { 'ephemeral-storage': '1Gi' } })],
     want: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
@@ -146,14 +146,14 @@ const resources: readonly Case[] = [
     title: 'the largest init container, not their sum',
     incomingPod: makePod('p', {
       ...withRequests('1'),
-      initContainers: [container({ cpu: '3' }), container({ cpu: '3' })],
+      initContainers: [makeContainer({ cpu: '3' }), makeContainer({ cpu: '3' })],
     }),
     nodes: [node('a')],
     want: 'a',
   },
   {
     title: 'an init container larger than the node',
-    incomingPod: makePod('p', { ...withRequests('1'), initContainers: [container({ cpu: '5' })] }),
+    incomingPod: makePod('p', { ...withRequests('1'), initContainers: [makeContainer({ cpu: '5' })] }),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
@@ -161,7 +161,7 @@ const resources: readonly Case[] = [
     title: 'a sidecar runs beside the containers',
     incomingPod: makePod('p', {
       ...withRequests('3'),
-      initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' })],
+      initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' })],
     }),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
@@ -170,7 +170,7 @@ const resources: readonly Case[] = [
     title: 'a sidecar runs beside later init containers',
     incomingPod: makePod('p', {
       ...withRequests('1'),
-      initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' }), container({ cpu: '3' })],
+      initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' }), makeContainer({ cpu: '3' })],
     }),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),

@@ -3,13 +3,13 @@
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
-import { cluster, configOf, container, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
+import { cluster, configOf, makeContainer, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
 
 const fit = 'NodeResourcesFit';
 const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
 const tenOfEach = { extraResources: Object.fromEntries(resources.map((name) => [name, '10'])) };
 const requesting = (requests: Record<string, string>, on?: string) =>
-  makePod(on ?? 'p', { on, containers: [container(requests)] });
+  makePod(on ?? 'p', { on, containers: [makeContainer(requests)] });
 
 /**
  * Runs the NodeResourcesFit filter on a node with 10 of each resource, where one bound pod already requests

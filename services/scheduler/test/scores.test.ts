@@ -3,7 +3,7 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { feasibleNodesToFind } from '../src/framework/schedule-pod.js';
-import { type ClusterOptions, cluster, container, node, makePod, scoresOf, withRequests } from './support.js';
+import { type ClusterOptions, cluster, makeContainer, node, makePod, scoresOf, withRequests } from './support.js';
 
 interface Case extends ClusterOptions {
   readonly title: string;
@@ -102,7 +102,7 @@ const cases: readonly Case[] = [
   {
     title: 'an extended resource counts for pods that ask for it',
     plugin: fit,
-    incomingPod: makePod('p', { containers: [container({ 'example.com/gpu': '1' })] }),
+    incomingPod: makePod('p', { containers: [makeContainer({ 'example.com/gpu': '1' })] }),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b', { extraResources: { 'example.com/gpu': '4' } })],
     want: { a: 50, b: 25 },
     config: strategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),

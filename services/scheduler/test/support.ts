@@ -71,7 +71,7 @@ export function makePod(name: string, shape: PodOptions = {}): Pod {
       ...(deleting === true ? { deletionTimestamp: '2026-01-01T00:00:00Z' } : {}),
     },
     spec: {
-      containers: [container()],
+      containers: [makeContainer()],
       schedulerName: 'default-scheduler',
       ...(on === undefined ? {} : { nodeName: on }),
       ...spec,
@@ -80,12 +80,12 @@ export function makePod(name: string, shape: PodOptions = {}): Pod {
   };
 }
 
-export function container(requests: Record<string, string> = {}, overrides: Partial<Container> = {}): Container {
+export function makeContainer(requests: Record<string, string> = {}, overrides: Partial<Container> = {}): Container {
   return { name: 'c', image: 'web', resources: { requests }, ...overrides };
 }
 
 export const withRequests = (cpu: string, memory = '0'): { containers: Container[] } => ({
-  containers: [container({ cpu, memory })],
+  containers: [makeContainer({ cpu, memory })],
 });
 
 export function listerOf<T extends KubeObject>(objects: readonly T[]): Lister<T> {

@@ -68,7 +68,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
   const { containerRuntimeEndpoint: endpoint } = parsed;
   const remote = typeof endpoint === 'string' ? { containerRuntimeEndpoint: endpoint } : {};
   const ipFamilies = ipFamilyChoices.find((name) => name === parsed.ipFamilies) ?? 'ipv4';
-  const containers = parsed.containers === true ? { containers: true } : {};
+  const containersOption = parsed.containers === true ? { containers: true } : {};
   const { port, nodes } = parsed;
   return {
     port,
@@ -80,7 +80,7 @@ export async function readCluster(world: World, dataDirectory: string): Promise<
     runtime,
     ipFamilies,
     ...remote,
-    ...containers,
+    ...containersOption,
     ...(parsed.withoutHistory === true ? { withoutHistory: true } : {}),
     ...(parsed.byHand === true ? { byHand: true } : {}),
     ...(parsed.fromMachine === true ? { fromMachine: true } : {}),

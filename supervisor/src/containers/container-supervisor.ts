@@ -41,7 +41,7 @@ export async function startContainerSupervisor(
   const { timers } = context.world;
   const containers = new WatchedContainers(context, tls, specs);
   const reconfigurer = await options.startReconfigurer?.(containers);
-  const status = () => statusOfContainers(containers.all, api, options);
+  const status = () => queryClusterStatus(containers.all, api, options);
   const service = supervisorService(context, {
     get specs() {
       return containers.all.map(({ spec }) => spec);
@@ -103,7 +103,7 @@ async function recordStop({ world, telemetry }: ContainerSupervisorOptions['cont
   await new Promise<void>((resolve) => world.timers.setImmediate(resolve));
 }
 
-async function statusOfContainers(
+async function queryClusterStatus(
   containers: readonly WatchedContainer[],
   api: string,
   { hasMoved, lacksContainer }: ContainerSupervisorOptions,

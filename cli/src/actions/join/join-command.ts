@@ -6,7 +6,7 @@ import { requireCluster, requireRunning } from '../../cluster/running-cluster.js
 import { type BootstrapToken, tokenSecret } from '../../features/join/objects.js';
 import {
   clientFor,
-  joinNetworkOfContainers,
+  discoverComposeJoinNetwork,
   joinNetworkOfProcesses,
   newToken,
   prepare,
@@ -43,7 +43,7 @@ export async function joinCommand(
   const processNetwork = cluster.containers === true ? undefined : joinNetworkOfProcesses(host, cluster);
   await requireRunning(world, knownCluster);
   return withApiClient(host.wireContext('kubelab'), knownCluster, async (client) => {
-    const joinNetwork = processNetwork ?? (await joinNetworkOfContainers(client, cluster));
+    const joinNetwork = processNetwork ?? (await discoverComposeJoinNetwork(client, cluster));
     const token = newToken(world, options.ttl);
     await prepare(client, joinNetwork, tls.caPem, cluster);
     await clientFor(client, tokenSecret(token)).create(tokenSecret(token));

@@ -22,8 +22,8 @@ export async function doctor(
     dataDirectory === stateDirectory
       ? await examineContainers(host, dataDirectory)
       : findingsOf(await examineMachine(host, dataDirectory));
-  const containers = findings[0]?.ok === true;
-  if (output === 'json') terminal.print(JSON.stringify({ containers, findings }, null, 2));
+  const canRunContainers = findings[0]?.ok === true;
+  if (output === 'json') terminal.print(JSON.stringify({ containers: canRunContainers, findings }, null, 2));
   else {
     const width = Math.max(...findings.map(({ subject }) => subject.length));
     for (const { subject, ok, text, advice } of findings) {
@@ -32,5 +32,5 @@ export async function doctor(
       for (const line of advice) terminal.print(`${' '.repeat(width + 6)}-> ${line}`);
     }
   }
-  return containers ? 0 : 1;
+  return canRunContainers ? 0 : 1;
 }

@@ -37,7 +37,7 @@ export function joinNetworkOfProcesses(host: CommandHost, cluster: ClusterOption
  * Returns the addresses of a Docker Compose cluster. The CLI does not know Docker's subnet, so it derives the
  * subnet from an apiserver's address in the `kubernetes` Endpoints.
  */
-export async function joinNetworkOfContainers(client: Client, cluster: ClusterOptions): Promise<JoinNetwork> {
+export async function discoverComposeJoinNetwork(client: Client, cluster: ClusterOptions): Promise<JoinNetwork> {
   const { subsets } = await client.for<Endpoints>(endpointsKind).get('default', 'kubernetes');
   const address = subsets?.[0]?.addresses?.[0]?.ip ?? '';
   const net = address.split('.', 3).join('.');

@@ -85,7 +85,7 @@ export async function clusterOf(
     await requireUsableOptions(world, requested);
   }
   const { placement, ociRuntime } = flags;
-  const containers = async ({
+  const checkContainers = async ({
     containerRuntimeEndpoint,
   }: Partial<ClusterOptions>): Promise<ContainerSupport> => {
     if (flags.prepared) return { placement, ociRuntime };
@@ -98,7 +98,7 @@ export async function clusterOf(
   };
   const cluster = {
     ...requested,
-    ...(await resolveRuntime(flags, { previousOptions, nodes: requested.nodes }, { containers, onUnavailable })),
+    ...(await resolveRuntime(flags, { previousOptions, nodes: requested.nodes }, { checkContainers, onUnavailable })),
   };
   if (!flags.prepared) await requireCompatibleRuntime(world, cluster);
   const hasProcessPods = cluster.runtime === 'process' && cluster.nodes > 0;

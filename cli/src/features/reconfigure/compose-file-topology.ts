@@ -29,11 +29,11 @@ export async function selectInstances(
       '--nodes and --members cannot be used with --config: set nodes and members in that file',
       2,
     );
-  const described = await readForContainers(host, host.resolvePath(config));
+  const described = await readComposeConfig(host, host.resolvePath(config));
   return pickInstances(withoutKinds(withConfig(plain, described, false), without));
 }
 
-async function readForContainers({ world }: CommandHost, file: string): Promise<ClusterConfig> {
+async function readComposeConfig({ world }: CommandHost, file: string): Promise<ClusterConfig> {
   const config = await readClusterConfig(world.disk, file);
   const [option] = config.options;
   if (option !== undefined)

@@ -68,7 +68,7 @@ export interface ContainerPaths {
   readonly mountInfo: string;
 }
 
-const inContainer: ContainerPaths = {
+const defaultPaths: ContainerPaths = {
   checkout: mountPoint,
   machineCopy: machineCopyInContainer,
   mountInfo: '/proc/self/mountinfo',
@@ -78,7 +78,7 @@ const inContainer: ContainerPaths = {
 export async function dockerStepsFor(
   host: Host,
   knownCluster: KnownCluster,
-  paths = inContainer,
+  paths = defaultPaths,
 ): Promise<DockerSteps> {
   const { world, env } = host;
   const { published, dataDirectory } = knownCluster.cluster;

@@ -18,7 +18,7 @@ export async function resolveRuntime(
   requested: RuntimeOptions,
   cluster: { readonly previousOptions: RuntimeOptions | undefined; readonly nodes: number },
   machine: {
-    containers(runtimeChoice: RuntimeOptions): Promise<ContainerSupport>;
+    checkContainers(runtimeChoice: RuntimeOptions): Promise<ContainerSupport>;
     onUnavailable(feature: string): void;
   },
 ): Promise<ResolvedRuntime> {
@@ -26,9 +26,9 @@ export async function resolveRuntime(
   if (chosen.runtime === 'process') return { runtime: 'process' };
   // A cluster with only hollow nodes runs no pods, so it needs no containers.
   if (chosen.runtime === undefined && cluster.nodes === 0) return { runtime: 'process' };
-  const containers = await machine.containers(chosen);
-  if (!('missing' in containers)) return { ...chosen, ...containers, runtime: 'namespace' };
-  const needs = containers.missing.join('; ');
+  const containerSupport = await machine.checkContainers(chosen);
+  if (!('missing' in containerSupport)) return { ...chosen, ...containerSupport, runtime: 'namespace' };
+  const needs = containerSupport.missing.join('; ');
   const alternative = cluster.previousOptions === undefined ? '--runtime process' : 'A new cluster with --runtime process';
   if (chosen.runtime !== undefined)
     throw new UsageError(

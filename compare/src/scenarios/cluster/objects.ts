@@ -18,12 +18,12 @@ export function manifest(apiVersion: string, kind: string, identity: NameOrMetad
 export const appMetadata = (name: string, app = 'web') => ({ name, labels: { app } });
 
 /** Returns a partial pod spec with a single container. */
-export const container = (fields: object) => ({ containers: [{ name: 'main', image: 'web', ...fields }] });
+export const withContainer = (fields: object) => ({ containers: [{ name: 'main', image: 'web', ...fields }] });
 
-export const requesting = (requests: object) => container({ resources: { requests } });
+export const requesting = (requests: object) => withContainer({ resources: { requests } });
 
 export const makePod = (identity: NameOrMetadata, spec: object = {}) =>
-  manifest('v1', 'Pod', identity, { spec: { ...container({}), ...spec } });
+  manifest('v1', 'Pod', identity, { spec: { ...withContainer({}), ...spec } });
 
 export const makeService = (identity: NameOrMetadata, spec: object = {}) =>
   manifest('v1', 'Service', identity, { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });

@@ -2,18 +2,18 @@
 // are compared.
 
 import type { Scenario } from '../../contract.js';
-import { appMetadata, container, inZone, manifest, makePod, makeService } from './objects.js';
+import { appMetadata, withContainer, inZone, manifest, makePod, makeService } from './objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
 
 const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
   makePod(
     appMetadata(name),
-    container({
+    withContainer({
       image,
       ports: Object.entries(ports).map(([port, containerPort]) => ({ name: port, containerPort })),
     }),
   );
-const unready = container({ image: 'unready' });
+const unready = withContainer({ image: 'unready' });
 /**
  * Kubernetes may write an EndpointSlice without ports several times, and only the first write sets the
  * last-change-trigger-time annotation. The affected fields are not compared.
@@ -79,7 +79,7 @@ export const serviceScenarios: readonly Scenario[] = [
       await schedule(
         session,
         makePod(appMetadata('a'), { hostname: 'a', subdomain: 'peers', ...unready }),
-        makePod(appMetadata('done'), { restartPolicy: 'Never', ...container({ image: 'succeeded' }) }),
+        makePod(appMetadata('done'), { restartPolicy: 'Never', ...withContainer({ image: 'succeeded' }) }),
       );
       await session.create(
         makeService('peers', { clusterIP: 'None', publishNotReadyAddresses: true }),

@@ -13,11 +13,11 @@ const makePodSample = (spec: string, only: readonly string[], also: Sample['also
   also,
   createOnly: true,
 });
-const container = 'containers: [{name: c, image: i}]';
+const containersYaml = 'containers: [{name: c, image: i}]';
 const source = 'spec.volumes.0.projected.sources.0';
 const projectedVolumePod = (name: string, fields: string, also?: Sample['also']) =>
   makePodSample(
-    `${container}, volumes: [{name: v, projected: {sources: [{${name}: {${fields}}}]}}]`,
+    `${containersYaml}, volumes: [{name: v, projected: {sources: [{${name}: {${fields}}}]}}]`,
     [`${source}.${name}`],
     also,
   );
@@ -25,7 +25,7 @@ const addresses = ['010.0.0.1', '::ffff:10.0.0.1', '2001:DB8::1'];
 
 /** Valid objects whose fields `sendChanges` alters one at a time, to compare validation. */
 const samples: readonly Sample[] = [
-  makePodSample(`${container}, volumes: [{name: v, image: {reference: 'a:1'}}]`, ['spec.volumes.0.image'], {
+  makePodSample(`${containersYaml}, volumes: [{name: v, image: {reference: 'a:1'}}]`, ['spec.volumes.0.image'], {
     'spec.volumes.0.image.reference': ['a', 'a:latest'],
   }),
   makePodSample(
@@ -40,7 +40,7 @@ const samples: readonly Sample[] = [
     [`${source}.podCertificate.maxExpirationSeconds`]: [3_600, 10_000_000],
     [`${source}.podCertificate.certificateChainPath`]: ['k'],
   }),
-  makePodSample(`${container}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': addresses }),
+  makePodSample(`${containersYaml}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': addresses }),
   {
     kind: 'networking.k8s.io/v1 NetworkPolicy',
     body: 'spec: {podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}',
@@ -63,7 +63,7 @@ const samples: readonly Sample[] = [
   },
   {
     kind: 'apps/v1 StatefulSet',
-    body: `spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {${container}}}}`,
+    body: `spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {${containersYaml}}}}`,
     only: ['spec.updateStrategy'],
     createOnly: true,
   },
@@ -108,8 +108,8 @@ export const gatedApiScenarios: readonly Scenario[] = [
       const labels = { 'topology.kubernetes.io/zone': 'a', 'topology.kubernetes.io/region': 'b', other: 'c' };
       await session.kubelet.addNode('zoned', { metadata: { labels } });
       await session.create(
-        `{apiVersion: v1, kind: Pod, metadata: {name: a, labels: {topology.kubernetes.io/zone: x}}, spec: {${container}}}`,
-        `{apiVersion: v1, kind: Pod, metadata: {name: b}, spec: {nodeName: zoned, ${container}}}`,
+        `{apiVersion: v1, kind: Pod, metadata: {name: a, labels: {topology.kubernetes.io/zone: x}}, spec: {${containersYaml}}}`,
+        `{apiVersion: v1, kind: Pod, metadata: {name: b}, spec: {nodeName: zoned, ${containersYaml}}}`,
       );
       await session.settle();
       for (const { metadata } of await session.list('pods')) session.record(metadata.name, metadata.labels);

@@ -9,7 +9,7 @@ import { joinSteps } from './parts.js';
 
 const owner = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
 const pvcSpecPrefix = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
-const container = (extraFields: string) => `template: {spec: {containers: [{name: c, image: i, ${extraFields}}]}}`;
+const podTemplateYaml = (extraFields: string) => `template: {spec: {containers: [{name: c, image: i, ${extraFields}}]}}`;
 
 /**
  * Objects that the apiserver normalizes before it stores them. Each row has apiVersion, kind, resource,
@@ -22,7 +22,7 @@ const nonCanonicalObjects = [
     'resources: {limits: {cpu: 1}}',
     'args: [], tty: false',
     'env: [{name: a, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]',
-  ].map((extraFields) => ['v1', 'PodTemplate', 'podtemplates', container(extraFields)]),
+  ].map((extraFields) => ['v1', 'PodTemplate', 'podtemplates', podTemplateYaml(extraFields)]),
   ...[
     'ingress: []',
     'podSelector: {matchLabels: {}}',
@@ -84,14 +84,14 @@ const containerPatches = [
   'env: [{name: a, $patch: merge}]',
   'env: [{name: a}, {name: b}], $setElementOrder/env: [{name: b}, {name: a}]',
 ];
-const patchContainer = (patch: string) => `STRATEGIC v1/podtemplates/a?dryRun=All {${container(patch)}}`;
+const patchContainer = (patch: string) => `STRATEGIC v1/podtemplates/a?dryRun=All {${podTemplateYaml(patch)}}`;
 
 export const verbScenarios: readonly Scenario[] = [
   scripted('verbs-applied-again', joinSteps(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
   scripted(
     'verbs-directives',
     `
-    POST v1/podtemplates {metadata: {name: a}, ${container('env: [{name: a}]')}}
+    POST v1/podtemplates {metadata: {name: a}, ${podTemplateYaml('env: [{name: a}]')}}
     ${joinSteps(containerPatches.map(patchContainer))}`,
   ),
   scripted(

@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import {
   appMetadata,
-  container,
+  withContainer,
   inZone,
   manifest,
   makePod,
@@ -148,7 +148,7 @@ export const filterScenarios: readonly Scenario[] = [
     async run(session) {
       await session.kubelet.addNode('a');
       const podWithHostPort = (name: string, port: object) =>
-        makePod(name, container({ ports: [{ containerPort: 80, hostPort: 8080, ...port }] }));
+        makePod(name, withContainer({ ports: [{ containerPort: 80, hostPort: 8080, ...port }] }));
       await schedule(
         session,
         podWithHostPort('first', { hostIP: '10.0.0.1' }),
@@ -173,7 +173,7 @@ export const filterScenarios: readonly Scenario[] = [
         'a',
         withCapacity({ cpu: '2', memory: '2Gi', pods: '2', 'example.com/gpu': '1' }),
       );
-      const gpu = container({ resources: { limits: { 'example.com/gpu': '1' } } });
+      const gpu = withContainer({ resources: { limits: { 'example.com/gpu': '1' } } });
       const init = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
       await schedule(
         session,

@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import {
   appMetadata,
-  container,
+  withContainer,
   hostLabel,
   inZone,
   makePod,
@@ -65,7 +65,7 @@ export const scoreScenarios: readonly Scenario[] = [
         { weight: 80, preference: withLabel(zoneLabel, 'a') },
         { weight: 20, preference: withLabel(zoneLabel, 'b') },
       );
-      const large = container({ image: 'large' });
+      const large = withContainer({ image: 'large' });
       await schedule(
         session,
         makePod('avoids', zones),

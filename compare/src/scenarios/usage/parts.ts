@@ -11,7 +11,7 @@ export const listYaml = (...objects: string[]) => `{apiVersion: v1, kind: List, 
 export const selector = 'selector: {matchLabels: {app: web}}';
 
 /** Returns a pod template. The fake kubelet keeps its pods unready until the script runs a `ready` step. */
-export const podTemplate = (container = '', spec = '') =>
-  `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${container}}], ${spec}}}`;
+export const podTemplate = (containerFields = '', spec = '') =>
+  `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${containerFields}}], ${spec}}}`;
 
 export const web = header('apps/v1', 'Deployment', 'web');

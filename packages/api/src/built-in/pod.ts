@@ -1,7 +1,7 @@
 // Defines the Pod and PodTemplate kinds: their names, validation and `kubectl get` columns.
 
 import type { Pod, PodTemplate } from '../generated/types.js';
-import { ageColumn, column, containers, nameColumn, none, selectorText, wide } from '../printing/column.js';
+import { ageColumn, column, containerFieldText, nameColumn, none, selectorText, wide } from '../printing/column.js';
 import { readinessGatesText, readyText, restartsText, statusText } from '../printing/pod-status.js';
 import { podTemplateValidator, podValidator } from '../validate/pod/pod.js';
 import { podTemplateWarner, podWarner } from '../warnings/workloads.js';
@@ -38,8 +38,8 @@ export const podTemplate: BuiltInKind = {
   warner: podTemplateWarner,
   columns: [
     nameColumn,
-    column<PodTemplate>('Containers', ({ template }) => containers(template?.spec, 'name')),
-    column<PodTemplate>('Images', ({ template }) => containers(template?.spec, 'image')),
+    column<PodTemplate>('Containers', ({ template }) => containerFieldText(template?.spec, 'name')),
+    column<PodTemplate>('Images', ({ template }) => containerFieldText(template?.spec, 'image')),
     column<PodTemplate>('Pod Labels', ({ template }) =>
       selectorText({ matchLabels: template?.metadata?.labels ?? {} }),
     ),

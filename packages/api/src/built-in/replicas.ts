@@ -4,7 +4,7 @@ import type { Deployment, ReplicaSet, ReplicationController } from '../generated
 import {
   ageColumn,
   column,
-  containers,
+  containerFieldText,
   integer,
   nameColumn,
   selectorText,
@@ -33,8 +33,8 @@ export const deployment: BuiltInKind = {
     column<Deployment>('Up-to-date', ({ status }) => status?.updatedReplicas ?? 0),
     column<Deployment>('Available', ({ status }) => status?.availableReplicas ?? 0),
     ageColumn,
-    column<Deployment>('Containers', ({ spec }) => containers(spec?.template.spec, 'name'), wide),
-    column<Deployment>('Images', ({ spec }) => containers(spec?.template.spec, 'image'), wide),
+    column<Deployment>('Containers', ({ spec }) => containerFieldText(spec?.template.spec, 'name'), wide),
+    column<Deployment>('Images', ({ spec }) => containerFieldText(spec?.template.spec, 'image'), wide),
     column<Deployment>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
   ],
 };
@@ -53,8 +53,8 @@ export const replicaSet: BuiltInKind = {
     column<ReplicaSet>('Current', ({ status }) => status?.replicas ?? 0, integer),
     column<ReplicaSet>('Ready', ({ status }) => status?.readyReplicas ?? 0, integer),
     ageColumn,
-    column<ReplicaSet>('Containers', ({ spec }) => containers(spec?.template?.spec, 'name'), wide),
-    column<ReplicaSet>('Images', ({ spec }) => containers(spec?.template?.spec, 'image'), wide),
+    column<ReplicaSet>('Containers', ({ spec }) => containerFieldText(spec?.template?.spec, 'name'), wide),
+    column<ReplicaSet>('Images', ({ spec }) => containerFieldText(spec?.template?.spec, 'image'), wide),
     column<ReplicaSet>('Selector', ({ spec }) => selectorText(spec?.selector), wide),
   ],
 };

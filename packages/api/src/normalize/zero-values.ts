@@ -19,13 +19,13 @@ function strip(typeName: string, object: JsonObject, skipped = none): JsonObject
   let result = object;
   for (const name in object) {
     const value = object[name];
-    const isContainer = typeof value === 'object' && value !== null;
-    if ((!isContainer && !isZero(value)) || skipped.has(name)) continue;
+    const isComposite = typeof value === 'object' && value !== null;
+    if ((!isComposite && !isZero(value)) || skipped.has(name)) continue;
     const field = types.get(name);
     if (field === undefined) continue;
     const isNonPointer = field.omitsZero || (field.unset === 'zero' && !field.required);
-    if (!isContainer && !isNonPointer) continue;
-    const strippedValue = isContainer ? stripValue(field.type, value) : undefined;
+    if (!isComposite && !isNonPointer) continue;
+    const strippedValue = isComposite ? stripValue(field.type, value) : undefined;
     if (strippedValue === value) continue;
     if (result === object) result = { ...object };
     if (strippedValue === undefined) delete result[name];

@@ -51,7 +51,7 @@ export function column<T extends KubeObject>(
 export const wide = { priority: 1 } as const;
 export const integer = { type: 'integer' } as const;
 
-export function containers(spec: PodSpec | undefined, field: 'name' | 'image'): string {
+export function containerFieldText(spec: PodSpec | undefined, field: 'name' | 'image'): string {
   return (spec?.containers ?? []).map((container) => container[field] ?? '').join(',');
 }
 
@@ -68,7 +68,7 @@ export function templateColumns<T extends KubeObject>(
   template: (object: T) => PodSpec | undefined,
 ): Column[] {
   return [
-    column<T>('Containers', (object) => containers(template(object), 'name'), wide),
-    column<T>('Images', (object) => containers(template(object), 'image'), wide),
+    column<T>('Containers', (object) => containerFieldText(template(object), 'name'), wide),
+    column<T>('Images', (object) => containerFieldText(template(object), 'image'), wide),
   ];
 }

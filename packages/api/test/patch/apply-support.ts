@@ -72,4 +72,4 @@ export const config = (data: Record<string, string>, metadata: object = {}) => (
   data,
 });
 export const deployment = (spec: object) => ({ metadata: { name: 'd' }, spec });
-export const containers = (...containerList: object[]) => ({ template: { spec: { containers: containerList } } });
+export const templateWith = (...containerList: object[]) => ({ template: { spec: { containers: containerList } } });

@@ -5,7 +5,7 @@ import {
   apply,
   catchConflict,
   config,
-  containers,
+  templateWith,
   deployment,
   fieldsOf,
   managers,
@@ -102,7 +102,7 @@ t.test('changing the field of another manager is a conflict that names manager a
 });
 
 t.test('a conflict with an update shows its API version, and paths show the keys of items', async (t) => {
-  const spec = (image: string) => deployment({ replicas: image.length, ...containers({ name: 'c', image }) });
+  const spec = (image: string) => deployment({ replicas: image.length, ...templateWith({ name: 'c', image }) });
   const live = update(deploymentKind, 'kubectl', undefined, spec('i'));
   const { message, causes } = catchConflict(() => apply(deploymentKind, 'two', live, spec('i:2')));
   t.equal(
@@ -164,8 +164,8 @@ t.test('an update owns the fields that it changes, and removed fields lose their
 });
 
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {
-  const afterFirst = apply(deploymentKind, 'one', undefined, deployment(containers({ name: 'a', image: 'a' })));
-  const both = apply(deploymentKind, 'two', afterFirst, deployment(containers({ name: 'b', image: 'b' })));
+  const afterFirst = apply(deploymentKind, 'one', undefined, deployment(templateWith({ name: 'a', image: 'a' })));
+  const both = apply(deploymentKind, 'two', afterFirst, deployment(templateWith({ name: 'b', image: 'b' })));
   const containerNamesOf = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
   t.strictSame(containerNamesOf(both), ['"name":"a"', '"name":"b"']);
   const afterRemoval = apply(deploymentKind, 'one', both, deployment({ template: { spec: {} } }));
@@ -177,9 +177,9 @@ t.test('an item that its first owner abandons keeps only the fields of its other
     deploymentKind,
     'one',
     undefined,
-    deployment(containers({ name: 'a', image: 'a', tty: true })),
+    deployment(templateWith({ name: 'a', image: 'a', tty: true })),
   );
-  const afterSecond = apply(deploymentKind, 'two', afterFirst, deployment(containers({ name: 'a', stdin: true })));
+  const afterSecond = apply(deploymentKind, 'two', afterFirst, deployment(templateWith({ name: 'a', stdin: true })));
   const third = apply(deploymentKind, 'one', afterSecond, deployment({ template: { spec: {} } }));
   t.match(third.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
   t.notMatch(JSON.stringify(third.spec), /tty|image/);
@@ -194,7 +194,7 @@ t.test('a port without a protocol matches the live port with the default protoco
 });
 
 t.test('an atomic list has one owner and is replaced whole', async (t) => {
-  const body = (args: string[]) => deployment(containers({ name: 'a', args }));
+  const body = (args: string[]) => deployment(templateWith({ name: 'a', args }));
   const afterFirst = apply(deploymentKind, 'one', undefined, body(['1', '2']));
   t.match(
     catchConflict(() => apply(deploymentKind, 'two', afterFirst, body(['1']))).message,

@@ -135,7 +135,7 @@ interface Row {
   readonly expectedError?: RegExp;
 }
 
-const containers = (...items: object[]) => ({ spec: { containers: items } });
+const withContainers = (...items: object[]) => ({ spec: { containers: items } });
 const volumes = (...items: object[]) => ({ spec: { volumes: items } });
 
 /**
@@ -157,21 +157,21 @@ const rows: readonly Row[] = [
   },
   {
     name: 'null removes a list',
-    target: containers({ name: 'a' }),
+    target: withContainers({ name: 'a' }),
     patch: { spec: { containers: null } },
     result: { spec: {} },
   },
   {
     name: 'null in an item',
-    target: containers({ name: 'a', image: 'i' }),
-    patch: containers({ name: 'a', image: null }),
-    result: containers({ name: 'a' }),
+    target: withContainers({ name: 'a', image: 'i' }),
+    patch: withContainers({ name: 'a', image: null }),
+    result: withContainers({ name: 'a' }),
   },
   {
     name: 'null in a new item is dropped',
-    target: containers({ name: 'a' }),
-    patch: containers({ name: 'b', image: null }),
-    result: containers({ name: 'b' }, { name: 'a' }),
+    target: withContainers({ name: 'a' }),
+    patch: withContainers({ name: 'b', image: null }),
+    result: withContainers({ name: 'b' }, { name: 'a' }),
   },
   {
     name: 'null in a new object is dropped',
@@ -181,15 +181,15 @@ const rows: readonly Row[] = [
   },
   {
     name: 'an empty patch',
-    target: containers({ name: 'a' }),
+    target: withContainers({ name: 'a' }),
     patch: {},
-    result: containers({ name: 'a' }),
+    result: withContainers({ name: 'a' }),
   },
   {
     name: 'an empty list keeps the existing items',
-    target: containers({ name: 'a' }),
-    patch: containers(),
-    result: containers({ name: 'a' }),
+    target: withContainers({ name: 'a' }),
+    patch: withContainers(),
+    result: withContainers({ name: 'a' }),
   },
   {
     name: 'the documentation: a second container',
@@ -269,21 +269,21 @@ const rows: readonly Row[] = [
   },
   {
     name: 'deleting an item that is not there',
-    target: containers({ name: 'a' }),
-    patch: containers({ name: 'b', $patch: 'delete' }),
-    result: containers({ name: 'a' }),
+    target: withContainers({ name: 'a' }),
+    patch: withContainers({ name: 'b', $patch: 'delete' }),
+    result: withContainers({ name: 'a' }),
   },
   {
     name: 'deleting from a list that is not there',
     target: { spec: {} },
-    patch: containers({ name: 'b', $patch: 'delete' }),
-    result: containers(),
+    patch: withContainers({ name: 'b', $patch: 'delete' }),
+    result: withContainers(),
   },
   {
     name: 'deleting one item and adding another',
-    target: containers({ name: 'a' }, { name: 'b' }),
-    patch: containers({ name: 'a', $patch: 'delete' }, { name: 'c' }),
-    result: containers({ name: 'c' }, { name: 'b' }),
+    target: withContainers({ name: 'a' }, { name: 'b' }),
+    patch: withContainers({ name: 'a', $patch: 'delete' }, { name: 'c' }),
+    result: withContainers({ name: 'c' }, { name: 'b' }),
   },
   {
     name: 'deleting by port number removes both the TCP and the UDP item',
@@ -316,31 +316,31 @@ const rows: readonly Row[] = [
   },
   {
     name: 'kubectl apply: an order with a change of one item',
-    target: containers({ name: 'a', image: '1' }, { name: 'b' }),
+    target: withContainers({ name: 'a', image: '1' }, { name: 'b' }),
     patch: {
       spec: {
         '$setElementOrder/containers': [{ name: 'b' }, { name: 'a' }],
         containers: [{ name: 'a', image: '2' }],
       },
     },
-    result: containers({ name: 'b' }, { name: 'a', image: '2' }),
+    result: withContainers({ name: 'b' }, { name: 'a', image: '2' }),
   },
   {
     name: 'kubectl apply: an item that another client added comes after the new items',
-    target: containers({ name: 'a' }, { name: 'sidecar' }),
+    target: withContainers({ name: 'a' }, { name: 'sidecar' }),
     patch: {
       spec: {
         '$setElementOrder/containers': [{ name: 'a' }, { name: 'b' }],
         containers: [{ name: 'b' }],
       },
     },
-    result: containers({ name: 'a' }, { name: 'b' }, { name: 'sidecar' }),
+    result: withContainers({ name: 'a' }, { name: 'b' }, { name: 'sidecar' }),
   },
   {
     name: 'an order of a list within an item',
-    target: containers({ name: 'a', env: [{ name: 'X' }, { name: 'Y' }] }),
-    patch: containers({ name: 'a', '$setElementOrder/env': [{ name: 'Y' }, { name: 'X' }] }),
-    result: containers({ name: 'a', env: [{ name: 'Y' }, { name: 'X' }] }),
+    target: withContainers({ name: 'a', env: [{ name: 'X' }, { name: 'Y' }] }),
+    patch: withContainers({ name: 'a', '$setElementOrder/env': [{ name: 'Y' }, { name: 'X' }] }),
+    result: withContainers({ name: 'a', env: [{ name: 'Y' }, { name: 'X' }] }),
   },
   {
     name: 'an order of a set',
@@ -356,9 +356,9 @@ const rows: readonly Row[] = [
   },
   {
     name: 'a container port is merged by its number and keeps its protocol',
-    target: containers({ name: 'a', ports: [{ containerPort: 53, protocol: 'TCP' }] }),
-    patch: containers({ name: 'a', ports: [{ containerPort: 53, name: 'dns' }] }),
-    result: containers({ name: 'a', ports: [{ containerPort: 53, protocol: 'TCP', name: 'dns' }] }),
+    target: withContainers({ name: 'a', ports: [{ containerPort: 53, protocol: 'TCP' }] }),
+    patch: withContainers({ name: 'a', ports: [{ containerPort: 53, name: 'dns' }] }),
+    result: withContainers({ name: 'a', ports: [{ containerPort: 53, protocol: 'TCP', name: 'dns' }] }),
   },
   {
     name: 'fields that the schema does not know merge as plain JSON',
@@ -368,20 +368,20 @@ const rows: readonly Row[] = [
   },
   {
     name: 'resources merge as maps',
-    target: containers({ name: 'a', resources: { limits: { cpu: '1', memory: '1Gi' } } }),
-    patch: containers({ name: 'a', resources: { limits: { cpu: '2', memory: null } } }),
-    result: containers({ name: 'a', resources: { limits: { cpu: '2' } } }),
+    target: withContainers({ name: 'a', resources: { limits: { cpu: '1', memory: '1Gi' } } }),
+    patch: withContainers({ name: 'a', resources: { limits: { cpu: '2', memory: null } } }),
+    result: withContainers({ name: 'a', resources: { limits: { cpu: '2' } } }),
   },
   {
     name: 'an item without its key',
-    target: containers({ name: 'a' }),
-    patch: containers({ image: 'i' }),
+    target: withContainers({ name: 'a' }),
+    patch: withContainers({ image: 'i' }),
     expectedError: /does not contain declared merge key: name/,
   },
   {
     name: 'an item without its key, in an item',
-    target: containers({ name: 'a', env: [{ name: 'X' }] }),
-    patch: containers({ name: 'a', env: [{ value: '1' }] }),
+    target: withContainers({ name: 'a', env: [{ name: 'X' }] }),
+    patch: withContainers({ name: 'a', env: [{ value: '1' }] }),
     expectedError: /does not contain declared merge key: name/,
   },
   {

@@ -13,7 +13,7 @@ const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
 const mount = (overrides: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }] });
 const sleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds } } } });
 
-const containers: readonly Row[] = [
+const containerRows: readonly Row[] = [
   [fromField('status.podIPs')],
   [fromField("metadata.annotations['Example.com/a']")],
   [fromField('metadata.labels'), `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Unsupported value`],
@@ -97,7 +97,7 @@ const projectedVolume = (...paths: string[]) => ({
 });
 
 const tables: readonly Table[] = [
-  ['pods', containers, (fields) => podWith({ volumes: [{ name: 'v' }] }, fields)],
+  ['pods', containerRows, (fields) => podWith({ volumes: [{ name: 'v' }] }, fields)],
   [
     'pods',
     [

@@ -307,7 +307,7 @@ const podSpecs: readonly Row[] = [
 const containerPath = 'spec.containers[0]';
 const limits = (amounts: object) => ({ resources: { limits: amounts } });
 const probe = (overrides: object) => ({ livenessProbe: { tcpSocket: { port: 1 }, ...overrides } });
-const containers: readonly Row[] = [
+const containerRows: readonly Row[] = [
   [limits({ cpu: '1', 'example.com/gpu': '2', 'hugepages-2Mi': '4Mi' })],
   [
     limits({ gpu: '1' }),
@@ -434,7 +434,7 @@ const mounts: readonly Row[] = [
 testTables(
   [
     ['pods', podSpecs, (fields) => podWith(fields)],
-    ['pods', containers, (fields) => podWith({}, fields)],
+    ['pods', containerRows, (fields) => podWith({}, fields)],
     ['pods', mounts, (fields) => withVolume({}, fields)],
   ],
   90,

@@ -7,7 +7,7 @@ const protocols = ['SCTP', 'TCP', 'UDP'];
 const clusterOrLocal = ['Cluster', 'Local'];
 const honorOrIgnore = ['Honor', 'Ignore'];
 const taintEffects = ['NoExecute', 'NoSchedule', 'PreferNoSchedule'];
-const container = {
+const containerEnums = {
   imagePullPolicy: ['Always', 'IfNotPresent', 'Never'],
   terminationMessagePolicy: ['FallbackToLogsOnError', 'File'],
 };
@@ -20,10 +20,10 @@ const enums: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     podReplacementPolicy: ['Failed', 'TerminatingOrFailed'],
   },
   'core.v1.AppArmorProfile': { type: ['Localhost', 'RuntimeDefault', 'Unconfined'] },
-  'core.v1.Container': container,
+  'core.v1.Container': containerEnums,
   'core.v1.ContainerPort': { protocol: protocols },
   'core.v1.EndpointPort': { protocol: protocols },
-  'core.v1.EphemeralContainer': container,
+  'core.v1.EphemeralContainer': containerEnums,
   'core.v1.HTTPGetAction': { scheme: ['HTTP', 'HTTPS'] },
   'core.v1.HostPathVolumeSource': {
     type: [

@@ -4,10 +4,10 @@ import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
 const merge = { 'content-type': 'application/merge-patch+json' };
-const container = (overrides: object = {}) => ({ name: 'c', image: 'i:1', ...overrides });
+const makeContainer = (overrides: object = {}) => ({ name: 'c', image: 'i:1', ...overrides });
 const makePod = (name: string, spec: object = {}, containerFields: object = {}) => ({
   metadata: { name },
-  spec: { containers: [container(containerFields)], ...spec },
+  spec: { containers: [makeContainer(containerFields)], ...spec },
 });
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 
@@ -238,7 +238,7 @@ t.test('admission', async (t) => {
       '(pod or container "c" must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost")',
     ].join(' ');
     t.equal(warned.headers.warning, `299 - ${JSON.stringify(warning)}`);
-    const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [container()] } };
+    const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [makeContainer()] } };
     const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } };
     const created = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
     t.equal(created.code, 201);

@@ -29,8 +29,8 @@ const deployment = (): KubeObject => ({
 });
 const inPod = (fields: string) =>
   `Object{spec: Object.spec{template: Object.spec.template{spec: Object.spec.template.spec{${fields}}}}}`;
-const container = 'Object.spec.template.spec.containers';
-const containers = 'spec.template.spec.containers';
+const containerType = 'Object.spec.template.spec.containers';
+const containersPath = 'spec.template.spec.containers';
 const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
 const conversionError = 'error applying patch: failed to convert patch object to typed object';
@@ -52,20 +52,20 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ],
   [
     'a new item of a list with keys',
-    inPod(`containers: [${container}{name: "c", image: "c:1"}]`),
-    `${containers}.2`,
+    inPod(`containers: [${containerType}{name: "c", image: "c:1"}]`),
+    `${containersPath}.2`,
     { name: 'c', image: 'c:1' },
   ],
   [
     'a changed item, found by its key',
-    inPod(`containers: [${container}{name: "a", env: [${container}.env{name: "Y", value: "2"}]}]`),
-    `${containers}.0.env.1`,
+    inPod(`containers: [${containerType}{name: "a", env: [${containerType}.env{name: "Y", value: "2"}]}]`),
+    `${containersPath}.0.env.1`,
     { name: 'Y', value: '2' },
   ],
   [
     'items made by a macro',
-    inPod(`containers: object.${containers}.map(c, ${container}{name: c.name, imagePullPolicy: "Always"})`),
-    `${containers}.1.imagePullPolicy`,
+    inPod(`containers: object.${containersPath}.map(c, ${containerType}{name: c.name, imagePullPolicy: "Always"})`),
+    `${containersPath}.1.imagePullPolicy`,
     'Always',
   ],
   [
@@ -82,7 +82,7 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ],
   [
     'an atomic list',
-    inPod(`containers: [${container}{name: "a", args: ["x"]}]`),
+    inPod(`containers: [${containerType}{name: "a", args: ["x"]}]`),
     'error',
     `${atomicError}: .spec.template.spec.containers[0].args`,
   ],
@@ -106,7 +106,7 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ],
   [
     'a repeated item',
-    inPod(`containers: [${container}{name: "c"}, ${container}{name: "c"}]`),
+    inPod(`containers: [${containerType}{name: "c"}, ${containerType}{name: "c"}]`),
     'error',
     `${conversionError}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
   ],
@@ -127,8 +127,8 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   [
     'add an object to the end of a list',
     `[JSONPatch{op: "add", path: "/spec/template/spec/containers/-",
-      value: ${container}{name: "c", ports: [${container}.ports{containerPort: 80}]}}]`,
-    `${containers}.2`,
+      value: ${containerType}{name: "c", ports: [${containerType}.ports{containerPort: 80}]}}]`,
+    `${containersPath}.2`,
     { name: 'c', ports: [{ containerPort: 80 }] },
   ],
   [
@@ -179,7 +179,7 @@ const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ['an unknown operation', '[JSONPatch{op: "x"}]', 'error', 'JSON Patch: Unexpected kind: x'],
   [
     'an object that the schema does not allow',
-    `[JSONPatch{op: "add", path: "/spec/template/spec/containers/-", value: ${container}{namex: "x"}}]`,
+    `[JSONPatch{op: "add", path: "/spec/template/spec/containers/-", value: ${containerType}{namex: "x"}}]`,
     'error',
     'Internal error occurred: strict decoding error: unknown field "spec.template.spec.containers[2].namex"',
   ],

@@ -2,14 +2,14 @@ import t from 'tap';
 import { type ApiResult, eventually, pick, readyServer, type TestServer } from '../harness.js';
 
 const base = '/api/v1/namespaces/default';
-const container = (requests: object = {}, limits: object = {}) => ({
+const makeContainer = (requests: object = {}, limits: object = {}) => ({
   name: 'c',
   image: 'i:1',
   resources: { requests, limits },
 });
 const makePod = (name: string, requests: object = {}, limits: object = {}, extraSpec: object = {}) => ({
   metadata: { name },
-  spec: { containers: [container(requests, limits)], ...extraSpec },
+  spec: { containers: [makeContainer(requests, limits)], ...extraSpec },
 });
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 

@@ -95,17 +95,17 @@ async function measureLocalStorage(
   const { uid } = pod.metadata;
   const sandbox = (await runtime.ListPodSandbox()).find((listed) => listed.uid === uid);
   const volumes = new Map<string, number>();
-  const containers = new Map<string, number>();
-  if (uid === undefined || sandbox === undefined) return { volumes, containers, total: 0 };
+  const bytesByContainer = new Map<string, number>();
+  if (uid === undefined || sandbox === undefined) return { volumes, bytesByContainer, total: 0 };
   for (const volume of pod.spec?.volumes ?? []) {
     const directory = volume.emptyDir && (await emptyDirOf(world, volume, sandbox));
     if (directory !== undefined) volumes.set(volume.name, await diskUse(directory));
   }
   for (const { name, logPath } of await runtime.ListContainers(uid)) {
     const bytes = await diskUse(logPath.slice(0, logPath.lastIndexOf('/')));
-    containers.set(name, (containers.get(name) ?? 0) + bytes);
+    bytesByContainer.set(name, (bytesByContainer.get(name) ?? 0) + bytes);
   }
-  return { volumes, containers, total: await diskUse(sandbox.directory) };
+  return { volumes, bytesByContainer, total: await diskUse(sandbox.directory) };
 }
 
 function createEvictionManager(dependencies: HousekeepingDependencies): EvictionManager {

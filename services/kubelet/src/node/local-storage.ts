@@ -10,7 +10,7 @@ const checkIntervalMs = 10_000;
 export interface LocalStorageUsage {
   readonly volumes: ReadonlyMap<string, number>;
   /** Logs and other files in the container's folder. */
-  readonly containers: ReadonlyMap<string, number>;
+  readonly bytesByContainer: ReadonlyMap<string, number>;
   /** The size of all files of the pod. */
   readonly total: number;
 }
@@ -48,7 +48,7 @@ export function localStorageProblem({ spec }: Pod, use: LocalStorageUsage): Exce
     };
   for (const { name, resources } of spec?.containers ?? []) {
     const limit = resources?.limits?.['ephemeral-storage'];
-    if (limit !== undefined && (use.containers.get(name) ?? 0) > quantityValue(limit))
+    if (limit !== undefined && (use.bytesByContainer.get(name) ?? 0) > quantityValue(limit))
       return {
         signal: 'ephemeralcontainerfs.limit',
         message: `Container ${name} exceeded its local ephemeral storage limit "${limit}". `,

@@ -92,7 +92,7 @@ export class PodManager {
   readonly #stopper: PodStopper;
   readonly #operations = new PendingOperations();
   readonly #reporter: StatusReporter;
-  readonly #containers: ContainerManager;
+  readonly #containerManager: ContainerManager;
 
   constructor(options: PodManagerOptions) {
     this.#options = options;
@@ -104,7 +104,7 @@ export class PodManager {
     const event: PodStopperDependencies['event'] = (...args) => this.#event(...args);
     this.#stopper = new PodStopper({ ...options, event });
     this.#admission = new Admission({ ...options, allocations: this.#allocations });
-    this.#containers = new ContainerManager({
+    this.#containerManager = new ContainerManager({
       ...options,
       event,
       pendingOperations: this.#operations,
@@ -319,7 +319,7 @@ export class PodManager {
     let waitMs = Number.POSITIVE_INFINITY;
     for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
       if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
-      else waitMs = Math.min(waitMs, await this.#containers.perform(prepared, action));
+      else waitMs = Math.min(waitMs, await this.#containerManager.perform(prepared, action));
     return waitMs;
   }
 
@@ -328,7 +328,7 @@ export class PodManager {
     const { pod, podState, sandbox } = prepared;
     const runs = await listRuns(this.#options.runtime, sandbox);
     for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
-      if (action.do === 'finish') await this.#containers.perform(prepared, action);
+      if (action.do === 'finish') await this.#containerManager.perform(prepared, action);
   }
 
   /**

@@ -197,7 +197,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }
 
   /** Throws RuntimeError. */
-  container(id: string): ContainerFile {
+  requireContainer(id: string): ContainerFile {
     const file = this.#containers.get(id);
     if (file === undefined) throw new RuntimeError(`container "${id}" not found`);
     return file;
@@ -224,7 +224,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     } catch (error) {
       if (error instanceof RuntimeError && error.reason === 'RunContainerError') {
         const exited = { exitCode: startErrorExitCode, finishedAtMs: this.#options.world.clock.nowMs() };
-        await this.save(id, { ...this.container(id), ...exited, startError: error.message });
+        await this.save(id, { ...this.requireContainer(id), ...exited, startError: error.message });
       }
       throw error;
     }

@@ -123,10 +123,10 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
     userNamespaces: hasIdsForPods(userIdCount()),
     recursiveReadOnlyMounts: hasRecursiveReadOnlyMounts(options.machine),
   };
-  const containers = ['', name, defaultHandler].map((handler) => handlerOf(handler, features));
+  const containerHandlers = ['', name, defaultHandler].map((handler) => handlerOf(handler, features));
   return {
     runtime,
-    handlers: [...containers, handlerOf('process')],
+    handlers: [...containerHandlers, handlerOf('process')],
     version: `${version}+${ociRuntime}`,
     conditions,
     podNetwork,

@@ -105,7 +105,7 @@ export async function selectRun(
  * Serves `kubectl logs` (the `kubelet.containerLogs` RPC). Sends a message with status 200, and then the
  * log's contents.
  */
-export function containerLogs(dependencies: LogDependencies): StreamHandler {
+export function createLogHandler(dependencies: LogDependencies): StreamHandler {
   const { world, runtime } = dependencies;
   return async (stream, { head }, { signal }) => {
     const options = parseLogOptions(head, world.clock.nowMs());

@@ -3,7 +3,7 @@
 import { noBytes, WireError } from '@kubelab/wire';
 import t from 'tap';
 import { encodeEntries, logTime } from '../../src/log/entry.js';
-import { containerLogs, type LogDependencies } from '../../src/streaming/logs.js';
+import { createLogHandler, type LogDependencies } from '../../src/streaming/logs.js';
 import {
   eventually,
   freshDirectory,
@@ -65,7 +65,7 @@ async function queryLogs(
   pod: string,
   options: object = {},
 ): Promise<Reply> {
-  const handler = containerLogs({ world, ...dependencies });
+  const handler = createLogHandler({ world, ...dependencies });
   let text = '';
   const controller = new AbortController();
   const stream = {

@@ -57,12 +57,12 @@ const withoutEffect = [
   'WindowsSecurityContextOptions.runAsUserName',
 ];
 
-const container = (overrides: Partial<Container>): Partial<PodSpec> => ({
+const specWithContainer = (overrides: Partial<Container>): Partial<PodSpec> => ({
   containers: [{ name: 'main', image: 'busybox', command: ['true'], ...overrides }],
 });
 const withVolume = (source: object): Partial<PodSpec> => ({
   volumes: [{ name: 'v', ...source }],
-  ...container({ volumeMounts: [{ name: 'v', mountPath: '/v' }] }),
+  ...specWithContainer({ volumeMounts: [{ name: 'v', mountPath: '/v' }] }),
 });
 const supportedVolumes = [
   'configMap',
@@ -85,11 +85,11 @@ const unsupportedVolumes = [...objectType(`${core}Volume`).keys()].filter(
  */
 const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.resourceClaims': [{ resourceClaims: [{ name: 'gpu' }] }, 'resource claims'],
-  'ResourceRequirements.claims': [container({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
-  'Lifecycle.stopSignal': [container({ lifecycle: { stopSignal: 'SIGINT' } }), 'stopSignal'],
+  'ResourceRequirements.claims': [specWithContainer({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
+  'Lifecycle.stopSignal': [specWithContainer({ lifecycle: { stopSignal: 'SIGINT' } }), 'stopSignal'],
   'PodSecurityContext.seLinuxOptions': [{ securityContext: { seLinuxOptions: { level: 's0' } } }, 'SELinux'],
   'SecurityContext.seLinuxOptions': [
-    container({ securityContext: { seLinuxOptions: { type: 't' } } }),
+    specWithContainer({ securityContext: { seLinuxOptions: { type: 't' } } }),
     'SELinux',
   ],
   'WindowsSecurityContextOptions.hostProcess': [
@@ -105,7 +105,7 @@ const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> 
 const rejectedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
   'Container.volumeDevices': [
-    container({ volumeDevices: [{ name: 'v', devicePath: '/d' }] }),
+    specWithContainer({ volumeDevices: [{ name: 'v', devicePath: '/d' }] }),
     'block devices',
   ],
   ...Object.fromEntries(
@@ -119,7 +119,7 @@ const rejectedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
 ];
 
 const unenforcedValues: typeof rejectedValues = [
-  [container({ resources: { limits: { 'hugepages-2Mi': '2Mi' } } }), 'huge pages'],
+  [specWithContainer({ resources: { limits: { 'hugepages-2Mi': '2Mi' } } }), 'huge pages'],
   [{ schedulingGroup: { podGroupName: 'gang' } }, 'schedulingGroup'],
   [
     {
@@ -281,7 +281,7 @@ t.test('a pod with a field that is not supported gets a warning, and does not st
   const { events, reconcile } = await startManager(t);
   for (const [index, [spec, expectedText]] of [...Object.values(rejectedFields), ...rejectedValues].entries()) {
     const name = `refused-${index}`;
-    await reconcile(name, { containers: [], ...container({}), ...spec });
+    await reconcile(name, { containers: [], ...specWithContainer({}), ...spec });
     const podEvents = events.get(name) ?? [];
     const isRefused = podEvents.some((event) => event.startsWith('Warning') && event.includes(expectedText));
     t.ok(isRefused && !podEvents.some((event) => event.includes('Started')), expectedText, { found: podEvents });
@@ -291,7 +291,7 @@ t.test('a pod with a field that is not supported gets a warning, and does not st
 t.test('a pod with a setting that is not enforced starts with a warning', async (t) => {
   const { events, reconcile } = await startManager(t);
   for (const [index, [spec, expectedText]] of [...Object.values(unenforced), ...unenforcedValues].entries()) {
-    await reconcile(`warned-${index}`, { containers: [], ...container({}), ...spec });
+    await reconcile(`warned-${index}`, { containers: [], ...specWithContainer({}), ...spec });
     t.match(events.get(`warned-${index}`)?.join(), new RegExp(`Warning NotEnforced .*${expectedText}.*Started`));
   }
 });

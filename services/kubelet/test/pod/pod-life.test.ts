@@ -14,7 +14,7 @@ const failedExec = { exitCode: 1, output: 'no', timedOut: false };
 const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0];
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
-const container = (overrides: object = {}) => ({ name: 'main', image: 'web', ...overrides });
+const createContainer = (overrides: object = {}) => ({ name: 'main', image: 'web', ...overrides });
 const exec = (command: string) => ({ exec: { command: [command] } });
 
 t.test('init containers run in sequence and sidecars keep running; then app containers start', async (t) => {
@@ -174,7 +174,7 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
     terminationGracePeriodSeconds: 7,
   };
   const readinessProbe = { ...exec('ready'), periodSeconds: 2, successThreshold: 2 };
-  kubelet.addPod('web', { containers: [container({ livenessProbe, readinessProbe })] });
+  kubelet.addPod('web', { containers: [createContainer({ livenessProbe, readinessProbe })] });
   await kubelet.advanceTime(10_000);
   t.match(conditionOf(kubelet.pod('web'), 'Ready'), { status: 'False', reason: 'ContainersNotReady' });
   ready = true;
@@ -215,7 +215,7 @@ t.test('a pod is Ready only if its readiness gates are true', async (t) => {
 t.test('preStop uses up the grace period, but at least two seconds are left', async (t) => {
   const kubelet = virtualKubelet();
   const withPreStopSleep = (seconds: number) => ({
-    containers: [container({ lifecycle: { preStop: { sleep: { seconds } } } })],
+    containers: [createContainer({ lifecycle: { preStop: { sleep: { seconds } } } })],
   });
   kubelet.addPod('short', withPreStopSleep(3));
   kubelet.addPod('long', withPreStopSleep(60));
@@ -321,11 +321,11 @@ const restartAll = (operator: string, code: number) => ({
 
 t.test('RestartAllContainers restarts containers in order, even across a kubelet restart', async (t) => {
   const kubelet = virtualKubelet();
-  const sidecar = container({ name: 'side', restartPolicy: 'Always', ...restartAll('NotIn', 7) });
-  const containers = [container({ lifecycle: { preStop: exec('bye') } }), container({ name: 'short' })];
+  const sidecar = createContainer({ name: 'side', restartPolicy: 'Always', ...restartAll('NotIn', 7) });
+  const containers = [createContainer({ lifecycle: { preStop: exec('bye') } }), createContainer({ name: 'short' })];
   kubelet.addPod(
     'job',
-    { restartPolicy: 'Never', initContainers: [container({ name: 'init' }), sidecar], containers },
+    { restartPolicy: 'Never', initContainers: [createContainer({ name: 'init' }), sidecar], containers },
     {
       ...hollowAnnotation('run-duration', '2s', 'init'),
       ...hollowAnnotation('failures', '1', 'side'),
@@ -357,7 +357,7 @@ t.test('restarts of all containers have a back-off', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.addPod(
     'job',
-    { restartPolicy: 'Never', containers: [container(restartAll('In', 1))] },
+    { restartPolicy: 'Never', containers: [createContainer(restartAll('In', 1))] },
     hollowAnnotation('failures', '99'),
   );
   await kubelet.advanceTime(25_000);
@@ -372,7 +372,7 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
   for (const version of [oldestVersion, newestVersion]) {
     const kubelet = virtualKubelet(undefined, version);
     kubelet.addPod('web', {
-      containers: [container({ readinessProbe: { ...exec('ready'), periodSeconds: 2 } })],
+      containers: [createContainer({ readinessProbe: { ...exec('ready'), periodSeconds: 2 } })],
     });
     await kubelet.advanceTime(1_000);
     kubelet.runtime.commands.set('ready', () => failedExec);
@@ -388,7 +388,7 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
 t.test('the resources of a pod and of an init container are resized if the node has room', async (t) => {
   const kubelet = virtualKubelet({ cpu: '2' }, newestVersion);
   const cpu = (amount: string) => ({ resources: { requests: { cpu: amount }, limits: { cpu: amount } } });
-  const init = (amount: string) => ({ initContainers: [container({ name: 'init', ...cpu(amount) })] });
+  const init = (amount: string) => ({ initContainers: [createContainer({ name: 'init', ...cpu(amount) })] });
   kubelet.addPod('whole', cpu('500m'));
   kubelet.addPod('init', init('500m'));
   for (const amount of ['500m', '1', '3']) {

@@ -31,13 +31,13 @@ t.test('a rule applies to the containers that match all of its conditions', asyn
     '{ image: "*/proxy:*" }': 'proxy',
     '{ container: "m*" }': 'migrate main',
   };
-  for (const [match, containers] of Object.entries(cases)) {
+  for (const [match, expectedContainers] of Object.entries(cases)) {
     const annotations = annotationsWithRules(pod, parsePodRules(`- { match: ${match}, ready: false }`));
     t.equal(
       Object.keys(annotations)
         .map((key) => key.split('.')[0])
         .join(' '),
-      containers,
+      expectedContainers,
       match,
     );
   }

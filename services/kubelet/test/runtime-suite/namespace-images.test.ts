@@ -108,16 +108,16 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('files are kept while a container or an image needs them', async (t) => {
-    const container = join(directory, 'container');
-    mkdirSync(container);
+    const containerDirectory = join(directory, 'container');
+    mkdirSync(containerDirectory);
     const { rootfs = '' } = (await nodeA.present(app)) ?? {};
-    await nodeA.unpacked.use(rootfs, container);
+    await nodeA.unpacked.use(rootfs, containerDirectory);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${app}:latest`);
     await store.collect();
     await nodeB.collect(diskNeverFull);
     t.ok(existsSync(rootfs), 'a container still uses the rootfs');
-    rmSync(container, { recursive: true });
+    rmSync(containerDirectory, { recursive: true });
     await nodeB.collect(diskNeverFull);
     t.notOk(existsSync(rootfs));
     t.equal(countUnpacked(), 2, 'the other image and its base');

@@ -71,7 +71,7 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   async StartContainer(id: string) {
-    this.#container(id).start();
+    this.#requireContainer(id).start();
     await this.#timers.sleep(delaysMs.start);
   }
 
@@ -85,7 +85,7 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   async UpdateContainerResources(id: string, resources: LinuxContainerResources) {
-    const container = this.#container(id);
+    const container = this.#requireContainer(id);
     container.resources = resources;
     // Checks the current memory usage against the new limit.
     container.allocate(0);
@@ -111,17 +111,17 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   async ExecSync(id: string, command: readonly string[], timeoutMs: number) {
-    const result = await this.#container(id).execSync(command, timeoutMs);
+    const result = await this.#requireContainer(id).execSync(command, timeoutMs);
     await this.#timers.sleep(0);
     return result;
   }
 
   async Exec(id: string, command: readonly string[], options: { readonly tty: boolean }) {
-    return this.#container(id).exec(command, options);
+    return this.#requireContainer(id).exec(command, options);
   }
 
   async Attach(id: string) {
-    return this.#container(id).attach();
+    return this.#requireContainer(id).attach();
   }
 
   async PortForward(): Promise<never> {
@@ -170,7 +170,7 @@ export class MachineRuntime implements SimulatedRuntime {
     return isPreloaded(image) || this.#machine.pulledImages.has(image);
   }
 
-  #container(id: string): Container {
+  #requireContainer(id: string): Container {
     const container = this.#machine.containers.get(id);
     if (container === undefined) throw new RuntimeError(`container "${id}" not found`);
     return container;

@@ -134,7 +134,7 @@ const comparisons: Library = comparable.flatMap(([a, b]) => [
   declare(`_>=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isNan(x, y) && !isLess(x, y), comparisonCost),
 ]);
 
-const containers: Library = [
+const collectionFunctions: Library = [
   declare('_==_(A, A): bool', isEqual, comparisonCost),
   declare('_!=_(A, A): bool', (a: Value, b: Value) => !isEqual(a, b), comparisonCost),
   declare(
@@ -262,7 +262,7 @@ export const standardLibrary: Library = [
   ...lazy,
   ...arithmetic,
   ...comparisons,
-  ...containers,
+  ...collectionFunctions,
   ...stringFunctions,
   ...conversions,
 ];

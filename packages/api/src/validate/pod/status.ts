@@ -41,7 +41,7 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
     ({ restartPolicyRules = [] }) => restartPolicyRules,
   );
   if (rules.some(({ action }) => action === 'RestartAllContainers')) return;
-  const containers = new Map(old.spec?.containers.map((container) => [container.name, container]));
+  const containersByName = new Map(old.spec?.containers.map((container) => [container.name, container]));
   const exitCodes = new Map(terminated.map(({ name, state }) => [name, state?.terminated?.exitCode]));
   for (const containerStatus of status.each('containerStatuses')) {
     const { name = '', state } = containerStatus.fields;
@@ -51,7 +51,7 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
       restartPolicyRules,
       livenessProbe,
       startupProbe,
-    } = containers.get(name) ?? {};
+    } = containersByName.get(name) ?? {};
     const mayHaveFailed = exitCodes.get(name) !== 0 || (livenessProbe ?? startupProbe) !== undefined;
     const restarts = restartPolicy === 'Always' || (restartPolicy === 'OnFailure' && mayHaveFailed);
     if (!restarts && restartPolicyRules === undefined)

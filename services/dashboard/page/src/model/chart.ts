@@ -36,8 +36,8 @@ type MachineOf = (pod: PodCell) => string;
 export function shapeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowShape {
   const podsPerMachine: Record<string, number> = Object.create(null);
   for (const name of pods.map(machineOf)) podsPerMachine[name] = (podsPerMachine[name] ?? 0) + 1;
-  const containers = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;
-  return { heads: headers.length, counts: podsPerMachine, containers };
+  const containersMax = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;
+  return { heads: headers.length, counts: podsPerMachine, containers: containersMax };
 }
 
 export function chartOf(

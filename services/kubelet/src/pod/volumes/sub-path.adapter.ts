@@ -13,7 +13,7 @@ import { systemCodeOf } from './volume-owner.adapter.js';
  * with ConfigError if a subPath resolves outside its volume, which a container could arrange with a symlink.
  */
 export async function makeSubPaths(
-  { name: container, volumeMounts = [] }: Container,
+  { name: containerName, volumeMounts = [] }: Container,
   mounts: readonly Mount[],
   directories: ReadonlyMap<string, string>,
 ): Promise<Mount[]> {
@@ -29,7 +29,7 @@ export async function makeSubPaths(
     }
     const fail = (why: string) =>
       new ConfigError(
-        `failed to prepare subPath for volumeMount "${name}" of container "${container}": ${why}`,
+        `failed to prepare subPath for volumeMount "${name}" of container "${containerName}": ${why}`,
       );
     const volume = await realpath(directory);
     const { path: real, exists } = await resolveLinks(hostPath).catch((error) => {

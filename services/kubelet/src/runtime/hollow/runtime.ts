@@ -148,7 +148,7 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   async StartContainer(containerId: string): Promise<void> {
-    const container = this.#container(containerId);
+    const container = this.#requireContainer(containerId);
     const startedAtMs = this.#options.world.clock.nowMs();
     this.#markRunning(container, { ...container.status, state: 'CONTAINER_RUNNING', startedAtMs }, 0);
   }
@@ -181,7 +181,7 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
-    const container = this.#container(containerId);
+    const container = this.#requireContainer(containerId);
     const { stopMs } = container.life;
     const waitMs = Math.min(stopMs, timeoutMs);
     if (container.status.state === 'CONTAINER_RUNNING' && waitMs > 0) await this.#options.wheel.sleep(waitMs);
@@ -199,7 +199,7 @@ export class HollowRuntime implements SimulatedRuntime {
 
   /** Does nothing but check the id, because no process runs that could be limited. */
   async UpdateContainerResources(containerId: string, _resources: LinuxContainerResources): Promise<void> {
-    this.#container(containerId);
+    this.#requireContainer(containerId);
   }
 
   async ListContainers(podSandboxId?: string): Promise<ContainerStatus[]> {
@@ -247,7 +247,7 @@ export class HollowRuntime implements SimulatedRuntime {
 
   /** Treats every command as the readiness probe, which succeeds once `ready-delay` is over. */
   async ExecSync(containerId: string): Promise<ExecResult> {
-    const { startedMs, life } = this.#container(containerId);
+    const { startedMs, life } = this.#requireContainer(containerId);
     const ready = this.#options.world.clock.monotonicMs() - startedMs >= life.readyMs;
     return { exitCode: ready ? 0 : 1, output: ready ? '' : 'not ready yet', timedOut: false };
   }
@@ -338,7 +338,7 @@ export class HollowRuntime implements SimulatedRuntime {
     return this.#sandboxes.get(uid)?.containers.get(containerId);
   }
 
-  #container(containerId: string): HollowContainer {
+  #requireContainer(containerId: string): HollowContainer {
     const container = this.#find(containerId);
     if (container === undefined) throw new RuntimeError(`container "${containerId}" not found`);
     return container;

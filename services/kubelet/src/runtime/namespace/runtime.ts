@@ -271,7 +271,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   async #launchContainer(containerId: string): Promise<void> {
-    const file = this.#inventory.container(containerId);
+    const file = this.#inventory.requireContainer(containerId);
     const { world } = this.#options;
     const directory = this.#inventory.directory(containerId);
     const sandbox = this.#inventory.sandbox(file.podSandboxId);
@@ -327,7 +327,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     resources: LinuxContainerResources,
     podResources?: LinuxContainerResources,
   ): Promise<void> {
-    const file = this.#inventory.container(containerId);
+    const file = this.#inventory.requireContainer(containerId);
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
     const changed = { ...file, config: { ...config, linux: { ...config.linux, resources, podResources } } };
@@ -369,7 +369,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   MissingCapabilities(containerId: string): readonly string[] {
-    const { linux } = this.#inventory.container(containerId).config;
+    const { linux } = this.#inventory.requireContainer(containerId).config;
     return missingCapabilities(linux?.securityContext, this.#nodeContext.capabilities);
   }
 
@@ -451,7 +451,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   Attach(containerId: string): Promise<CommandStreams> {
     const directory = this.#inventory.directory(containerId);
     return attachTo(this.#options.world, {
-      file: this.#inventory.container(containerId),
+      file: this.#inventory.requireContainer(containerId),
       directory,
       status: () => this.ContainerStatus(containerId),
       resize: (size) => resizeTerminal(`${directory}/${monitorFiles.resize}`, size),

@@ -180,7 +180,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
   /** Starts the shim (shim.ts), which starts the container's command. */
   async #startShim(containerId: string): Promise<void> {
-    const file = this.#inventory.container(containerId);
+    const file = this.#inventory.requireContainer(containerId);
     const { world } = this.#options;
     const directory = this.#inventory.directory(containerId);
     const { argv, env, workingDirectory } = await this.#commandOf(file);
@@ -270,7 +270,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {
     const { world } = this.#options;
-    const { process } = this.#inventory.container(containerId);
+    const { process } = this.#inventory.requireContainer(containerId);
     if (process === undefined) return;
     const deadlineMs = world.clock.monotonicMs() + timeoutMs;
     // Signal only the shim, which forwards SIGTERM to the command, as runtimes signal
@@ -330,7 +330,7 @@ export class ProcessRuntime implements ContainerRuntime {
     resources: LinuxContainerResources,
     podResources?: LinuxContainerResources,
   ): Promise<void> {
-    const file = this.#inventory.container(containerId);
+    const file = this.#inventory.requireContainer(containerId);
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
     await this.#inventory.save(containerId, {
@@ -407,7 +407,7 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
-    const file = this.#inventory.container(containerId);
+    const file = this.#inventory.requireContainer(containerId);
     const { env, workingDirectory, complete } = await this.#commandOf(file);
     const argv = await complete(command.map((text) => hostPathOf(text, file.config.mounts)));
     return execSync(this.#options.world, { argv, env, workingDirectory, timeoutMs });
@@ -418,7 +418,7 @@ export class ProcessRuntime implements ContainerRuntime {
     command: readonly string[],
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    const file = this.#inventory.container(containerId);
+    const file = this.#inventory.requireContainer(containerId);
     const { env, workingDirectory, complete } = await this.#commandOf(file);
     const commandParts = execArgv(command, file.config.mounts);
     await this.#assertExecutable(commandParts[0] ?? '', env.PATH ?? this.#options.path);
@@ -435,7 +435,7 @@ export class ProcessRuntime implements ContainerRuntime {
 
   Attach(containerId: string): Promise<CommandStreams> {
     return attachTo(this.#options.world, {
-      file: this.#inventory.container(containerId),
+      file: this.#inventory.requireContainer(containerId),
       directory: this.#inventory.directory(containerId),
       status: () => this.ContainerStatus(containerId),
     });

@@ -206,8 +206,8 @@ export class UnpackedImages {
     let isUsed = false;
     for (const name of (await disk.exists(users)) ? await disk.list(users) : []) {
       const isOwn = name.replace(/^[^@]*/, '') === this.#userSuffix;
-      const container = await readText(this.#world, `${users}/${name}`);
-      if (!isOwn || (container !== undefined && (await disk.exists(container)))) isUsed = true;
+      const containerFolder = await readText(this.#world, `${users}/${name}`);
+      if (!isOwn || (containerFolder !== undefined && (await disk.exists(containerFolder)))) isUsed = true;
       else await disk.remove(`${users}/${name}`);
     }
     return isUsed;

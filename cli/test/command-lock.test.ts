@@ -23,7 +23,7 @@ const processes: KnownCluster = {
 const containers: KnownCluster = { tls, cluster: { ...processes.cluster, containers: true } };
 
 /** Simulates a CLI and a supervisor. `lines` collects the CLI's output and each command's result. */
-function setUp(of: KnownCluster) {
+function setUp(target: KnownCluster) {
   const simulation = createSimulation({ seed: 1 });
   const contextOf = (name: string) => {
     const world = simulation.world(name);
@@ -41,7 +41,7 @@ function setUp(of: KnownCluster) {
     serve: (service: WireService = { stream: { [lockMethod]: lockHandler() } }) =>
       serveWire(supervisor, { address, tls, services: [service] }),
     command: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
-      withCommandLock(host, { of, command, waitMs }, async (lock) => work?.(lock)).then(
+      withCommandLock(host, { target, command, waitMs }, async (lock) => work?.(lock)).then(
         () => record(`${command} done`),
         (error: Error) => record(error.message),
       ),

@@ -117,7 +117,7 @@ export class RecordingSession implements Session {
     )) {
       if (!isKubeObject(body)) throw new Error(`not an object of the API: ${JSON.stringify(body)}`);
       const { namespace = this.namespace, name, generateName } = body.metadata;
-      const path = pathOf(await this.#context.api.of(body), namespace);
+      const path = pathOf(await this.#context.api.resourceFor(body), namespace);
       await this.#write({ label: `create ${body.kind}/${name ?? generateName}`, method: 'POST', path, body });
     }
   }

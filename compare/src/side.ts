@@ -136,7 +136,7 @@ export class Side {
 
   async #remove(object: KubeObject): Promise<void> {
     const { namespace, name, deletionTimestamp, finalizers } = object.metadata;
-    const path = pathOf(await this.#api.of(object), namespace, name);
+    const path = pathOf(await this.#api.resourceFor(object), namespace, name);
     const body = { gracePeriodSeconds: 0, propagationPolicy: 'Background' };
     await this.#api.must({ method: 'DELETE', path, body }, [404, 409]);
     if (deletionTimestamp === undefined || finalizers === undefined) return;

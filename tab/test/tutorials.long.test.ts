@@ -20,14 +20,14 @@ async function sh(line: string): Promise<string> {
  */
 async function runInteractive(line: string, typed: readonly string[]): Promise<string> {
   const outputStart = screen.length;
-  const of = await run.apply({ type: 'command', line });
+  const commandId = await run.apply({ type: 'command', line });
   for (const text of [...typed.map((entry) => `${entry}\n`), '\x04']) {
     await advanceUntil(run, () => /[#>] $/.test(screen.slice(outputStart)));
-    await run.apply({ type: 'typed', of, text });
+    await run.apply({ type: 'typed', of: commandId, text });
     await advanceTime(run, 50);
-    if (text.startsWith('sleep')) await run.apply({ type: 'cancel', of });
+    if (text.startsWith('sleep')) await run.apply({ type: 'cancel', of: commandId });
   }
-  await advanceUntil(run, () => !run.user.isRunning(of));
+  await advanceUntil(run, () => !run.user.isRunning(commandId));
   return screen.slice(outputStart);
 }
 

@@ -21,7 +21,7 @@ type Host = Pick<CommandHost, 'world' | 'terminal' | 'wireContext'>;
 
 interface LockRequest {
   /** The cluster, or the data directory of a cluster of processes. */
-  readonly of: KnownCluster | string;
+  readonly target: KnownCluster | string;
   /** For example `restore`. */
   readonly command: string;
   readonly waitMs?: number;
@@ -32,13 +32,13 @@ interface LockRequest {
  */
 export async function withCommandLock<T>(
   host: Host,
-  { of, command, waitMs = defaultWaitMs }: LockRequest,
+  { target, command, waitMs = defaultWaitMs }: LockRequest,
   work: (lock: CommandLock) => Promise<T>,
 ): Promise<T> {
   const { clock, timers } = host.world;
   const deadlineAtMs = clock.monotonicMs() + waitMs;
   for (let isFirstAttempt = true; ; isFirstAttempt = false) {
-    const attempt = await tryLock(host, of, `'kubelab ${command}'`);
+    const attempt = await tryLock(host, target, `'kubelab ${command}'`);
     if ('release' in attempt) return work(attempt).finally(() => attempt.release());
     if (clock.monotonicMs() >= deadlineAtMs)
       throw new UsageError(`the cluster is in use by ${attempt.heldBy}. Try again when it has finished`);
@@ -47,7 +47,7 @@ export async function withCommandLock<T>(
   }
 }
 
-async function tryLock(host: Host, target: LockRequest['of'], holder: string): Promise<LockAttempt> {
+async function tryLock(host: Host, target: LockRequest['target'], holder: string): Promise<LockAttempt> {
   if (typeof target === 'string') return lockFolder(host, target, holder);
   if (target.cluster.containers !== true) return lockFolder(host, target.cluster.dataDirectory, holder);
   return lockAtSupervisor(host.wireContext('kubelab'), target, holder);

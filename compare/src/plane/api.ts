@@ -71,7 +71,7 @@ export class Api {
   }
 
   /** Finds the resource for the object's apiVersion and kind. */
-  of({ apiVersion, kind }: KubeObject): Promise<ServedResource> {
+  resourceFor({ apiVersion, kind }: KubeObject): Promise<ServedResource> {
     return this.#find(kind, (resource) => resource.apiVersion === apiVersion && resource.kind === kind);
   }
 

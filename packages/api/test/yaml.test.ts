@@ -122,9 +122,9 @@ t.test('nesting depth is limited in flow style, block style and JSON', async (t)
 
 t.test('an alias that expands too far, or contains itself, is refused', async (t) => {
   const ten = (name: string) => `[${Array.from({ length: 10 }, () => name).join(', ')}]`;
-  const anchorLine = (name: string, of: string) => `${name}: &${name} ${ten(of)}\n`;
+  const anchorLine = (name: string, element: string) => `${name}: &${name} ${ten(element)}\n`;
   const billionLaughs = ['x', '*a', '*b', '*c', '*d', '*e', '*f', '*g', '*h']
-    .map((of, index) => anchorLine('abcdefghi'.charAt(index), of))
+    .map((element, index) => anchorLine('abcdefghi'.charAt(index), element))
     .join('');
   t.match(
     apiErrorOf(() => parseYaml(billionLaughs)),

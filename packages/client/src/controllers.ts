@@ -114,7 +114,7 @@ export async function runControllers<Base extends ControllerBase>(
   };
   const enabled = controllers.filter(({ feature }) => !feature || hasFeature(base.world, feature));
   const started = enabled.map((controller) => {
-    const queue = new WorkQueue(base.world, base.queueMetrics?.of(controller.name));
+    const queue = new WorkQueue(base.world, base.queueMetrics?.observerFor(controller.name));
     const events = base.events.as(controller.eventSource ?? `${controller.name}-controller`);
     requested = new Map();
     const reconcile = controller.start({ ...base, ...runContext, events }, queue);

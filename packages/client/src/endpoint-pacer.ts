@@ -25,7 +25,7 @@ export class EndpointPacer {
   #state: 'idle' | 'waiting' | 'requested' | 'stopped' = 'idle';
 
   /** Returns undefined if the cluster applies every change immediately. */
-  static of(world: PacedWorld, capture: Capture): EndpointPacer | undefined {
+  static createIfNeeded(world: PacedWorld, capture: Capture): EndpointPacer | undefined {
     return world.isStrict || world.endpointDelayMs ? new EndpointPacer(world, capture) : undefined;
   }
 

@@ -100,7 +100,7 @@ export class HealthChecks {
   }
 
   /** An unknown component counts as healthy. */
-  of(name: string): Health {
+  healthOf(name: string): Health {
     return this.#byName.get(name)?.health(this.#world.clock.monotonicMs()) ?? 'well';
   }
 

@@ -63,7 +63,7 @@ export class QueueMetrics {
     metrics.collect(() => this.#updateGauges());
   }
 
-  of(name: string): QueueObserver {
+  observerFor(name: string): QueueObserver {
     const queuedAtMs = new Map<string, number>();
     const working = new Map<string, number>();
     this.#queuedAtMs.set(name, queuedAtMs);

@@ -16,7 +16,7 @@ async function syncsOf(
   const startedMs = world.clock.monotonicMs();
   const syncs: string[] = [];
   let version = 0;
-  const pacer = EndpointPacer.of(world, () => {
+  const pacer = EndpointPacer.createIfNeeded(world, () => {
     const captured = version;
     return () => syncs.push(`${captured} at ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)}`);
   });

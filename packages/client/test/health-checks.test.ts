@@ -22,7 +22,7 @@ t.test('a paused component is slow, then down, and healthy again when it respond
   const healthAfter = async (durationMs: number) => {
     await advanceTime(durationMs);
     await finish(new Promise<void>((resolve) => checks.whenFresh(resolve)));
-    return componentNames.map((name) => checks.of(name)).join(' ');
+    return componentNames.map((name) => checks.healthOf(name)).join(' ');
   };
   t.equal(await healthAfter(100), 'well down down');
   simulation.pause('ready');
@@ -52,7 +52,7 @@ t.test(
       [1_000, 'check result well'],
     ] as const) {
       await advanceTime(pauseMs);
-      checks.whenFresh(() => events.push(checks.of('a')));
+      checks.whenFresh(() => events.push(checks.healthOf('a')));
       await advanceTime(20);
       t.equal(events.splice(0).join(' '), expected);
     }

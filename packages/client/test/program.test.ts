@@ -89,7 +89,7 @@ t.test('a write continues the trace of the object that it references, for up to 
   const object = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'web', uid } };
   traces.received('/api/v1/pods', encode({ type: 'ADDED', object }), cause);
   const traceId = (method: ApiRequest['method'], path: string, body = '') =>
-    traces.of({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })?.slice(3, 35);
+    traces.traceFor({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })?.slice(3, 35);
   t.equal(traceId('POST', 'services/web'), undefined);
   t.equal(traceId('GET', 'pods/web'), undefined);
   t.equal(traceId('POST', 'pods/web/binding'), 'a'.repeat(32));
@@ -268,6 +268,6 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
   ] as const) {
     traces.received(`/api/v1/${resource}`, event, `00-${eventDigit.repeat(32)}-${'1'.repeat(16)}-01`);
     await advanceTime(1);
-    t.equal(traces.of({ method: 'PUT', path: `/api/v1/${resource}/${target}` })?.[3], cause);
+    t.equal(traces.traceFor({ method: 'PUT', path: `/api/v1/${resource}/${target}` })?.[3], cause);
   }
 });

@@ -10,7 +10,7 @@ t.test(
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('controller-manager');
     const metrics = new Metrics();
-    const queue = new WorkQueue(world, new QueueMetrics(world, metrics).of('deployment'));
+    const queue = new WorkQueue(world, new QueueMetrics(world, metrics).observerFor('deployment'));
     // Virtual time advances only from one event to the next, so this helper schedules a timer at the target
     // time.
     const advance = async (ms: number) => {

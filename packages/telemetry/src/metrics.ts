@@ -42,7 +42,7 @@ export class Counter implements Metric {
   }
 
   add(labels: Labels, amount = 1): void {
-    this.#series.of(labels).value += amount;
+    this.#series.getOrCreate(labels).value += amount;
   }
 
   /**
@@ -50,11 +50,11 @@ export class Counter implements Metric {
    * valid until clear().
    */
   series(labels: Labels): { value: number } {
-    return this.#series.of(labels);
+    return this.#series.getOrCreate(labels);
   }
 
   set(labels: Labels, value: number): void {
-    this.#series.of(labels).value = value;
+    this.#series.getOrCreate(labels).value = value;
   }
 
   /** Removes all values, so that those of deleted objects disappear. */
@@ -95,14 +95,14 @@ export class Histogram implements Metric {
   }
 
   observe(labels: Labels, value: number): void {
-    this.#add(this.#series.of(labels), value);
+    this.#add(this.#series.getOrCreate(labels), value);
   }
 
   /** Like observe(), for a caller that observes very often: the series is looked up only once. */
   observer(labels: Labels): (value: number) => void {
     let series: Observations | undefined;
     return (value) => {
-      series ??= this.#series.of(labels);
+      series ??= this.#series.getOrCreate(labels);
       this.#add(series, value);
     };
   }
@@ -222,7 +222,7 @@ class SeriesMap<T> {
     this.#empty = empty;
   }
 
-  of(labels: Labels): T {
+  getOrCreate(labels: Labels): T {
     let level: LabelTrie<T> | undefined = this.#trie;
     for (const name of this.#labelNames) {
       level = level.children.get(labels[name] ?? '');

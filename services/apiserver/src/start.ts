@@ -169,7 +169,7 @@ function createObjectLayer(
     defaultTolerationSeconds,
     callWebhook,
     ...config.admission,
-    customKind: (...of) => custom.kindOf(...of),
+    customKind: (...gvk) => custom.kindOf(...gvk),
     groupVersions: () => custom.groupVersions(),
   };
   const admission = new Admission(storage, options, gates.admission);

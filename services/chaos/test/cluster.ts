@@ -112,7 +112,7 @@ export class SimulatedCluster {
     return this.#engine;
   }
 
-  of(name: string): Component {
+  component(name: string): Component {
     const found = this.components.get(name);
     if (found === undefined) throw new Error(`${name} does not run`);
     return found;

@@ -223,7 +223,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     simulation.pause('node-1');
     await assert.rejects(engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand));
     const skews: number[] = [];
-    Object.defineProperty(cluster.of('node-1').faults, 'skewMs', {
+    Object.defineProperty(cluster.component('node-1').faults, 'skewMs', {
       get: () => 0,
       set: (ms) => skews.push(ms),
     });
@@ -249,7 +249,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
     cluster.crash('node-1');
     await cluster.startComponent('node-1');
     await cluster.wait(2_000);
-    assert.equal(cluster.of('node-1').faults.skewMs, 5);
+    assert.equal(cluster.component('node-1').faults.skewMs, 5);
     cluster.simulation.resume('dns-0');
     await cluster.engine.heal();
   },
@@ -275,9 +275,9 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
   },
   'the hits of an isolation include the connections that kube-proxy blocks': async (cluster) => {
     const { id } = await cluster.engine.inject({ kind: 'isolate', target: 'pod/db-0' }, fromCommand);
-    const { hits } = cluster.of('kube-proxy-1');
+    const { hits } = cluster.component('kube-proxy-1');
     for (const cut of hits.keys()) hits.set(cut, 16);
-    cluster.of('node-1').hits.set(id, 2);
+    cluster.component('node-1').hits.set(id, 2);
     await cluster.engine.heal(id);
     assert.equal(cluster.engine.find(id)?.hits, 18);
   },

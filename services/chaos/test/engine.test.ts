@@ -32,7 +32,7 @@ const stateOf = (cluster: SimulatedCluster, { id }: FaultRecord) => cluster.engi
 
 t.test('each kind of fault is in effect after inject() and is removed after heal()', async (t) => {
   await inCluster(async (cluster) => {
-    const component = (name: string) => cluster.of(name);
+    const component = (name: string) => cluster.component(name);
     component('etcd-raft-1').role = 'leader';
     const rows: readonly (readonly [object, () => boolean])[] = [
       [
@@ -101,7 +101,7 @@ t.test('a kill fault heals once its target restarts; a podKill fault heals immed
 
 t.test('a fault expires after its duration without removing another fault on the same link', async (t) => {
   await inCluster(async (cluster) => {
-    const { links } = cluster.of('etcd-raft-0');
+    const { links } = cluster.component('etcd-raft-0');
     const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
     const short = await cluster.engine.inject({ ...link, delay: '1s', duration: '5s' }, fromCommand);
     const long = await cluster.engine.inject({ ...link, lossRate: 0.5 }, fromCommand);
@@ -130,8 +130,8 @@ t.test('a restarted component gets its faults again', async (t) => {
       'the error names the member',
     );
     await cluster.startComponent('etcd-raft-0');
-    await cluster.waitUntil(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
-    await cluster.waitUntil(() => cluster.of('etcd-raft-0').faults.disk !== undefined);
+    await cluster.waitUntil(() => cluster.component('etcd-raft-0').links.isFaulty('etcd-raft-1'));
+    await cluster.waitUntil(() => cluster.component('etcd-raft-0').faults.disk !== undefined);
     await cluster.waitUntil(() => cluster.engine.list().every(({ error }) => error === undefined));
     t.strictSame(await cluster.engine.heal(), { healed: ['f1', 'f2'], notHealed: [] });
     t.ok(isHealthy(cluster));
@@ -140,7 +140,7 @@ t.test('a restarted component gets its faults again', async (t) => {
 
 t.test('a disk fault is active even if the component crashes before confirming it', async (t) => {
   await inCluster(async (cluster) => {
-    const isFull = () => cluster.of('etcd-raft-0').faults.disk?.full === true;
+    const isFull = () => cluster.component('etcd-raft-0').faults.disk?.full === true;
     const crashed = (async () => {
       while (!isFull()) await cluster.wait(0.1);
       cluster.crash('etcd-raft-0');
@@ -172,7 +172,7 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       t.equal(cluster.processStates.get('node-1'), 'asleep');
       await cluster.startEngine();
       await cluster.waitUntil(() => cluster.processStates.get('node-1') === 'running');
-      await cluster.waitUntil(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
+      await cluster.waitUntil(() => cluster.component('etcd-raft-0').links.isFaulty('etcd-raft-1'));
       const nextRecord = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
       t.equal(nextRecord.id, 'f3', 'fault IDs continue after the restart');
       t.strictSame((await cluster.engine.heal()).notHealed, []);
@@ -199,8 +199,8 @@ t.test('after a crash at any point of an injection, the restarted engine can hea
 
 t.test('heal() also removes untracked faults, and heal(id) reports an unreachable target', async (t) => {
   await inCluster(async (cluster) => {
-    cluster.of('etcd-raft-0').links.set('etcd-raft-1', { blocked: true });
-    cluster.of('node-1').faults.skewMs = 5;
+    cluster.component('etcd-raft-0').links.set('etcd-raft-1', { blocked: true });
+    cluster.component('node-1').faults.skewMs = 5;
     cluster.simulation.pause('kube-proxy-1');
     cluster.processStates.set('kube-proxy-1', 'asleep');
     const { healed, notHealed } = await cluster.engine.heal();
@@ -235,7 +235,7 @@ t.test('the chaos engine continues when it can save its state again', async (t) 
     t.ok(isHealthy(cluster));
     const again = await cluster.engine.inject(clock, fromCommand);
     t.equal(stateOf(cluster, again), 'active');
-    t.equal(cluster.of('node-1').faults.skewMs, 1_000);
+    t.equal(cluster.component('node-1').faults.skewMs, 1_000);
   });
 });
 
@@ -298,8 +298,8 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     const record = await cluster.engine.inject({ ...conflicts, duration: '1m' }, fromCommand);
     t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
     const setHitsAndReadTotal = async (name: string, hits: number) => {
-      await cluster.waitUntil(() => cluster.of(name).hits.has(record.id));
-      cluster.of(name).hits.set(record.id, hits);
+      await cluster.waitUntil(() => cluster.component(name).hits.has(record.id));
+      cluster.component(name).hits.set(record.id, hits);
       await cluster.wait(2_000);
       return cluster.engine.find(record.id)?.hits;
     };
@@ -314,7 +314,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     cluster.setNames([...componentNames, 'apiserver-1']);
     t.equal(await setHitsAndReadTotal('apiserver-1', 1), 7);
     await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
-    t.strictSame([...cluster.of('apiserver-0').hits, ...cluster.of('apiserver-1').hits], []);
+    t.strictSame([...cluster.component('apiserver-0').hits, ...cluster.component('apiserver-1').hits], []);
   });
 });
 
@@ -329,10 +329,10 @@ t.test('healing a pod partition records its final hit count, even while a kube-p
     const { id, warnings } = await engine.inject(podPartition, fromCommand);
     t.strictSame(warnings, ['no pod matches']);
     await engine.inject({ kind: 'stop', target: 'kube-proxy-2' }, fromCommand);
-    cluster.of('kube-proxy-1').hits.set(id, 9);
+    cluster.component('kube-proxy-1').hits.set(id, 9);
     t.strictSame(await engine.heal(id), { healed: [id], notHealed: [] });
     t.equal(engine.find(id)?.hits, 9);
-    t.equal(cluster.of('kube-proxy-1').hits.size, 0);
+    t.equal(cluster.component('kube-proxy-1').hits.size, 0);
     cluster.setNames(members);
     await t.rejects(engine.inject(podPartition, fromCommand), { message: /needs a kube-proxy/ });
   });

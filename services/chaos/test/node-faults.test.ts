@@ -67,7 +67,7 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
     const cluster = new SimulatedCluster(crashAtMs + 1, instanceNames);
     await cluster.run(async () => {
       await cluster.startAll();
-      const { hits: onNode } = cluster.of('node-1');
+      const { hits: onNode } = cluster.component('node-1');
       const deaths: string[] = [];
       // Records whether the node was already disconnected ("silent") when each process was killed.
       cluster.beforeDown = (name) => deaths.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
@@ -80,7 +80,7 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
       t.strictSame(deaths, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAtMs} ms`);
       t.strictSame(await cluster.engine.heal('f1'), { healed: ['f1'], notHealed: [] });
       t.strictSame(
-        instanceNames.flatMap((name) => [...cluster.of(name).hits.keys()]),
+        instanceNames.flatMap((name) => [...cluster.component(name).hits.keys()]),
         [],
       );
     });

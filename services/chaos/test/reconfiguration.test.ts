@@ -43,13 +43,13 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
       cluster.engine.list().map(({ state }) => state),
       ['healed', 'healed', 'active'],
     );
-    t.strictSame(cluster.of('etcd-raft-0').links.list(), {});
+    t.strictSame(cluster.component('etcd-raft-0').links.list(), {});
     t.notOk(cluster.components.has('etcd-raft-2'), 'healing does not start the removed member');
     await cluster.startComponent('etcd-raft-2');
     cluster.setNames(memberNames);
     await cluster.wait(2_000);
     t.strictSame(
-      memberNames.map((name) => cluster.of(name).faults.skewMs),
+      memberNames.map((name) => cluster.component(name).faults.skewMs),
       [500, 500, 0],
     );
     await cluster.engine.inject({ kind: 'pause', target: 'etcd-raft-2' }, fromCommand);

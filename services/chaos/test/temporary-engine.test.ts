@@ -28,7 +28,7 @@ t.test('faults are injected and healed without chaos-0', (t) =>
   withoutChaos(async (engine, cluster) => {
     const observe = () => [
       cluster.processStates.get('etcd-raft-0'),
-      Object.keys(cluster.of('etcd-raft-1').links.list()),
+      Object.keys(cluster.component('etcd-raft-1').links.list()),
     ];
     const records = [await engine.inject(pause, options), await engine.inject(partition, options)];
     t.strictSame(observe(), ['asleep', ['etcd-raft-2']]);

@@ -159,12 +159,12 @@ t.test('a collection keeps the latest version of each key, sorted, up to its lim
 
 const rebuilt = (before: string, after: string) => {
   const lines = diffLines(before, after);
-  const of = (...kinds: string[]) =>
+  const textOfKinds = (...kinds: string[]) =>
     lines
       .filter(({ kind }) => kinds.includes(kind))
       .map(({ text }) => `${text}\n`)
       .join('');
-  return { before: of('same', 'removed'), after: of('same', 'added'), lines };
+  return { before: textOfKinds('same', 'removed'), after: textOfKinds('same', 'added'), lines };
 };
 
 t.test('a line diff contains both texts, and is as short as possible', async (t) => {

@@ -34,7 +34,7 @@ t.test('the colour of a pod shows its most important problem', async (t) => {
     [buildPod({ status: { phase: 'Succeeded' } }), 'Completed', 'done'],
     [buildPod({ status: ready, metadata: { deletionTimestamp: 'now' } }), 'Terminating', 'deleting'],
   ];
-  for (const [of, status, tone] of cases) t.equal(podTone(of, status), tone, status);
+  for (const [object, status, tone] of cases) t.equal(podTone(object, status), tone, status);
 });
 
 t.test('pod requests: containers and sidecars, or the largest init container, plus overhead', async (t) => {
@@ -105,8 +105,8 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
       /too late/,
     ],
   ];
-  for (const [of, state, text] of cases) {
-    const progress = progressOf(deploymentWorkload(of));
+  for (const [object, state, text] of cases) {
+    const progress = progressOf(deploymentWorkload(object));
     t.equal(progress.state, state, progress.text);
     t.match(progress.text, text);
   }

@@ -143,7 +143,7 @@ class Group {
     return [...this.runningMembers.values()].some(({ node }) => node.status().role === 'leader');
   }
 
-  of(id: string): RunningMember {
+  getMember(id: string): RunningMember {
     const member = this.runningMembers.get(id);
     if (member === undefined) throw new Error(id);
     return member;
@@ -198,10 +198,10 @@ t.test('all members apply the same entries in the same order, also after a resta
   await group.run(async () => {
     for (const id of initial) await group.start(id, initial);
     await group.waitUntil(
-      () => group.hasLeader() && initial.every((id) => group.of(id).journal.lines.length === 40),
+      () => group.hasLeader() && initial.every((id) => group.getMember(id).journal.lines.length === 40),
     );
   });
-  for (const id of initial) t.strictSame(group.of(id).journal.lines, lines);
+  for (const id of initial) t.strictSame(group.getMember(id).journal.lines, lines);
 });
 
 t.test('a new member gets a snapshot, catches up, is promoted, and replaces another', async (t) => {
@@ -211,16 +211,16 @@ t.test('a new member gets a snapshot, catches up, is promoted, and replaces anot
     await group.start('d', []);
     const { node } = group.leader();
     t.equal(await node.changeMembership([{ type: 'addLearner', id: 'd' }], Buffer.from('learn')), 'learn');
-    await group.waitUntil(() => group.of('d').journal.lines.length === 3);
-    t.equal(group.of('d').node.status().role, 'learner');
+    await group.waitUntil(() => group.getMember('d').journal.lines.length === 3);
+    t.equal(group.getMember('d').node.status().role, 'learner');
     await node.changeMembership([{ type: 'promote', id: 'd' }], Buffer.from(''));
     const removedId = initial.find((id) => id !== node.status().id) ?? '';
     await node.changeMembership([{ type: 'remove', id: removedId }], Buffer.from(''));
     group.crash(removedId);
     await propose(group, 2);
-    await group.waitUntil(() => group.of('d').journal.lines.length === 5);
+    await group.waitUntil(() => group.getMember('d').journal.lines.length === 5);
   });
-  t.strictSame(group.of('d').journal.configuration, group.leader().node.status().configuration);
+  t.strictSame(group.getMember('d').journal.configuration, group.leader().node.status().configuration);
   t.equal(group.leader().node.status().configuration.voters.length, 3);
 });
 
@@ -285,9 +285,9 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
       if (blocked) await group.wait(20_000);
       else t.ok((await receivedBytes()) >= 4_000_000, 'the received part was kept');
     }
-    await group.waitUntil(() => group.of(laggingId).journal.lines.length === 60);
+    await group.waitUntil(() => group.getMember(laggingId).journal.lines.length === 60);
   }, 300_000);
-  t.strictSame(group.of(laggingId).journal.lines, group.leader().journal.lines);
+  t.strictSame(group.getMember(laggingId).journal.lines, group.leader().journal.lines);
 });
 
 t.test('snapshots of a large state are written in proportion to new data', async (t) => {

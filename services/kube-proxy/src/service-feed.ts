@@ -36,7 +36,7 @@ export class ServiceFeed {
     this.#options = options;
     this.services = new Informer<Service>(client, serviceKind, { world, log });
     this.slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log });
-    this.#pacer = EndpointPacer.of(world, () => {
+    this.#pacer = EndpointPacer.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       const recorders = this.#recorders.splice(0);
       return () => {

@@ -200,8 +200,8 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
 
 /** Calls `changed` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */
 function onTopologyChange(nodes: Informer<Node>, changed: () => void): void {
-  const topologyKey = (of: Node | undefined) =>
-    JSON.stringify(of === undefined ? [] : [topologyOf(of).zone, of.spec?.podCIDR, of.spec?.podCIDRs]);
+  const topologyKey = (node: Node | undefined) =>
+    JSON.stringify(node === undefined ? [] : [topologyOf(node).zone, node.spec?.podCIDR, node.spec?.podCIDRs]);
   nodes.handle({ changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && changed()) });
 }
 

@@ -26,7 +26,7 @@ export class PodTraces {
     if (oldest !== undefined) this.#byKey.delete(oldest);
   }
 
-  of(key: string): Traceparent | undefined {
+  get(key: string): Traceparent | undefined {
     return this.#byKey.size === 0 ? undefined : this.#byKey.get(key);
   }
 
@@ -36,7 +36,7 @@ export class PodTraces {
 
   /** Starts a span as a child of the pod's trace. The new span becomes the parent of the pod's next span. */
   begin(name: string, key: string): Span | undefined {
-    const span = this.#tracer?.start(name, 'internal', this.of(key));
+    const span = this.#tracer?.start(name, 'internal', this.get(key));
     if (span === undefined) return undefined;
     span.set('k8s.object', key);
     this.#byKey.set(key, span.traceparent);

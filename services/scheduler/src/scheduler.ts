@@ -97,7 +97,7 @@ export class Scheduler {
         client,
         events: this.#events,
         world,
-        traceOf: (pod) => this.#traces.of(pod),
+        traceOf: (pod) => this.#traces.get(pod),
       }),
       random: world.random,
       sleep: (delayMs) => this.#slots.without(() => world.timers.sleep(delayMs)),
@@ -142,7 +142,7 @@ export class Scheduler {
    * available from the history service.
    */
   decisions(pod: string): DecisionRecord[] {
-    const remembered = this.#decisionLog.of(pod);
+    const remembered = this.#decisionLog.forPod(pod);
     if (remembered.length > 0) return remembered;
     const { metadata, spec } = this.#informers.pods.get(pod) ?? {};
     const isBound = (spec?.nodeName ?? '') !== '';

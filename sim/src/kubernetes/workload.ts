@@ -44,7 +44,7 @@ const scalableWorkloads: readonly (readonly [kind: 'deployment' | 'statefulset',
 ];
 
 export type ActionKind =
-  | { readonly kind: 'scale' | 'roll'; readonly of: number; readonly replicas: number }
+  | { readonly kind: 'scale' | 'roll'; readonly workloadIndex: number; readonly replicas: number }
   | { readonly kind: 'deletePod'; readonly podFraction: number }
   | { readonly kind: 'drain'; readonly node: string }
   | { readonly kind: 'job'; readonly ttl: boolean; readonly deleteAfterMs: number | undefined }
@@ -73,9 +73,9 @@ export function drawActions(
 
 function drawAction(random: Random, nodes: readonly string[]): ActionKind {
   const choice = random.next();
-  const of = random.int(scalableWorkloads.length);
-  if (choice < 0.3) return { kind: 'scale', of, replicas: random.int(8) };
-  if (choice < 0.55) return { kind: 'roll', of, replicas: 0 };
+  const workloadIndex = random.int(scalableWorkloads.length);
+  if (choice < 0.3) return { kind: 'scale', workloadIndex, replicas: random.int(8) };
+  if (choice < 0.55) return { kind: 'roll', workloadIndex, replicas: 0 };
   if (choice < 0.7) return { kind: 'deletePod', podFraction: random.next() };
   if (choice < 0.8) return { kind: 'drain', node: nodes[random.int(nodes.length)] ?? '' };
   if (choice < 0.9) {
@@ -89,9 +89,9 @@ function drawAction(random: Random, nodes: readonly string[]): ActionKind {
 export function describeAction({ kind }: Action): string {
   switch (kind.kind) {
     case 'scale':
-      return `${scalableWorkloads[kind.of]?.join(' ')} is scaled to ${kind.replicas}`;
+      return `${scalableWorkloads[kind.workloadIndex]?.join(' ')} is scaled to ${kind.replicas}`;
     case 'roll':
-      return `${scalableWorkloads[kind.of]?.join(' ')} is rolled`;
+      return `${scalableWorkloads[kind.workloadIndex]?.join(' ')} is rolled`;
     case 'deletePod':
       return 'a pod is deleted';
     case 'drain':
@@ -141,9 +141,9 @@ export class SimulatedUser {
   async #perform({ id, kind }: Action): Promise<void> {
     switch (kind.kind) {
       case 'scale':
-        return this.#patch(kind.of, { spec: { replicas: kind.replicas } });
+        return this.#patch(kind.workloadIndex, { spec: { replicas: kind.replicas } });
       case 'roll':
-        return this.#patch(kind.of, {
+        return this.#patch(kind.workloadIndex, {
           spec: { template: { metadata: { annotations: { roll: String(id) } } } },
         });
       case 'deletePod':

@@ -36,7 +36,7 @@ export async function backup(
   const path = backupPath(host, file);
   await withCommandLock(
     host,
-    { of: await requireCluster(world, dataDirectory), command: 'backup' },
+    { target: await requireCluster(world, dataDirectory), command: 'backup' },
     async ({ lost }) => {
       // Reads the cluster again, because the previous lock holder may have changed the topology.
       const knownCluster = await requireCluster(world, dataDirectory);

@@ -46,7 +46,7 @@ export async function restore(
     if (known === undefined) await stageForFirstStart(host, { dataDirectory, file, backup }, options);
     // A restore does not wait for the lock, because it would overwrite the result of the other command.
     else
-      await withCommandLock(host, { of: known, command: 'restore', waitMs: 0 }, ({ lost }) =>
+      await withCommandLock(host, { target: known, command: 'restore', waitMs: 0 }, ({ lost }) =>
         restoreInto(host, { known, lost }, backup, options),
       );
   } finally {

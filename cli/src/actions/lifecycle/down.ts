@@ -52,7 +52,7 @@ export async function down(
     return;
   }
   const shutdown = { dataDirectory, cluster, isComposeRunning, onlyDocker };
-  await withCommandLock(host, { of: dataDirectory, command: 'down' }, () =>
+  await withCommandLock(host, { target: dataDirectory, command: 'down' }, () =>
     uninterrupted(() => stopCluster(host, shutdown, options)),
   );
 }

@@ -143,7 +143,7 @@ async function prepare(
   // Takes the command lock, because a `kubelab restore` can outlive a killed supervisor and still be writing
   // to the etcd data directories.
   if (!prepared)
-    await withCommandLock(host, { of: dataDirectory, command: 'up' }, () =>
+    await withCommandLock(host, { target: dataDirectory, command: 'up' }, () =>
       restorePendingBackup(host, cluster, tls.caPem),
     );
   const addresses = await reserveSubnet(world, cluster, tls);

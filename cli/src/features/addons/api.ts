@@ -44,7 +44,7 @@ export async function withAddonLock(
 ): Promise<void> {
   return withCommandLock(
     host,
-    { of: await requireCluster(host.world, dataDirectory), command: 'addons' },
+    { target: await requireCluster(host.world, dataDirectory), command: 'addons' },
     work,
   );
 }

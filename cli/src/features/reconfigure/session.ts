@@ -62,7 +62,7 @@ export async function withChangeSession(
     await requireRunning(host.world, clusterBeforeLock);
     return throughWrapper(host, clusterBeforeLock.cluster, commandArgs);
   }
-  await withCommandLock(host, { of: clusterBeforeLock, command: commandArgs[0] ?? 'finish' }, async (lock) => {
+  await withCommandLock(host, { target: clusterBeforeLock, command: commandArgs[0] ?? 'finish' }, async (lock) => {
     // The command that held the lock may have changed the topology.
     const knownCluster = await requireCluster(host.world, dataDirectory);
     const { cluster, tls } = knownCluster;

@@ -34,7 +34,7 @@ const zero = exactly(0);
  * possible cost depends on the sizes that schemas allow.
  */
 export function estimateCost(checked: Checked): Range {
-  return new Estimator(checked).of(checked.expr).cost;
+  return new Estimator(checked).estimate(checked.expr).cost;
 }
 
 class Estimator {
@@ -51,7 +51,7 @@ class Estimator {
     this.#self = checked.declared('self') ?? 'undeclared';
   }
 
-  of(expr: Expr): Estimate {
+  estimate(expr: Expr): Estimate {
     const cachedEstimate = this.#cache.get(expr);
     if (cachedEstimate !== undefined) return cachedEstimate;
     const baseEstimate = this.#estimate(expr);
@@ -85,7 +85,7 @@ class Estimator {
         return this.#ident(expr);
       case 'select': {
         if (this.#checked.nameOf(expr) !== undefined) return this.#ident(expr);
-        const operand = this.of(expr.operand);
+        const operand = this.estimate(expr.operand);
         if (expr.isTest) return { cost: operand.cost };
         const { kind } = this.#checked.typeOf(expr.operand);
         const isCharged = kind === 'map' || kind === 'struct' || kind === 'param';
@@ -100,7 +100,7 @@ class Estimator {
       case 'call':
         return this.#estimateCall(expr);
       case 'list': {
-        const items = expr.items.map(({ value }) => this.of(value));
+        const items = expr.items.map(({ value }) => this.estimate(value));
         return {
           cost: sum(creationCost.list, ...items.map(({ cost }) => cost)),
           size: exactly(items.length),
@@ -108,8 +108,8 @@ class Estimator {
         };
       }
       case 'map': {
-        const keys = expr.entries.map(({ key }) => this.of(key));
-        const values = expr.entries.map(({ value }) => this.of(value));
+        const keys = expr.entries.map(({ key }) => this.estimate(key));
+        const values = expr.entries.map(({ value }) => this.estimate(value));
         return {
           cost: sum(creationCost.map, ...[...keys, ...values].map(({ cost }) => cost)),
           size: exactly(keys.length),
@@ -117,7 +117,7 @@ class Estimator {
         };
       }
       case 'struct':
-        return { cost: sum(creationCost.struct, ...expr.fields.map(({ value }) => this.of(value).cost)) };
+        return { cost: sum(creationCost.struct, ...expr.fields.map(({ value }) => this.estimate(value).cost)) };
       case 'fold':
         return this.#fold(expr);
       default:
@@ -144,7 +144,7 @@ class Estimator {
     const overloads = this.#checked.overloadsOf(expr);
     const isMember = overloads[0]?.isMember === true && target !== undefined;
     const argExprs = isMember ? [target, ...args] : args;
-    const estimates = argExprs.map((arg) => this.of(arg));
+    const estimates = argExprs.map((arg) => this.estimate(arg));
     const [first, second, third] = estimates;
     const total = sum(...estimates.map(({ cost }) => cost));
     if (name === 'dyn' && first !== undefined) return { ...first, cost: sum(accessCost, total) };
@@ -181,11 +181,11 @@ class Estimator {
   }
 
   #fold(fold: Fold): Estimate {
-    const range = this.of(fold.range);
-    const init = this.of(fold.init);
+    const range = this.estimate(fold.range);
+    const init = this.estimate(fold.init);
     this.#locals.push([fold.accumulator, { ...init, cost: accessCost }]);
     if (isBinding(fold)) {
-      const result = this.of(fold.result);
+      const result = this.estimate(fold.result);
       this.#locals.pop();
       return { ...result, cost: sum(range.cost, init.cost, result.cost) };
     }
@@ -198,10 +198,10 @@ class Estimator {
     const key = { cost: accessCost, size: range.entries?.key, source: this.#childType(range.source, keyOf) };
     this.#locals.push([fold.variable, fold.variable2 === undefined && kind === 'list' ? value : key]);
     if (fold.variable2 !== undefined) this.#locals.push([fold.variable2, value]);
-    const condition = this.of(fold.condition);
-    const step = this.of(fold.step);
+    const condition = this.estimate(fold.condition);
+    const step = this.estimate(fold.step);
     this.#locals.length -= fold.variable2 === undefined ? 1 : 2;
-    const result = this.of(fold.result);
+    const result = this.estimate(fold.result);
     this.#locals.pop();
     const iterationCount = range.size ?? unknownSize;
     const cost = sum(range.cost, init.cost, result.cost, product(iterationCount, sum(step.cost, condition.cost)));

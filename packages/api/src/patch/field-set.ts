@@ -114,12 +114,12 @@ export function fieldSetOf(
   const set: Record<string, FieldSet> = {};
   if (isMember) set[self] = emptySet;
   if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
-    const of = field.listType === 'set' ? untyped : type.of;
+    const itemType = field.listType === 'set' ? untyped : type.of;
     for (const item of value) {
       const element = elementOf(field, item);
       // Items with the same key are owned together.
       set[element] =
-        set[element] !== undefined ? emptySet : (fieldSetOf(of, undefined, item, members) ?? emptySet);
+        set[element] !== undefined ? emptySet : (fieldSetOf(itemType, undefined, item, members) ?? emptySet);
     }
   } else if (type.is === 'map' && isObject(value)) {
     for (const key in value) set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], members) ?? emptySet;

@@ -416,7 +416,7 @@ function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, in
   }
 }
 
-function mergeTypedList(of: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
+function mergeTypedList(itemType: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
   if (!Array.isArray(live) || !Array.isArray(intent)) return intent;
   if (field?.listType !== 'map' && field?.listType !== 'set') return intent;
   const keyOf = (item: unknown) => elementOf(field, item);
@@ -424,6 +424,6 @@ function mergeTypedList(of: FieldType, field: Field | undefined, live: unknown, 
   // If several items have the same key, the first item wins.
   const liveItemsByKey = new Map(live.map((item, at) => [keys[at], item] as const).reverse());
   return mergeOrder(keys, intent.map(keyOf)).map(({ key, from, index }) =>
-    from === 'live' ? live[index] : mergeTyped(of, undefined, liveItemsByKey.get(key), intent[index]),
+    from === 'live' ? live[index] : mergeTyped(itemType, undefined, liveItemsByKey.get(key), intent[index]),
   );
 }

@@ -153,7 +153,7 @@ function observeTransport(innerTransport: ApiTransport, lease: ObservedLease, tr
   const calls = { made: false, answered: false };
   const prepare = (request: ApiRequest): ApiRequest => {
     calls.made = true;
-    return { ...request, headers: preferJson(request), trace: request.trace ?? traces.of(request) };
+    return { ...request, headers: preferJson(request), trace: request.trace ?? traces.traceFor(request) };
   };
   const transport: ApiTransport = {
     request: async (request) => {

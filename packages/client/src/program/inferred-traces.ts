@@ -68,7 +68,7 @@ export class InferredTraces {
   }
 
   /** Returns the trace that a request continues, if there is one. */
-  of({ method, path, body }: ApiRequest): Traceparent | undefined {
+  traceFor({ method, path, body }: ApiRequest): Traceparent | undefined {
     if (method === 'GET' || this.#changes.size === 0) return undefined;
     const [, namespace, resource, name] = apiPath.exec(path) ?? [];
     const key = `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`;

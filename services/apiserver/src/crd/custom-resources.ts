@@ -154,7 +154,7 @@ export class CustomResources {
 
   /** OpenAPI documents of custom resources. Those of v3 have names such as `apis/stable.example.com/v1`. */
   documents(): CustomDocuments {
-    this.#documents ??= this.#documentCache.of(this.#world, this.#customGroupVersions());
+    this.#documents ??= this.#documentCache.documentsFor(this.#world, this.#customGroupVersions());
     return this.#documents;
   }
 

@@ -17,7 +17,7 @@ interface ServedGroup {
 export class OpenApiDocumentCache {
   #v3 = new Map<string, { readonly served: readonly ServedVersion[]; readonly document: Document }>();
 
-  of(cluster: Versioned, groups: readonly ServedGroup[]): CustomDocuments {
+  documentsFor(cluster: Versioned, groups: readonly ServedGroup[]): CustomDocuments {
     this.#v3 = new Map(
       groups.map(({ group, version, served }) => {
         const name = `apis/${group}/${version}`;

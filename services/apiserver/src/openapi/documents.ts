@@ -188,8 +188,8 @@ async function buildSchemas(
     const list = listSchema(kind);
     if (hasType(list))
       collectSchemas(cluster, dialect, list, schemas, [{ ...gvk(kind), kind: kind.listKind }]);
-    for (const { name, of } of kind.subresources.flatMap((sub) => subresourceBody(kind, sub)))
-      collectSchemas(cluster, dialect, name, schemas, [of]);
+    for (const { name, bodyGvk } of kind.subresources.flatMap((sub) => subresourceBody(kind, sub)))
+      collectSchemas(cluster, dialect, name, schemas, [bodyGvk]);
   }
   for (const name of commonTypes) collectSchemas(cluster, dialect, name, schemas);
   schemas[patchSchema[0]] = patchSchema[1];

@@ -65,7 +65,7 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   const base = `${root}/${groupVersionOf(kind)}`;
   const collection = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
   const verbs = kind.verbs.filter((verb) => operations[verb] !== undefined);
-  const context = { dialect, kind, hasName: false, schema: kind.schema, of: gvk(kind) };
+  const context = { dialect, kind, hasName: false, schema: kind.schema, bodyGvk: gvk(kind) };
   const pathEntries: [string, object][] = [
     [
       collection,
@@ -81,10 +81,10 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   if (kind.namespaced && verbs.includes('list'))
     pathEntries.push([`${base}/${kind.resource}`, operationsOf({ ...context, everywhere: true }, ['list'])]);
   for (const sub of kind.subresources)
-    for (const { name: schema, of } of subresourceBody(kind, sub))
+    for (const { name: schema, bodyGvk } of subresourceBody(kind, sub))
       pathEntries.push([
         `${collection}/{name}/${sub.name}`,
-        operationsOf({ ...context, hasName: true, schema, of }, sub.verbs),
+        operationsOf({ ...context, hasName: true, schema, bodyGvk }, sub.verbs),
       ]);
   return pathEntries;
 }
@@ -93,11 +93,11 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
 export function subresourceBody(
   kind: KindInfo,
   sub: SubresourceInfo,
-): { name: string; of: ReturnType<typeof gvk> }[] {
-  if (sub.kind === undefined) return [{ name: kind.schema, of: gvk(kind) }];
-  const of = { group: sub.group ?? kind.group, version: sub.version ?? kind.version, kind: sub.kind };
-  const name = subSchema(of);
-  return name === undefined ? [] : [{ name, of }];
+): { name: string; bodyGvk: ReturnType<typeof gvk> }[] {
+  if (sub.kind === undefined) return [{ name: kind.schema, bodyGvk: gvk(kind) }];
+  const bodyGvk = { group: sub.group ?? kind.group, version: sub.version ?? kind.version, kind: sub.kind };
+  const name = subSchema(bodyGvk);
+  return name === undefined ? [] : [{ name, bodyGvk }];
 }
 
 /** Returns names such as `io.k8s.api.core.v1.PodList`. Some kinds have no such type. */
@@ -117,7 +117,7 @@ interface PathDependencies {
   readonly hasName: boolean;
   readonly everywhere?: boolean;
   readonly schema: string;
-  readonly of: ReturnType<typeof gvk>;
+  readonly bodyGvk: ReturnType<typeof gvk>;
 }
 
 function operationsOf(dependencies: PathDependencies, verbs: readonly string[]): object {
@@ -141,7 +141,7 @@ function operationsOf(dependencies: PathDependencies, verbs: readonly string[]):
 }
 
 function operation(dependencies: PathDependencies, action: string): object {
-  const { dialect, kind, schema, of, everywhere } = dependencies;
+  const { dialect, kind, schema, bodyGvk, everywhere } = dependencies;
   const scope = kind.namespaced && everywhere !== true ? 'Namespaced' : '';
   const body = bodyOf(action, schema, kind);
   const response = responseOf(action, schema, kind);
@@ -150,9 +150,9 @@ function operation(dependencies: PathDependencies, action: string): object {
   );
   const commonFields = {
     tags: [tagOf(kind)],
-    operationId: `${action}${tagOf(kind)}${scope}${of.kind}${everywhere === true ? 'ForAllNamespaces' : ''}`,
+    operationId: `${action}${tagOf(kind)}${scope}${bodyGvk.kind}${everywhere === true ? 'ForAllNamespaces' : ''}`,
     'x-kubernetes-action': action,
-    'x-kubernetes-group-version-kind': of,
+    'x-kubernetes-group-version-kind': bodyGvk,
   };
   const refer = (name: string) => reference(dialect, name);
   if (dialect === 'v2') {

@@ -69,9 +69,9 @@ t.test('admission', async (t) => {
         'LimitRanger plugin set: cpu, memory request for container c; cpu, memory limit for container c',
     });
     t.match(created.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
-    const rejectionOf = async (requests: object, of: object) =>
+    const rejectionOf = async (requests: object, containerLimits: object) =>
       codeAndMessage(
-        await call('POST', podsPath('limited'), { body: makePod('x', {}, { resources: { requests, limits: of } }) }),
+        await call('POST', podsPath('limited'), { body: makePod('x', {}, { resources: { requests, limits: containerLimits } }) }),
       );
     t.equal(
       await rejectionOf({ cpu: '1', memory: '1Mi' }, { cpu: '2', memory: '2Mi' }),

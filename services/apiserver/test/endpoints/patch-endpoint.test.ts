@@ -23,7 +23,7 @@ interface Row {
   readonly body: unknown;
   readonly query?: Readonly<Record<string, string>>;
   /** Name of the object to patch. The default is `a`, which has `data: { k: '1' }`. */
-  readonly of?: string;
+  readonly objectName?: string;
   readonly code: number;
   readonly message?: string | RegExp;
   /** The expected `data` afterwards. If it is missing, `data` must not change. */
@@ -94,14 +94,14 @@ const rows: readonly Row[] = [
     type: 'apply',
     body: apply({ x: '1' }, { name: 'new' }),
     query: manager,
-    of: 'new',
+    objectName: 'new',
     code: 201,
   },
   {
     name: 'a patch of a missing object',
     type: 'merge',
     body: {},
-    of: 'none',
+    objectName: 'none',
     code: 404,
     message: 'configmaps "none" not found',
   },
@@ -258,7 +258,7 @@ for (const row of rows) {
   t.test(row.name, async (t) => {
     await call('DELETE', `${configMapsPath}/a`);
     await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { k: '1' } } });
-    const response = await call('PATCH', `${configMapsPath}/${row.of ?? 'a'}`, {
+    const response = await call('PATCH', `${configMapsPath}/${row.objectName ?? 'a'}`, {
       body: toBytes(row.body),
       headers: { 'content-type': types[row.type] },
       ...(row.query === undefined ? {} : { query: row.query }),

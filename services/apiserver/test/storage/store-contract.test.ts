@@ -41,7 +41,7 @@ class RequestGenerator {
   }
 
   /** Picks one of the choices at random. */
-  of<T>(choices: readonly T[]): T {
+  pick<T>(choices: readonly T[]): T {
     const choice = choices[this.#random.int(choices.length)];
     if (choice === undefined) throw new Error('nothing to choose from');
     return choice;
@@ -57,29 +57,29 @@ class RequestGenerator {
   }
 
   key(): Uint8Array {
-    return this.yes(60) ? toBytes('') : toBytes(`${this.#prefix}${this.of(keys)}`);
+    return this.yes(60) ? toBytes('') : toBytes(`${this.#prefix}${this.pick(keys)}`);
   }
 
   range() {
     const key = this.key();
     if (this.yes(2)) return { key };
-    return { key, rangeEnd: this.of([prefixEnd(key), this.key(), prefixEnd(toBytes(this.#prefix))]) };
+    return { key, rangeEnd: this.pick([prefixEnd(key), this.key(), prefixEnd(toBytes(this.#prefix))]) };
   }
 
   /** Returns a random revision close to the current one. */
   near(): number {
-    return Math.max(0, this.revision - this.#random.int(12) + this.of([0, 0, 0, 2]));
+    return Math.max(0, this.revision - this.#random.int(12) + this.pick([0, 0, 0, 2]));
   }
 
   rangeRequest(): RangeRequest {
     return {
       ...this.range(),
-      limit: this.of([0, 0, 1, 2]),
+      limit: this.pick([0, 0, 1, 2]),
       revision: this.yes(4) ? this.near() : 0,
       keysOnly: this.yes(4),
       countOnly: this.yes(5),
-      sortTarget: this.of(['key', 'key', 'version', 'createRevision', 'modRevision', 'value']),
-      sortOrder: this.of(['none', 'none', 'ascend', 'descend']),
+      sortTarget: this.pick(['key', 'key', 'version', 'createRevision', 'modRevision', 'value']),
+      sortOrder: this.pick(['none', 'none', 'ascend', 'descend']),
       minModRevision: this.yes(5) ? this.near() : 0,
       maxModRevision: this.yes(5) ? this.near() : 0,
       minCreateRevision: this.yes(8) ? this.near() : 0,
@@ -88,7 +88,7 @@ class RequestGenerator {
   }
 
   operation(depth: number): Operation {
-    const type = this.of(['put', 'put', 'put', 'deleteRange', 'range', depth < 2 ? 'txn' : 'put'] as const);
+    const type = this.pick(['put', 'put', 'put', 'deleteRange', 'range', depth < 2 ? 'txn' : 'put'] as const);
     if (type === 'range') return { type, ...this.rangeRequest() };
     if (type === 'txn') return { type, ...this.txn(depth + 1) };
     if (type === 'deleteRange') return { type, ...this.range(), prevKv: this.yes(2) };
@@ -97,8 +97,8 @@ class RequestGenerator {
     return {
       type,
       key: this.key(),
-      value: ignoreValue && !this.yes(10) ? new Uint8Array() : toBytes(this.of(['1', '2', '33', ''])),
-      lease: ignoreLease && !this.yes(10) ? 0n : this.of([0n, 0n, 0n, lease]),
+      value: ignoreValue && !this.yes(10) ? new Uint8Array() : toBytes(this.pick(['1', '2', '33', ''])),
+      lease: ignoreLease && !this.yes(10) ? 0n : this.pick([0n, 0n, 0n, lease]),
       prevKv: this.yes(2),
       ignoreValue,
       ignoreLease,
@@ -106,10 +106,10 @@ class RequestGenerator {
   }
 
   compare(): Compare {
-    const base = { ...this.range(), result: this.of(['equal', 'notEqual', 'greater', 'less'] as const) };
-    const target = this.of(['version', 'createRevision', 'modRevision', 'lease', 'value'] as const);
-    if (target === 'value') return { ...base, target, bytes: toBytes(this.of(['1', '2', '33', ''])) };
-    if (target === 'lease') return { ...base, target, lease: this.of([0n, lease]) };
+    const base = { ...this.range(), result: this.pick(['equal', 'notEqual', 'greater', 'less'] as const) };
+    const target = this.pick(['version', 'createRevision', 'modRevision', 'lease', 'value'] as const);
+    if (target === 'value') return { ...base, target, bytes: toBytes(this.pick(['1', '2', '33', ''])) };
+    if (target === 'lease') return { ...base, target, lease: this.pick([0n, lease]) };
     return { ...base, target, number: target === 'version' ? this.#random.int(4) : this.near() };
   }
 

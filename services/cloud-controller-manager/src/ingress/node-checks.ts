@@ -42,7 +42,7 @@ export class NodeChecks {
    * outlive their kubelet.
    */
   usable(backends: readonly Backend[]): readonly Backend[] {
-    const healthy = backends.filter(({ nodeName = '' }) => this.#checks.of(nodeName) === 'well');
+    const healthy = backends.filter(({ nodeName = '' }) => this.#checks.healthOf(nodeName) === 'well');
     return healthy.length > 0 ? healthy : backends;
   }
 

@@ -20,7 +20,7 @@ export class PacedSlices {
   constructor(world: World, slices: Informer<EndpointSlice>) {
     this.#slices = slices;
     this.#index = slices.index((slice) => [serviceOf(slice)]);
-    this.#pacer = EndpointPacer.of(world, () => {
+    this.#pacer = EndpointPacer.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       return () => {
         this.#snapshot = snapshot;

@@ -19,17 +19,17 @@ async function startWithAuth(seed: number): Promise<{ readonly cluster: EtcdClus
 t.test('with authentication, users can only do what was granted, at any member', async (t) => {
   const { cluster, root } = await startWithAuth(1);
   await cluster.run(async () => {
-    const { auth } = cluster.of('a');
+    const { auth } = cluster.server('a');
     await auth.roleAdd('app', caller(root));
     const key = bytes('app/');
     const rangeEnd = bytes('app0');
     await auth.roleGrantPermission('app', { type: 'readWrite', key, rangeEnd }, caller(root));
     await auth.userAdd({ name: 'alice', password: 'pass', noPassword: false }, caller(root));
     await auth.userGrantRole('alice', 'app', caller(root));
-    const { token } = await cluster.of('b').auth.authenticate('alice', 'pass', caller());
+    const { token } = await cluster.server('b').auth.authenticate('alice', 'pass', caller());
     const denied = 'etcdserver: permission denied';
     for (const name of memberNames) {
-      const server = cluster.of(name);
+      const server = cluster.server(name);
       const tryWrite = (keyName: string) => rejectionMessage(server.txn(txnOf(put(keyName, '1')), caller(token)));
       t.equal(await tryWrite('app/1'), 'it was not refused');
       t.equal(await tryWrite('other'), denied);
@@ -61,7 +61,7 @@ t.test('with authentication, users can only do what was granted, at any member',
 t.test('leases do not bypass permissions', async (t) => {
   const { cluster, root } = await startWithAuth(2);
   await cluster.run(async () => {
-    const { auth } = cluster.of('a');
+    const { auth } = cluster.server('a');
     await auth.roleAdd('app', caller(root));
     await auth.roleGrantPermission('app', { type: 'readWrite', key: bytes('mine') }, caller(root));
     await auth.userAdd({ name: 'alice', password: '', noPassword: true }, caller(root));

@@ -124,7 +124,7 @@ export class EtcdCluster {
     this.simulation.crash(name);
   }
 
-  of(name: string): EtcdServer {
+  server(name: string): EtcdServer {
     const member = this.members.get(name);
     if (member === undefined) throw new Error(`${name} does not run`);
     return member.server;
@@ -135,12 +135,12 @@ export class EtcdCluster {
   }
 
   leader(): EtcdServer {
-    return this.of(this.leaderName() ?? 'no leader');
+    return this.server(this.leaderName() ?? 'no leader');
   }
 
   follower(): EtcdServer {
     const member = [...this.members].find(([, { role }]) => role === 'follower');
-    return this.of(member?.[0] ?? 'no follower');
+    return this.server(member?.[0] ?? 'no follower');
   }
 
   client(name: string): Store {

@@ -59,7 +59,7 @@ t.test('the response to a renewal has a revision from before the renewal', async
   await cluster.run(async () => {
     const { id } = await cluster.leader().leaseGrant({ id: 0n, ttl: 60 }, caller());
     const [name = ''] = memberNames.filter((candidate) => candidate !== cluster.leaderName());
-    const server = cluster.of(name);
+    const server = cluster.server(name);
     const firstWrite = await server.txn(txnOf(put('x', '1')), caller());
     const slow = { delayMs: 1_000, kinds: ['peer.leaseKeepAlive'] };
     cluster.members.get(name)?.links.set(cluster.leaderName() ?? '', slow);

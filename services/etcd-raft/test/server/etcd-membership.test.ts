@@ -37,7 +37,7 @@ t.test('members identify each other by name, and all compute the same ids', asyn
       t.equal(clientUrls.length, 1);
     }
     const headers = await Promise.all(
-      memberNames.map(async (name) => (await cluster.of(name).status(caller())).header),
+      memberNames.map(async (name) => (await cluster.server(name).status(caller())).header),
     );
     t.equal(new Set(headers.map(({ clusterId }) => clusterId)).size, 1);
     t.equal(new Set(headers.map(({ memberId }) => memberId)).size, 3);
@@ -82,8 +82,8 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     await cluster.waitUntil(
       async () => (await rejectionMessage(follower.memberPromote(member.id, caller()))) === 'it was not refused',
     );
-    t.equal(await get(cluster.of('d'), 'k99'), 'x');
-    t.equal((await listMembers(cluster, cluster.of('d'))).find(({ id }) => id === member.id)?.isLearner, false);
+    t.equal(await get(cluster.server('d'), 'k99'), 'x');
+    t.equal((await listMembers(cluster, cluster.server('d'))).find(({ id }) => id === member.id)?.isLearner, false);
     await cluster.waitUntil(async () => (await listMembers(cluster)).some(({ name }) => name === 'd'));
     t.equal(
       await rejectionMessage(follower.memberPromote(member.id, caller())),
@@ -91,15 +91,15 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
     );
 
     const oldLeader = cluster.leaderName() ?? '';
-    await cluster.of('d').memberRemove(await idOf(cluster, oldLeader), caller());
+    await cluster.server('d').memberRemove(await idOf(cluster, oldLeader), caller());
     cluster.crash(oldLeader);
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal((await listMembers(cluster)).length, 3);
-    t.equal(await rejectionMessage(cluster.of('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
+    t.equal(await rejectionMessage(cluster.server('d').txn(txnOf(put('after', '1')), caller())), 'it was not refused');
     cluster.crash('d');
     await cluster.start('d', [...memberNames, 'd'], { initialClusterState: 'existing' });
-    t.equal(await get(cluster.of('d'), 'after'), '1');
-    t.equal((await listMembers(cluster, cluster.of('d'))).length, 3);
+    t.equal(await get(cluster.server('d'), 'after'), '1');
+    t.equal((await listMembers(cluster, cluster.server('d'))).length, 3);
   });
 });
 
@@ -123,7 +123,7 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
       await rejectionMessage(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
-    const [firstName = '', secondName = ''] = memberNames.filter((name) => cluster.of(name) !== server);
+    const [firstName = '', secondName = ''] = memberNames.filter((name) => cluster.server(name) !== server);
     await server.memberRemove(await idOf(cluster, firstName), caller());
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
     t.equal(
@@ -160,7 +160,7 @@ t.test('leadership is transferred to the named member', async (t) => {
     const to = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     await cluster.leader().moveLeader(await idOf(cluster, to), caller());
     await cluster.waitUntil(() => cluster.leaderName() === to);
-    t.equal(await rejectionMessage(cluster.of(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+    t.equal(await rejectionMessage(cluster.server(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
 });
 
@@ -174,6 +174,6 @@ t.test('peer URLs can be updated, and replication resumes once they are correct 
     t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [urlOf('elsewhere'), moved]);
     await cluster.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
     await cluster.leader().txn(txnOf(put('k', '1')), caller());
-    t.equal(await get(cluster.of(moved), 'k'), '1');
+    t.equal(await get(cluster.server(moved), 'k'), '1');
   });
 });

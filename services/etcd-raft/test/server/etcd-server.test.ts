@@ -22,12 +22,12 @@ t.test('every member accepts writes, sees them at once, and serves linearizable 
   const cluster = await startCluster(1);
   await cluster.run(async () => {
     for (const name of memberNames) {
-      const { header, succeeded } = await cluster.of(name).txn(txnOf(put(name, 'x')), caller());
+      const { header, succeeded } = await cluster.server(name).txn(txnOf(put(name, 'x')), caller());
       t.equal(succeeded, true);
       const staleRead = { key: bytes(name), serializable: true };
-      const { kvs } = await cluster.of(name).range(staleRead, caller());
+      const { kvs } = await cluster.server(name).range(staleRead, caller());
       t.equal(kvs[0]?.modRevision, header.revision);
-      for (const peerName of memberNames) t.equal(await get(cluster.of(peerName), name), 'x');
+      for (const peerName of memberNames) t.equal(await get(cluster.server(peerName), name), 'x');
     }
     await cluster.waitUntil(hasConverged(cluster));
   });
@@ -111,11 +111,11 @@ t.test('without a majority a write is refused, and certainly not executed', asyn
     // A request that was in flight when the leader died may have been committed.
     // Later ones were certainly refused.
     await cluster.wait(1_000);
-    t.equal(await rejectionMessage(cluster.of(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
-    t.equal(await rejectionMessage(cluster.of(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
-    const { kvs } = await cluster.of(survivor).range({ key: bytes('k'), serializable: true }, caller());
+    t.equal(await rejectionMessage(cluster.server(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
+    t.equal(await rejectionMessage(cluster.server(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
+    const { kvs } = await cluster.server(survivor).range({ key: bytes('k'), serializable: true }, caller());
     t.strictSame(kvs, []);
-    t.match(await cluster.of(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
+    t.match(await cluster.server(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
   });
 });
 
@@ -125,14 +125,14 @@ t.test('when the leader crashes, writes wait for the election instead of failing
     await cluster.leader().txn(txnOf(put('k', '1')), caller());
     const dead = cluster.leaderName() ?? '';
     cluster.crash(dead);
-    const survivor = cluster.of(memberNames.find((name) => name !== dead) ?? '');
+    const survivor = cluster.server(memberNames.find((name) => name !== dead) ?? '');
     let outcome = '';
     // The outcome of a write that was sent to the dead leader is unknown; a later write succeeds.
     await rejectionMessage(survivor.txn(txnOf(put('k', '2')), caller()));
     outcome = await rejectionMessage(survivor.txn(txnOf(put('k', '3')), caller()));
     t.equal(outcome, 'it was not refused');
     await cluster.start(dead, memberNames);
-    await cluster.waitUntil(async () => (await get(cluster.of(dead), 'k')) === '3');
+    await cluster.waitUntil(async () => (await get(cluster.server(dead), 'k')) === '3');
     await cluster.waitUntil(hasConverged(cluster));
   });
 });
@@ -222,7 +222,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
       ] as const)
         cluster.simulation.network.setFaults(from, to, { blocked: true });
     await cluster.wait(1_000);
-    await cluster.of(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), caller());
+    await cluster.server(majorityNames[0] ?? '').txn(txnOf(put('k', 'after')), caller());
     await cluster.wait(3_000);
     for (const [name, values] of valuesByClient) t.strictSame(values, ['before', 'after'], name);
   });
@@ -241,15 +241,15 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
       .alarm({ action: 'get', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.match(alarms, [{ alarm: 'noSpace' }]);
     for (const name of memberNames) {
-      t.equal(await rejectionMessage(cluster.of(name).txn(txnOf(put('small', '1')), caller())), full);
-      t.equal(await rejectionMessage(cluster.of(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
-      t.match((await cluster.of(name).status(caller())).errors[0], / alarm:NOSPACE /);
+      t.equal(await rejectionMessage(cluster.server(name).txn(txnOf(put('small', '1')), caller())), full);
+      t.equal(await rejectionMessage(cluster.server(name).leaseGrant({ id: 0n, ttl: 10 }, caller())), full);
+      t.match((await cluster.server(name).status(caller())).errors[0], / alarm:NOSPACE /);
     }
     const deleted = await cluster.follower().txn(txnOf({ type: 'deleteRange', key: bytes('k') }), caller());
     t.match(deleted.responses, [{ type: 'deleteRange', deleted: 1 }]);
     await cluster.follower().compact({ revision: deleted.header.revision, physical: true }, caller());
     await cluster.wait(1_000);
-    for (const name of memberNames) await cluster.of(name).defragment(caller());
+    for (const name of memberNames) await cluster.server(name).defragment(caller());
     await cluster.leader().alarm({ action: 'deactivate', memberId: '0'.repeat(16), alarm: 'none' }, caller());
     t.equal(await rejectionMessage(cluster.leader().txn(txnOf(put('small', '1')), caller())), 'it was not refused');
   });
@@ -288,7 +288,7 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
     await cluster.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
     await cluster.leader().auth.roleAdd('reader', caller());
     await cluster.waitUntil(hasConverged(cluster));
-    const hashes = await Promise.all(memberNames.map((name) => cluster.of(name).hashKv(0, caller())));
+    const hashes = await Promise.all(memberNames.map((name) => cluster.server(name).hashKv(0, caller())));
     t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
     const { chunks, header } = await cluster.follower().snapshot(caller());
     const snapshotChunks: Uint8Array[] = [];

@@ -80,7 +80,7 @@ t.test('two wiped members do not bootstrap a new cluster, whether the third is d
     await cluster.wait(3_000);
     await cluster.start('c', memberNames);
     await failedStarts;
-    const { kvs } = await cluster.of('c').range({ key: bytes('kept'), serializable: true }, caller());
+    const { kvs } = await cluster.server('c').range({ key: bytes('kept'), serializable: true }, caller());
     t.equal(kvs.length, 1, 'the survivor keeps its data');
   });
 });
@@ -93,7 +93,7 @@ t.test('an initial member that starts late still joins', async (t) => {
     await writeKey(cluster, 'early');
     await cluster.start('c', memberNames);
     await cluster.wait(1_000);
-    t.equal(await get(cluster.of('c'), 'early'), 'yes');
+    t.equal(await get(cluster.server('c'), 'early'), 'yes');
   });
 });
 

@@ -53,12 +53,12 @@ export async function follow(
 }
 
 async function* blocksOf(
-  { of, log }: LogPart,
+  { sourceType, log }: LogPart,
   { selection }: Scanner,
   afterOffset: LogOffset | undefined,
   endOffset: LogOffset | undefined,
 ): AsyncGenerator<PlacedBlock, undefined> {
-  if (afterOffset === undefined || endOffset === undefined || (selection.of ?? of) !== of) return;
+  if (afterOffset === undefined || endOffset === undefined || (selection.sourceType ?? sourceType) !== sourceType) return;
   // Segment numbering starts over after a part has been emptied.
   const startOffset = afterOffset.segment > endOffset.segment ? { segment: 0, block: 0, line: 0 } : afterOffset;
   for (const segment of log.segments(selection)) {

@@ -71,8 +71,8 @@ async function scan(
   }: { readonly newest?: NewestLines | undefined; readonly histogram?: Histogram | undefined },
 ): Promise<void> {
   const { selection } = scanner;
-  const segments = parts.flatMap(({ of, log }, index) =>
-    (selection.of ?? of) === of
+  const segments = parts.flatMap(({ sourceType, log }, index) =>
+    (selection.sourceType ?? sourceType) === sourceType
       ? log.segments(selection).map((segment) => ({ log, segment, end: endOffsets[index] }))
       : [],
   );

@@ -13,7 +13,7 @@ const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector']
 /** The parsed filter of a log query, combined with the permissions of the requesting user. */
 export interface Selection {
   /** Whether to search the logs of pods or of components. Undefined: both. */
-  readonly of: LogPart['of'] | undefined;
+  readonly sourceType: LogPart['sourceType'] | undefined;
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly matcher: Matcher;
@@ -28,7 +28,7 @@ export interface Selection {
 }
 
 export const selectAll: Selection = {
-  of: undefined,
+  sourceType: undefined,
   sinceMs: 0,
   untilMs: Number.POSITIVE_INFINITY,
   matcher: everyLine,
@@ -44,16 +44,16 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
   const requirements = parseSelector(selector ?? '');
   const matcher = textMatcher(readFilterField('grep'), readFilterField('traceId'));
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
-  const of = subjectOf(readFilterField('of'), {
+  const sourceType = subjectOf(readFilterField('of'), {
     pods: podFields.some((name) => readFilterField(name) !== undefined),
     components: component !== undefined,
   });
-  if (of === 'components') reader.requireOperator('the logs of components');
+  if (sourceType === 'components') reader.requireOperator('the logs of components');
   if (namespace !== undefined) await reader.require(permissionOf({ namespace, name: pod }));
   const instance = component !== undefined && kindOf(component) !== component ? component : undefined;
   const matches = (filterValue: string | undefined, value: string) => filterValue === undefined || filterValue === value;
   return {
-    of: reader.isOperator ? of : 'pods',
+    sourceType: reader.isOperator ? sourceType : 'pods',
     sinceMs,
     untilMs,
     matcher,
@@ -61,10 +61,10 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
     selects: (origin) => {
       if ('component' in origin)
         return (
-          of !== 'pods' && (matches(component, origin.component) || component === kindOf(origin.component))
+          sourceType !== 'pods' && (matches(component, origin.component) || component === kindOf(origin.component))
         );
       return (
-        of !== 'components' &&
+        sourceType !== 'components' &&
         matches(namespace, origin.namespace) &&
         matches(pod, origin.pod) &&
         matches(container, origin.container) &&
@@ -83,10 +83,10 @@ function originFilter(name: string | undefined): BlockFilter | undefined {
   return (data, bodyAt) => data.toString('utf8', bodyAt, data.indexOf(newline, bodyAt)).includes(json);
 }
 
-function subjectOf(of: string | undefined, isFilteredBy: Record<LogPart['of'], boolean>): Selection['of'] {
-  if (of !== undefined && of !== 'pods' && of !== 'components')
+function subjectOf(sourceType: string | undefined, isFilteredBy: Record<LogPart['sourceType'], boolean>): Selection['sourceType'] {
+  if (sourceType !== undefined && sourceType !== 'pods' && sourceType !== 'components')
     throw new WireError('invalidArgument', `'of' must be "pods" or "components"`);
-  const subjects = (['pods', 'components'] as const).filter((subject) => subject === of || isFilteredBy[subject]);
+  const subjects = (['pods', 'components'] as const).filter((subject) => subject === sourceType || isFilteredBy[subject]);
   if (subjects.length > 1)
     throw new WireError('invalidArgument', 'a filter selects either pods or components, not both');
   return subjects[0];

@@ -27,7 +27,7 @@ const loggerFields = /^\{"level":"\w+","time":"([^"]+)"/;
 
 export interface LogPart {
   /** The source of the stored logs. */
-  readonly of: 'components' | 'pods';
+  readonly sourceType: 'components' | 'pods';
   readonly log: SegmentLog<LinesHead>;
 }
 
@@ -59,8 +59,8 @@ export class LogStore {
     this.#clock = clock;
     this.#podLogs = podLogs;
     this.parts = [
-      { of: 'components', log: components },
-      ...podLogs.map((log) => ({ of: 'pods', log }) as const),
+      { sourceType: 'components', log: components },
+      ...podLogs.map((log) => ({ sourceType: 'pods', log }) as const),
     ];
     this.components = {
       cursor: (source) => components.cursor(source),

@@ -59,7 +59,7 @@ export class EndpointSeries {
   }
 
   /** Returns the changes since the Service was created. */
-  of(service: string): readonly Point[] {
+  historyOf(service: string): readonly Point[] {
     const points = this.#entries.get(service)?.points ?? [];
     return points.slice(points.findLastIndex(({ isDeleted }) => isDeleted) + 1);
   }

@@ -56,7 +56,7 @@ function requestCheck(
 
 export function noteObject({ endpoints, traffic, watch }: Measurements, sighting: ObjectUpdate): void {
   const { object, timeMs, isDeleted, isListed } = sighting;
-  const hadPods = (service: string) => endpoints.of(service).some(({ ready }) => ready > 0);
+  const hadPods = (service: string) => endpoints.historyOf(service).some(({ ready }) => ready > 0);
   const kind = workloadKinds.find((known) => known === object.kind);
   if (object.kind === 'Service') {
     const service = keyOf(object);
@@ -68,11 +68,11 @@ export function noteObject({ endpoints, traffic, watch }: Measurements, sighting
       watch,
       service,
       timeMs,
-      hadPods(service) && (!isListed || endpoints.of(service).at(-1)?.ready === 0),
+      hadPods(service) && (!isListed || endpoints.historyOf(service).at(-1)?.ready === 0),
     );
   } else if (object.kind === 'NetworkPolicy' && !isListed) {
     for (const service of endpoints.services()) {
-      if (traffic.of(service).failures?.denied) traffic.reset(service, timeMs);
+      if (traffic.get(service).failures?.denied) traffic.reset(service, timeMs);
       requestCheck(
         watch,
         service,
@@ -94,7 +94,7 @@ export function noteEndpoints(
   { endpoints, traffic, watch }: Measurements,
   { service, timeMs, ready }: EndpointRecord,
 ): void {
-  const previousReadyCount = endpoints.of(service).at(-2)?.ready ?? 0;
+  const previousReadyCount = endpoints.historyOf(service).at(-2)?.ready ?? 0;
   if (ready > 0) traffic.reset(service, timeMs);
   requestCheck(watch, service, timeMs, ready === 0 && previousReadyCount > 0);
 }
@@ -111,10 +111,10 @@ export function noteDeniedQueries(
 }
 
 export function noteConnections({ traffic, watch }: Measurements, record: ConnectionRecord): void {
-  const wasFailing = keepsFailing(traffic.of(record.service));
+  const wasFailing = keepsFailing(traffic.get(record.service));
   traffic.add(record);
   if (record.succeeded > 0) watch.noteSuccess(record.service, record.toMs);
-  if (keepsFailing(traffic.of(record.service)) === wasFailing) return;
+  if (keepsFailing(traffic.get(record.service)) === wasFailing) return;
   requestCheck(watch, record.service, record.toMs, !wasFailing);
   watch.checkIngressesSoon(record.toMs, record.service);
 }

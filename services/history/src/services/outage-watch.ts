@@ -165,7 +165,7 @@ export class OutageWatch {
 
   /** For an Ingress, the traffic of a failing backend, or else of the one that was used last. */
   #trafficOf(target: Target): Traffic {
-    const backendTraffic = this.#servicesOf(target).map((service) => this.#dependencies.traffic.of(service));
+    const backendTraffic = this.#servicesOf(target).map((service) => this.#dependencies.traffic.get(service));
     backendTraffic.sort((a, b) => (b.succeededMs ?? 0) - (a.succeededMs ?? 0));
     return backendTraffic.find(({ failures }) => failures !== undefined) ?? backendTraffic[0] ?? {};
   }
@@ -271,7 +271,7 @@ export class OutageWatch {
     const namespace = await get(evidence, 'Namespace', { namespace: '', name: target.namespace });
     const [firstFinding] = findings;
     if (firstFinding === undefined || this.#suspects.get(subjectOf(target)) !== suspect) return;
-    const points = this.#dependencies.endpoints.of(service);
+    const points = this.#dependencies.endpoints.historyOf(service);
     const lostMs = points.length > 1 && points.at(-1)?.ready === 0 ? points.at(-1)?.timeMs : undefined;
     const traffic = isService ? await evidence.traffic(service) : this.#trafficOf(target);
     if (firstFinding.isFault) suspect.faultMs = nowMs;
@@ -356,10 +356,10 @@ export class OutageWatch {
     const { target } = suspect;
     const { endpoints, traffic, telemetry, store } = this.#dependencies;
     const service = `${target.namespace}/${target.name}`;
-    const backMs = endpoints.of(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
+    const backMs = endpoints.historyOf(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
     const servedMs =
       target.kind === 'Service' && finding.state !== 'off'
-        ? Math.max(backMs, traffic.of(service).failedMs ?? 0)
+        ? Math.max(backMs, traffic.get(service).failedMs ?? 0)
         : 0;
     const timeMs = Math.max(
       told.changedMs + 2,

@@ -64,7 +64,7 @@ export async function recordServices(
   const reachability = followReachability(context);
   const past: RecordedEvidence = {
     edits: (place) => findEdits(changes, place, stopping, tracer.nowMs()),
-    traffic: async (service) => traffic.of(service),
+    traffic: async (service) => traffic.get(service),
     sockets: async (namespace) =>
       context.sockets.list((pod) => namespace === '' || pod.startsWith(`${namespace}/`)),
     failedConnections: () => failedConnections.list(),
@@ -113,7 +113,7 @@ export async function recordServices(
       },
       traffic: async ({ fields, reader }): Promise<Traffic> => {
         reader.requireOperator('the connections of Services');
-        return traffic.of(readString(fields, 'service') ?? '');
+        return traffic.get(readString(fields, 'service') ?? '');
       },
     },
     readServiceMeasurements: async (period) => measurementsIn(period, { endpoints, backends, connections }),

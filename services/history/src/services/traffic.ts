@@ -37,13 +37,13 @@ function addRecord(traffic: Traffic, record: ConnectionRecord, changedMs: number
 export class RecentTraffic {
   readonly #entries = new Map<string, Entry>();
 
-  of(service: string): Entry {
+  get(service: string): Entry {
     return this.#entries.get(service) ?? {};
   }
 
   add(record: ConnectionRecord): void {
     const { service, port: name = '' } = record;
-    const entry = this.of(service);
+    const entry = this.get(service);
     const { changedMs = 0, ports = [] } = entry;
     const port = {
       name,

@@ -68,13 +68,13 @@ export async function curvesOf(
     await scan(addPoint);
   }
   const sorted = [...series].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
-  const of = by === 'pod' ? 'single' : 'group';
+  const aggregation = by === 'pod' ? 'single' : 'group';
   return {
     startMs,
     stepMs,
     points,
     isLimited,
-    series: sorted.map(([key, samplesByPoint]) => seriesOf(key, samplesByPoint, { points, of })),
+    series: sorted.map(([key, samplesByPoint]) => seriesOf(key, samplesByPoint, { points, aggregation })),
   };
 }
 
@@ -113,11 +113,11 @@ function largest(totals: ReadonlyMap<string, number>, count: number): [string, n
 function seriesOf(
   key: string,
   samplesByPoint: readonly (MergedSamples | undefined)[],
-  { points, of }: { readonly points: number; readonly of: 'single' | 'group' },
+  { points, aggregation }: { readonly points: number; readonly aggregation: 'single' | 'group' },
 ): UsageSeries {
   const curves = metricNames.flatMap((metric) => {
     const curve = Array.from({ length: points }, (_, point) => {
-      const value = samplesByPoint[point]?.value(metric, of);
+      const value = samplesByPoint[point]?.value(metric, aggregation);
       return value === undefined ? null : rounded(value);
     });
     return curve.some((value) => value !== null) ? [[metric, curve] as const] : [];

@@ -40,11 +40,11 @@ export class MergedSamples {
    * A group's mean is its sum divided by the number of sample times, not the sum of its pods' means. So a pod
    * that replaces another in the middle of the step does not double the group's value.
    */
-  value(metric: MetricName, of: 'single' | 'group'): number | undefined {
+  value(metric: MetricName, aggregation: 'single' | 'group'): number | undefined {
     const accumulator = this.#metrics.get(metric);
     if (accumulator === undefined || usageMetrics[metric].merge !== 'mean') return accumulator?.value;
     const times = (this.lastMs - this.firstMs) / sampleStepMs + 1;
-    return accumulator.value / (of === 'group' ? Math.min(times, accumulator.samples) : accumulator.samples);
+    return accumulator.value / (aggregation === 'group' ? Math.min(times, accumulator.samples) : accumulator.samples);
   }
 }
 

@@ -42,14 +42,14 @@ export class NodeHealth implements BackendHealth {
 
   usable(listener: DesiredListener): DesiredListener {
     const checks = this.#checks;
-    const proxyIs = (health: Health) => (node: TargetNode) => checks.of(proxyCheckName(node.name)) === health;
+    const proxyIs = (health: Health) => (node: TargetNode) => checks.healthOf(proxyCheckName(node.name)) === health;
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so
     // keep all backends.
     if (this.#nodes.every(proxyIs('down'))) return listener;
     const healthy = listener.backends.filter(proxyIs('well'));
     const preferred = (listener.preferred?.backends ?? [])
       .filter(proxyIs('well'))
-      .filter(({ name }) => checks.of(name) === 'well');
+      .filter(({ name }) => checks.healthOf(name) === 'well');
     return {
       ...listener,
       backends: healthy.length > 0 ? healthy : listener.backends.filter(proxyIs('slow')),

@@ -78,7 +78,7 @@ export class NodeServices {
     const otherNodes = allNodes.filter(({ metadata }) => metadata.name !== nodeName);
     for (const [nodeIp, kernel] of this.#tablesByNodeIp) {
       const isOfFamily = (address: string) => isIP(address.replace(/\/.*/, '')) === isIP(nodeIp);
-      const podCidrsOf = (of: Node) => cidrsOf(of).filter(isOfFamily);
+      const podCidrsOf = (clusterNode: Node) => cidrsOf(clusterNode).filter(isOfFamily);
       await kernel.apply({
         nodeName,
         nodeIp,

@@ -29,7 +29,7 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
       const { dropped, lines } = runtime.logOf(containerRun.id);
       nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
       const payload = formatter
-        .of(lines.slice(Math.max(0, nextLine - dropped)).map(entryOf))
+        .format(lines.slice(Math.max(0, nextLine - dropped)).map(entryOf))
         .subarray(0, leftBytes);
       nextLine = dropped + lines.length;
       leftBytes -= payload.length;

@@ -122,7 +122,7 @@ export function createLogHandler(dependencies: LogDependencies): StreamHandler {
       while (!signal.aborted && bytesLeft > 0) {
         const entries = await reader.next();
         if (entries.length > 0) {
-          const payload = formatter.of(entries).subarray(0, bytesLeft);
+          const payload = formatter.format(entries).subarray(0, bytesLeft);
           bytesLeft -= payload.length;
           if (payload.length > 0 && !stream.send({ head: {}, payload })) return;
           await stream.writable();
@@ -151,7 +151,7 @@ export class LogFormatter {
     this.#since = options.sinceMs === undefined ? '' : logTime(options.sinceMs);
   }
 
-  of(entries: readonly LogEntry[]): Uint8Array {
+  format(entries: readonly LogEntry[]): Uint8Array {
     const { timestamps, stream } = this.#options;
     const out: Uint8Array[] = [];
     for (const entry of entries) {

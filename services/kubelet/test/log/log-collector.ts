@@ -22,12 +22,12 @@ export function linesOf(payload: Uint8Array = noBytes): string[] {
 export class LogCollector {
   readonly messages: (LinesMessage & { readonly lines: readonly string[] })[] = [];
 
-  of(pod: string): LogCollector['messages'] {
+  messagesOf(pod: string): LogCollector['messages'] {
     return this.messages.filter(({ origin }) => origin.pod === pod);
   }
 
   lines(pod: string): string[] {
-    return this.of(pod).flatMap(({ lines }) => lines);
+    return this.messagesOf(pod).flatMap(({ lines }) => lines);
   }
 
   /** Connects to the kubelet's log service in memory, and returns a function that disconnects. */

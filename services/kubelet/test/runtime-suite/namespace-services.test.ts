@@ -56,7 +56,7 @@ async function expectResponses(
 interface Addresses {
   readonly family: 'IPv4' | 'IPv6';
   /** Converts the IPv4 address of a node or pod to its address in this family. */
-  readonly of: (address: string) => string;
+  readonly fromIpv4: (address: string) => string;
   readonly clusterIp: string;
   readonly outside: string;
   readonly external: string;
@@ -66,7 +66,7 @@ interface Addresses {
 }
 const ipv4: Addresses = {
   family: 'IPv4',
-  of: (address) => address,
+  fromIpv4: (address) => address,
   clusterIp: '10.95.0.1',
   outside: '203.0.113.2',
   external: '198.51.100.1',
@@ -75,7 +75,7 @@ const ipv4: Addresses = {
 };
 const ipv6: Addresses = {
   family: 'IPv6',
-  of: ipv6Of,
+  fromIpv4: ipv6Of,
   clusterIp: 'fd00:95::1',
   outside: 'fd00:203::2',
   external: '2001:db8::1',
@@ -179,29 +179,29 @@ async function testSharedMachine(t: Test): Promise<void> {
 
 async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void> {
   const { machine, a, b, c, outside, apply } = lab;
-  const { family, of } = addresses;
+  const { family, fromIpv4 } = addresses;
   const web = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
   const serviceAddress = hostPort(addresses.clusterIp, 80);
   const [nodePort1, nodePort2] = ['10.94.1.1', '10.94.2.1'].map((address) =>
-    hostPort(of(address), 30_080),
+    hostPort(fromIpv4(address), 30_080),
   ) as [string, string];
 
   await t.test('all endpoints respond, and see the address of the client', async (t) => {
     await apply([web], { web: [ipA, ipC] });
     for (const options of [{}, udp]) {
       const both = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
-      t.equal(await expectResponses({ from: b, to: serviceAddress }, both(of(ipB)), options), 'all', 'a pod');
+      t.equal(await expectResponses({ from: b, to: serviceAddress }, both(fromIpv4(ipB)), options), 'all', 'a pod');
       t.equal(await expectResponses({ from: outside, to: nodePort1 }, both(addresses.outside), options), 'all');
       t.equal(await expectResponses({ from: outside, to: nodePort2 }, both(addresses.outside), options), 'all');
       const [, client = ''] = (await machine.request(serviceAddress, options)).split(' ');
-      t.ok([of('10.94.1.1'), of('10.94.2.1')].includes(client), `the node itself, as ${client}`);
+      t.ok([fromIpv4('10.94.1.1'), fromIpv4('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
   });
 
   await t.test('a pod reaches itself through its Service, with the address of its node', async (t) => {
     await apply([web], { web: [ipA] });
-    t.equal(await a.request(serviceAddress), `${ipA} ${of('10.94.1.1')}`);
-    t.equal(await a.request(serviceAddress, udp), `${ipA} ${of('10.94.1.1')}`);
+    t.equal(await a.request(serviceAddress), `${ipA} ${fromIpv4('10.94.1.1')}`);
+    t.equal(await a.request(serviceAddress, udp), `${ipA} ${fromIpv4('10.94.1.1')}`);
   });
 
   await t.test('an address without endpoints refuses connections immediately', async (t) => {
@@ -220,11 +220,11 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
       externalTrafficPolicy: 'Local',
     });
     await apply([local], { web: [ipC] });
-    t.equal(await c.request(serviceAddress), `${ipC} ${of('10.94.2.1')}`);
+    t.equal(await c.request(serviceAddress), `${ipC} ${fromIpv4('10.94.2.1')}`);
     t.equal(await b.request(serviceAddress, shortWait), 'no answer');
     t.equal(await outside.request(nodePort2), `${ipC} ${addresses.outside}`);
     t.equal(await outside.request(nodePort1, shortWait), 'no answer');
-    t.equal(await b.request(nodePort1), `${ipC} ${of(ipB)}`, 'pods of the node reach all endpoints');
+    t.equal(await b.request(nodePort1), `${ipC} ${fromIpv4(ipB)}`, 'pods of the node reach all endpoints');
   });
 
   await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
@@ -234,7 +234,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     for (let attempt = 0; attempt < 12; attempt += 1) t.equal(await b.request(serviceAddress), firstResponse);
     const otherEndpoint = firstResponse.startsWith(ipA) ? ipC : ipA;
     await apply([sticky], { web: [otherEndpoint] });
-    t.equal(await b.request(serviceAddress), `${otherEndpoint} ${of(ipB)}`);
+    t.equal(await b.request(serviceAddress), `${otherEndpoint} ${fromIpv4(ipB)}`);
   });
 
   await t.test('a UDP client with a fixed port is rerouted when its endpoint is removed', async (t) => {
@@ -242,9 +242,9 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     if (skip !== undefined) return void t.pass(t.name, { skip });
     const fixedPort = { ...udp, localPort: 4_444 };
     await apply([web], { web: [ipA] });
-    t.equal(await b.request(serviceAddress, fixedPort), `${ipA} ${of(ipB)}`);
+    t.equal(await b.request(serviceAddress, fixedPort), `${ipA} ${fromIpv4(ipB)}`);
     await apply([web], { web: [ipC] });
-    t.equal(await b.request(serviceAddress, fixedPort), `${ipC} ${of(ipB)}`);
+    t.equal(await b.request(serviceAddress, fixedPort), `${ipC} ${fromIpv4(ipB)}`);
   });
 
   await t.test('loadBalancerSourceRanges and externalIPs', async (t) => {
@@ -261,7 +261,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     await apply([balancer], { web: [ipA] });
     t.equal(await outside.request(hostPort(addresses.external, 80)), `${ipA} ${addresses.outside}`);
     t.equal(await outside.request(hostPort(addresses.balancer, 80), shortWait), 'no answer');
-    t.equal(await b.request(hostPort(addresses.balancer, 80)), `${ipA} ${of(ipB)}`);
+    t.equal(await b.request(hostPort(addresses.balancer, 80)), `${ipA} ${fromIpv4(ipB)}`);
   });
 
   await t.test('NetworkPolicies apply to the endpoint behind a Service', async (t) => {
@@ -288,13 +288,13 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     const desiredTable = filterTable({
       index,
       podCidr: family === 'IPv6' ? 'fd00:0:0:1::/64' : '10.94.1.0/24',
-      nodes: [of('10.94.1.1'), of('10.94.2.1')],
+      nodes: [fromIpv4('10.94.1.1'), fromIpv4('10.94.2.1')],
       isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
     const table = `${family === 'IPv6' ? 'ip6' : 'ip'} ${filterTableName('10.94.1.0')}`;
     const { apply: commands } = diffTables(table, undefined, desiredTable);
     await runScript(machine.world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
-    t.equal(await c.request(serviceAddress), `${ipA} ${of(ipC)}`);
+    t.equal(await c.request(serviceAddress), `${ipA} ${fromIpv4(ipC)}`);
     t.equal(await b.request(serviceAddress, shortWait), 'no answer');
     t.equal(await outside.request(nodePort1, shortWait), 'no answer');
     t.match(await machine.request(serviceAddress), ipA, 'the node reaches its pods');

@@ -184,7 +184,7 @@ export class DecisionLog {
   }
 
   /** Returns the decisions about one pod, latest first. */
-  of(pod: string): DecisionRecord[] {
+  forPod(pod: string): DecisionRecord[] {
     return this.#records
       .filter((record) => record.pod === pod)
       .sort((a, b) => b.timeMs - a.timeMs || b.attempt - a.attempt);

@@ -15,7 +15,7 @@ export class Equivalents {
     this.#groupVersions = groupVersions;
   }
 
-  of(kind: KindInfo): readonly KindInfo[] {
+  otherVersionsOf(kind: KindInfo): readonly KindInfo[] {
     const groupVersions = this.#groupVersions();
     if (groupVersions !== this.#cachedGroupVersions) this.#cache = new Map();
     this.#cachedGroupVersions = groupVersions;

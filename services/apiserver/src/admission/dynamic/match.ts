@@ -49,7 +49,7 @@ export async function selectedKind(
     const { kind } = attributes;
     if (rules.some((rule) => matchesRule(attributes, kind, rule))) return kind;
     if (criteria.matchPolicy === 'Exact' || rules.length === 0) return undefined;
-    const otherVersions = equivalents.of(kind);
+    const otherVersions = equivalents.otherVersionsOf(kind);
     for (const rule of rules) {
       const found = otherVersions.find((other) => matchesRule(attributes, other, rule));
       if (found !== undefined) return found;

@@ -146,21 +146,21 @@ class SchemaTypes {
     const fields = new Map<string, Field>();
     for (const { name, type } of objectType(schema).values()) {
       const escaped = escapeName(name);
-      if (escaped !== undefined) fields.set(escaped, { type: this.#of(type), property: name });
+      if (escaped !== undefined) fields.set(escaped, { type: this.#fieldType(type), property: name });
     }
     const type = fields.size === 0 ? types.dyn : structOf(schema, fields);
     this.#cache.set(schema, type);
     return type;
   }
 
-  #of(type: FieldType): Type {
+  #fieldType(type: FieldType): Type {
     switch (type.is) {
       case 'scalar':
         return scalarTypes[type.scalar];
       case 'list':
-        return listOf(this.#of(type.of));
+        return listOf(this.#fieldType(type.of));
       case 'map':
-        return mapOf(types.string, this.#of(type.of));
+        return mapOf(types.string, this.#fieldType(type.of));
       case 'object':
         return this.schemaType(type.name);
       default:

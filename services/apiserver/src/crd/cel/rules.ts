@@ -192,7 +192,7 @@ class Compiler {
     place: SchemaLocation,
   ): { type: Type; rules: CompiledRule[] } {
     if (validations.length === 0 || this.ruleCount > rulesMax) return { type: types.dyn, rules: [] };
-    const schemaType = this.#types.of(schema, place.isResource, place.name) ?? { type: types.dyn, bytesMin: 2 };
+    const schemaType = this.#types.typeOf(schema, place.isResource, place.name) ?? { type: types.dyn, bytesMin: 2 };
     // Rules are not evaluated for null.
     const type = { ...schemaType.type, isNullable: false };
     const environments = [type, optionalOf(type)].map(

@@ -43,7 +43,7 @@ export class SchemaTypes {
   readonly #cache = new Map<Schema, SchemaType | undefined>();
 
   /** Returns undefined for schemas without a type. Like in Kubernetes, rules cannot use their values. */
-  of(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
+  typeOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     if (this.#cache.has(schema)) return this.#cache.get(schema);
     const type = this.#nullableOf(schema, isResource, typeName);
     this.#cache.set(schema, type);
@@ -69,7 +69,7 @@ export class SchemaTypes {
         return stringTypeOf(schema);
       case 'array': {
         const items = itemsOf(schema);
-        const item = items === undefined ? undefined : this.of(items, isEmbedded(items), itemName(typeName));
+        const item = items === undefined ? undefined : this.typeOf(items, isEmbedded(items), itemName(typeName));
         if (item === undefined) return undefined;
         const sizeMax = schema.maxItems ?? Math.floor((requestBytesMax - 2) / (item.bytesMin + 1));
         const listKeys =
@@ -86,7 +86,7 @@ export class SchemaTypes {
   #ofObject(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     const additional = additionalOf(schema);
     if (additional !== undefined) {
-      const value = this.of(additional, isEmbedded(additional), valueName(typeName));
+      const value = this.typeOf(additional, isEmbedded(additional), valueName(typeName));
       if (value === undefined) return undefined;
       const sizeMax = schema.maxProperties ?? Math.floor((requestBytesMax - 2) / (value.bytesMin + 6));
       return { type: { ...mapOf(types.string, value.type), sizeMax }, bytesMin: 2 };
@@ -97,7 +97,7 @@ export class SchemaTypes {
     const fields = new Map<string, Field>();
     let bytesMin = 2;
     for (const [property, propertySchema] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
-      const propertyType = this.of(propertySchema, isEmbedded(propertySchema), propertyName(typeName, property));
+      const propertyType = this.typeOf(propertySchema, isEmbedded(propertySchema), propertyName(typeName, property));
       if (propertyType === undefined) continue;
       const { type } = propertyType;
       const escaped = escapeName(property);

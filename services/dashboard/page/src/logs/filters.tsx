@@ -80,8 +80,8 @@ export function Sources({ address, onChange }: Props) {
     <div class="o-bar l-sources">
       {session.value?.operator === true ? (
         <fieldset class="segments" aria-label="Sources">
-          {sources.map(([label, of]) => (
-            <button type="button" key={label} aria-pressed={kind === of} onClick={() => onChange({ of })}>
+          {sources.map(([label, sourceKind]) => (
+            <button type="button" key={label} aria-pressed={kind === sourceKind} onClick={() => onChange({ of: sourceKind })}>
               {label}
             </button>
           ))}

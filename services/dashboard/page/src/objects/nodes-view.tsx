@@ -140,7 +140,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
       </p>
       <Meter
         title="CPU"
-        of={{
+        amounts={{
           requested: requests.cpu,
           limit: limits.cpu,
           used: used?.cpu,
@@ -151,7 +151,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
       />
       <Meter
         title="Memory"
-        of={{
+        amounts={{
           requested: requests.memoryBytes,
           limit: limits.memoryBytes,
           used: used?.memoryBytes,
@@ -224,26 +224,26 @@ interface Amount {
 /** Two bars, relative to the allocatable amount: requests above, use below. */
 function Meter(props: {
   readonly title: string;
-  readonly of: Amount;
+  readonly amounts: Amount;
   readonly format: (amount: number) => string;
 }) {
-  const { title, of, format } = props;
-  const share = shareOf(of.requested, of.used, of.allocatable);
-  const summary = `${format(of.requested)} requested${of.used === undefined ? '' : `, ${format(of.used)} used`}`;
-  const full = `${format(of.allocatable)} allocatable of ${format(of.capacity)}; limits add up to ${format(of.limit)}`;
+  const { title, amounts, format } = props;
+  const share = shareOf(amounts.requested, amounts.used, amounts.allocatable);
+  const summary = `${format(amounts.requested)} requested${amounts.used === undefined ? '' : `, ${format(amounts.used)} used`}`;
+  const full = `${format(amounts.allocatable)} allocatable of ${format(amounts.capacity)}; limits add up to ${format(amounts.limit)}`;
   return (
     <div class="o-meter" title={full}>
       <div class="o-meter-head">
         <h3>{title}</h3>
         <span class={share.over ? 'o-bad' : 'muted'}>{summary}</span>
         <span class="spacer" />
-        <span class="number">{format(of.allocatable)}</span>
+        <span class="number">{format(amounts.allocatable)}</span>
       </div>
       <meter
         class="visually-hidden"
         min={0}
-        max={of.allocatable}
-        value={of.requested}
+        max={amounts.allocatable}
+        value={amounts.requested}
         aria-label={`${title}: ${summary}, ${full}`}
       />
       <div class="o-track" aria-hidden="true">

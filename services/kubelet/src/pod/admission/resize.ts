@@ -65,8 +65,8 @@ export class Allocations {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     const key = `${namespace}/${name}`;
     const currentAllocation = this.#allocationsByUid.get(uid) ?? this.#initialAllocation(pod, key);
-    const differs = ({ name: of, resources = {} }: Container) =>
-      !deepEqual(currentAllocation.containers.get(of) ?? {}, resources);
+    const differs = ({ name: containerName, resources = {} }: Container) =>
+      !deepEqual(currentAllocation.containers.get(containerName) ?? {}, resources);
     if (!resizableContainers(pod).some(differs)) {
       this.#allocationsByUid.set(uid, currentAllocation.pending === undefined ? currentAllocation : { ...currentAllocation, pending: undefined });
       return pod;
@@ -140,13 +140,13 @@ export function resizeProblem(
     {
       name: 'cpu',
       requested: requests.milliCpu,
-      of: (use: PodRequests) => use.milliCpu,
+      amountOf: (use: PodRequests) => use.milliCpu,
       capacity: capacityOf('cpu'),
     },
     {
       name: 'memory',
       requested: requests.memoryBytes,
-      of: (use: PodRequests) => use.memoryBytes,
+      amountOf: (use: PodRequests) => use.memoryBytes,
       capacity: capacityOf('memory'),
     },
   ];
@@ -158,8 +158,8 @@ export function resizeProblem(
       `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`,
     );
   }
-  for (const { name, requested, of, capacity } of rows) {
-    const used = node.otherPodRequests.reduce((sum, use) => sum + of(use), 0);
+  for (const { name, requested, amountOf, capacity } of rows) {
+    const used = node.otherPodRequests.reduce((sum, use) => sum + amountOf(use), 0);
     if (requested + used <= capacity) continue;
     const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;
     return { reason: 'Deferred', message };

@@ -45,7 +45,7 @@ export const centralLogs: readonly Behaviour[] = [
         await disconnect();
       }
       const shippedLines = collector
-        .of(pod.name)
+        .messagesOf(pod.name)
         .flatMap(({ origin, lines }) =>
           lines.map((line) => `${origin.labels.app} ${origin.container} ${origin.restarts} ${line}`),
         );

@@ -68,16 +68,16 @@ const detailLevels: readonly {
   readonly id: string;
   readonly title: string;
   readonly hint: string;
-  readonly of: (nodes: readonly TraceNode[]) => readonly TimelineNode[];
+  readonly selectNodes: (nodes: readonly TraceNode[]) => readonly TimelineNode[];
 }[] = [
   {
     id: 'path',
     title: 'Main path',
     hint: 'The longest chain from cause to effect',
-    of: (nodes) => mainPath(essentialSpans(nodes)),
+    selectNodes: (nodes) => mainPath(essentialSpans(nodes)),
   },
-  { id: 'steps', title: 'All steps', hint: 'All effects', of: essentialSpans },
-  { id: 'all', title: 'Every span', hint: 'Includes Raft, admission and Events', of: (nodes) => nodes },
+  { id: 'steps', title: 'All steps', hint: 'All effects', selectNodes: essentialSpans },
+  { id: 'all', title: 'Every span', hint: 'Includes Raft, admission and Events', selectNodes: (nodes) => nodes },
 ];
 
 /** Shows one trace as a causal tree or a sequence diagram, with a panel for the selected span. */
@@ -92,7 +92,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const endMs = endOfFirstBurst(spans);
   const laterSpans = spans.filter((span) => span.startMs > endMs).length;
   const joined = [...(answer.value?.roots ?? []), ...(answer.value?.orphans ?? [])];
-  const nodes = level?.of(joined) ?? [];
+  const nodes = level?.selectNodes(joined) ?? [];
   const choose = (span: SpanRecord) => (selectedSpan.value = span);
   return (
     <>

@@ -16,8 +16,8 @@ export function mergeChanges(existingChanges: readonly Change[], newChanges: rea
 }
 
 /** Returns the same key for all changes of an object. */
-export function changeKey(of: ObjectLocation): string {
-  const { group, resource, namespace, name } = of;
+export function changeKey(location: ObjectLocation): string {
+  const { group, resource, namespace, name } = location;
   return `${group}/${resource}/${namespace}/${name}`;
 }
 

@@ -101,10 +101,10 @@ export const tones: readonly PodTone[] = ['ready', 'starting', 'pending', 'faile
  * sidecars (init containers that always restart), or the largest init container plus the sidecars before
  * it if that is more, plus the overhead.
  */
-export function podAmounts({ spec }: Pod, of: 'requests' | 'limits'): Amounts {
+export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts {
   const amounts = (resources: { requests?: StringMap; limits?: StringMap } | undefined): Amounts => ({
-    cpu: quantityValue(resources?.[of]?.cpu),
-    memoryBytes: quantityValue(resources?.[of]?.memory),
+    cpu: quantityValue(resources?.[field]?.cpu),
+    memoryBytes: quantityValue(resources?.[field]?.memory),
   });
   let sidecars = zeroAmounts;
   let initial = zeroAmounts;

@@ -52,16 +52,16 @@ function outagesOf(
   { successesMs, periodMs, timeoutMs, connections }: ClientRecord,
   period: Period,
 ): Period[] {
-  const times = [
+  const boundariesMs = [
     period.fromMs,
     ...successesMs.filter((timeMs) => timeMs > period.fromMs && timeMs < period.toMs),
     period.toMs,
   ];
   // A client with one connection may still wait for a lost response after the target has recovered.
   const lagMs = connections === 'new' ? periodMs / 2 : timeoutMs;
-  return times
+  return boundariesMs
     .slice(1)
-    .map((timeMs, index) => ({ fromMs: (times[index] ?? timeMs) + periodMs / 2, toMs: timeMs - lagMs }))
+    .map((timeMs, index) => ({ fromMs: (boundariesMs[index] ?? timeMs) + periodMs / 2, toMs: timeMs - lagMs }))
     .filter(({ fromMs, toMs }) => toMs - fromMs >= outageMsMin);
 }
 

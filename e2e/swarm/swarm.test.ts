@@ -149,8 +149,8 @@ async function lostWrites(writers: ReadonlyMap<Machine, Load>, machine: Machine)
 }
 
 function longestPauseMs({ attempts }: Load): number {
-  const times = attempts.filter(({ ok }) => ok).map(({ endedMs }) => endedMs);
-  return Math.max(...times.map((timeMs, index) => timeMs - (times[index - 1] ?? timeMs)));
+  const successTimesMs = attempts.filter(({ ok }) => ok).map(({ endedMs }) => endedMs);
+  return Math.max(...successTimesMs.map((timeMs, index) => timeMs - (successTimesMs[index - 1] ?? timeMs)));
 }
 
 // Counts packets for pod or Service addresses that reach the machines' default gateway. There should be none,

@@ -124,9 +124,9 @@ function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, on
     sendSignal(-leader, 'SIGKILL');
   };
   const timeout = setTimeout(kill, limitSeconds * 1000 + timeoutReportMs);
-  let times = '';
+  let timesOutput = '';
   child.stdio[3]?.on('data', (data) => {
-    times += data;
+    timesOutput += data;
   });
   for (const stream of [child.stdout, child.stderr]) stream?.setEncoding('utf8').on('data', onText);
   const closed = new Promise((resolve) => child.on('close', resolve));
@@ -136,13 +136,13 @@ function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, on
     const daemonSeconds = await tree.stopGroup(leader);
     await Promise.race([closed, sleep(1_000)]);
     clearTimeout(timeout);
-    return { code, timedOut, cpuSeconds: secondsOf(times) + daemonSeconds };
+    return { code, timedOut, cpuSeconds: secondsOf(timesOutput) + daemonSeconds };
   };
   return { exited: waitForExit(), restartTimeout: () => timeout.refresh() };
 }
 
-/** @param {string} times The output of the shell's `times`, such as `0m1.20s 0m0.10s`. */
-function secondsOf(times) {
-  const parts = [...times.matchAll(/(\d+)m([\d.]+)s/g)];
+/** @param {string} timesOutput The output of the shell's `times`, such as `0m1.20s 0m0.10s`. */
+function secondsOf(timesOutput) {
+  const parts = [...timesOutput.matchAll(/(\d+)m([\d.]+)s/g)];
   return parts.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0);
 }

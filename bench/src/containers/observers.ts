@@ -39,7 +39,7 @@ interface ObserversOptions {
 }
 
 /** For each command, its duration in seconds in every round. */
-type Times = Record<string, number[]>;
+type CommandDurations = Record<string, number[]>;
 
 /** Times `./kubelab` commands in Compose, starting right after each fault. KUBELAB_IMAGE skips the build. */
 export async function benchObservers({
@@ -51,7 +51,7 @@ export async function benchObservers({
 }: ObserversOptions): Promise<void> {
   const image = process.env.KUBELAB_IMAGE;
   const project = new BenchProject(directory, image ?? 'kubelab/bench');
-  const rows: Record<string, Times> = {};
+  const rows: Record<string, CommandDurations> = {};
   try {
     project.down();
     if (image === undefined) project.build();
@@ -79,16 +79,16 @@ export async function benchObservers({
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-function measure(project: BenchProject, rounds: number): Times {
-  const times: Times = {};
+function measure(project: BenchProject, rounds: number): CommandDurations {
+  const durations: CommandDurations = {};
   for (let round = 0; round < rounds; round += 1) {
     for (const command of commands) {
       // During a fault, exit code 1 is a valid result.
       const seconds = measureSeconds(() => project.attempt('./kubelab', ...command.split(' ')));
-      times[command] = [...(times[command] ?? []), seconds];
+      durations[command] = [...(durations[command] ?? []), seconds];
     }
   }
-  return times;
+  return durations;
 }
 
 /** Returns the function that heals the fault. */
@@ -117,7 +117,7 @@ async function untilReady(project: BenchProject): Promise<void> {
   throw new Error(`the cluster did not become ready:\n${project.attempt('./kubelab', 'status').stdout}`);
 }
 
-function formatTable(rows: Record<string, Times>): string[] {
+function formatTable(rows: Record<string, CommandDurations>): string[] {
   const formatRow = (cells: readonly string[]) =>
     cells
       .map((cell) => cell.padEnd(19))
@@ -130,8 +130,8 @@ function formatTable(rows: Record<string, Times>): string[] {
   };
   return [
     formatRow(['', ...commands.map((command) => command.replace(/ .*/, ''))]),
-    ...Object.entries(rows).map(([name, times]) =>
-      formatRow([name, ...commands.map((command) => cell(command, times[command]))]),
+    ...Object.entries(rows).map(([name, durations]) =>
+      formatRow([name, ...commands.map((command) => cell(command, durations[command]))]),
     ),
     'Median (maximum) in seconds. ! marks a run above both 1.5 times the healthy median and one second more.',
   ];

@@ -112,20 +112,20 @@ async function measure(
   while (parallel > 0 && listCount === 0) await get();
   listCount = 0;
   const startedMs = performance.now();
-  const times: number[] = [];
+  const latenciesMs: number[] = [];
   while (performance.now() - startedMs < seconds * 1_000) {
     const beganMs = performance.now();
     await get();
-    times.push(performance.now() - beganMs);
+    latenciesMs.push(performance.now() - beganMs);
   }
   const tookSeconds = (performance.now() - startedMs) / 1_000;
   isFinished = true;
   await Promise.all(busy);
-  times.sort((a, b) => a - b);
-  const quantile = (share: number) => times[Math.floor(times.length * share)] ?? 0;
+  latenciesMs.sort((a, b) => a - b);
+  const quantile = (share: number) => latenciesMs[Math.floor(latenciesMs.length * share)] ?? 0;
   return {
     name,
-    requests: times.length,
+    requests: latenciesMs.length,
     p50Ms: quantile(0.5),
     p99Ms: quantile(0.99),
     listsPerSecond: listCount / tookSeconds,

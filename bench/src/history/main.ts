@@ -83,15 +83,15 @@ async function measureSearches(
   const measured: SearchMetrics['searches'][number][] = [];
   const found = (await history.logs({ buckets: 1, limit: 0, ...filter })).histogram?.counts[0] ?? 0;
   for (const [name, query] of searches) {
-    const timesMs: number[] = [];
+    const durationsMs: number[] = [];
     const { cpuSeconds } = processMetrics(pid);
     for (let round = 0; round < rounds; round++) {
       const startedMs = performance.now();
       await history.logs({ ...filter, ...query });
-      timesMs.push(performance.now() - startedMs);
+      durationsMs.push(performance.now() - startedMs);
     }
     const cpuMs = ((processMetrics(pid).cpuSeconds - cpuSeconds) * 1000) / rounds;
-    measured.push({ name, ms: median(timesMs), cpuMs });
+    measured.push({ name, ms: median(durationsMs), cpuMs });
   }
   const peakKiB = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
   return { found, searches: measured, peakResidentMiB: peakKiB / 1024 };

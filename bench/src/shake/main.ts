@@ -45,9 +45,9 @@ export function benchShake(options: Options): void {
     .map((subject) => {
       const row = measure(options, subject);
       const outcomes = Object.entries(row.outcomes).map(([outcome, count]) => `${count} ${outcome}`);
-      const times = `${row.secondsPerPlan.toFixed(2)} s a plan, ${Math.round(row.seconds)} s in all`;
+      const timesText = `${row.secondsPerPlan.toFixed(2)} s a plan, ${Math.round(row.seconds)} s in all`;
       print(
-        `${`${row.operator} ${row.variant}`.padEnd(22)} ${[`findings: ${row.findings.length}`, ...outcomes, times].join(', ')}`,
+        `${`${row.operator} ${row.variant}`.padEnd(22)} ${[`findings: ${row.findings.length}`, ...outcomes, timesText].join(', ')}`,
       );
       return row;
     });

@@ -39,21 +39,21 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
   const lines = await benchStarts(options);
   for (const { name, nodes, hollowNodes, pods } of rows) {
     const cluster = new BenchCluster(options.root);
-    let times: PodTimes | undefined;
+    let podTimes: PodTimes | undefined;
     let metrics: Metrics;
     try {
       await cluster.up(nodes, hollowNodes);
       const client = await cluster.connect();
       metrics = await measureComponents(cluster, async () => {
-        times = await measurePodTimes(client, { name: 'web', pods, probed: hollowNodes === 0 });
+        podTimes = await measurePodTimes(client, { name: 'web', pods, probed: hollowNodes === 0 });
       });
     } finally {
       await cluster.remove();
     }
     lines.push(
       ...(options.json
-        ? [JSON.stringify({ name, ...about, ...times, ...cpuOf(metrics) })]
-        : formatPodResults(name, times, metrics)),
+        ? [JSON.stringify({ name, ...about, ...podTimes, ...cpuOf(metrics) })]
+        : formatPodResults(name, podTimes, metrics)),
     );
   }
   process.stdout.write(`${lines.join('\n')}\n`);
@@ -73,8 +73,8 @@ function cpuOf(metrics: Metrics): { readonly cpuSeconds: Readonly<Record<string,
   return { cpuSeconds };
 }
 
-function formatPodResults(name: string, times: PodTimes | undefined, metrics: Metrics): string[] {
-  const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = times ?? {};
+function formatPodResults(name: string, podTimes: PodTimes | undefined, metrics: Metrics): string[] {
+  const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = podTimes ?? {};
   const used = Object.entries(cpuOf(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
   const total = used.reduce((sum, [, seconds]) => sum + seconds, 0);
   return [

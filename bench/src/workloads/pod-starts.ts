@@ -51,12 +51,12 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
   const timeSinglePod = async (name: string, probed: boolean) =>
     (await measurePodTimes(client, { name, pods: 1, probed, image })).allReadyMs;
   await timeSinglePod('first', true); // Warms up the log writer and the page cache.
-  const times: number[] = [];
+  const probedTimesMs: number[] = [];
   const withoutProbe: number[] = [];
   for (let index = 0; index < singlePods; index += 1) {
     withoutProbe.push(await timeSinglePod(`plain-${index}`, false));
     await sleep(settleMs);
-    times.push(await timeSinglePod(`one-${index}`, true));
+    probedTimesMs.push(await timeSinglePod(`one-${index}`, true));
     await sleep(settleMs);
   }
   const execMs = await measureExec(cluster, client);
@@ -67,7 +67,7 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
   const cpuSecondsPerPod = ((await nodeCpuSeconds(node)) - secondsBefore) / manyPods;
   const bytesPerPod = ((await podMemory(node)) - bytesBefore) / manyPods;
   const batchMetrics = { manyPods, manyReadyMs: many.allReadyMs, bytesPerPod, cpuSecondsPerPod };
-  return { oneReadyMs: median(times), oneStartedMs: median(withoutProbe), ...batchMetrics, execMs };
+  return { oneReadyMs: median(probedTimesMs), oneStartedMs: median(withoutProbe), ...batchMetrics, execMs };
 }
 
 async function removeAll(client: Client): Promise<void> {

@@ -23,7 +23,7 @@ const randomTexts: readonly (readonly [RegExp, string])[] = [
   [/(resource ?version\\?"?[:=] *\\?"?)[1-9]\d*/gi, '$1<version>'],
   [new RegExp(`(?<=[\\w>]-)(?!https)${letter}{5}(?![a-z\\d])`, 'g'), suffix],
 ];
-const times =
+const timePattern =
   /\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)|\w{3}, \d\d \w{3} \d{4} [\d:]{8} (UTC|[+-]\d{4})|\d{4}-\d\d-\d\d [\d:.]+ [+-]\d{4}/g;
 const ages = /(?<=^|[\s(])(\d+m)?\d+s(?=$|[\s)])/g;
 const randomFields = new Set(['resourceVersion', 'continue', 'reportingInstance']);
@@ -90,7 +90,7 @@ export class Mask {
   maskText(text: string): string {
     if (text.length < 5) return text;
     let masked = text
-      .replace(times, maskTime)
+      .replace(timePattern, maskTime)
       .replace(/[a-z\d]{5,}/g, (word) => this.#placeholders.get(word) ?? word);
     for (const [pattern, placeholder] of randomTexts) masked = masked.replace(pattern, placeholder);
     return masked;

@@ -161,16 +161,16 @@ const endpoints: readonly Behaviour[] = [
   checkOnNodes('endpoints appear soon after their Service', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
-    const times: number[] = [];
+    const latenciesMs: number[] = [];
     for (let index = 0; index < 20; index += 1) {
       const startedMs = performance.now();
       await createService(lab, { selector: { app: 'pod' } }, `web-${index}`);
       await untilEndpoints(lab, [{ addresses: [{}] }], `web-${index}`);
-      times.push(performance.now() - startedMs);
+      latenciesMs.push(performance.now() - startedMs);
     }
-    times.sort((a, b) => a - b);
+    latenciesMs.sort((a, b) => a - b);
     expect(
-      [times[10], times[18]],
+      [latenciesMs[10], latenciesMs[18]],
       [(ms: number) => ms < 20_000, (ms: number) => ms < 50_000],
       'median and 90th percentile',
     );

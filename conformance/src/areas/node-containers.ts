@@ -286,10 +286,10 @@ const initContainers: readonly Behaviour[] = [
       const phase = restartPolicy === 'Always' ? 'Running' : 'Succeeded';
       const pod = await lab.until('pods', 'pod', { status: { phase, initContainerStatuses: [completedStatus, completedStatus] } });
       expect(fieldAt(pod, 'status.conditions'), initialized('True'));
-      const times = [0, 1].map((index) =>
+      const finishTimes = [0, 1].map((index) =>
         String(fieldAt(pod, `status.initContainerStatuses.${index}.state.terminated.finishedAt`)),
       );
-      expect(times, [...times].sort(), 'the order of their ends');
+      expect(finishTimes, [...finishTimes].sort(), 'the order of their ends');
     }),
   ),
   check('a failed init container fails a pod that is never restarted', (lab) =>

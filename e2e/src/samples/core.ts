@@ -1,7 +1,7 @@
 // Valid configuration, policy and Node objects. Validation tests mutate their fields one at a time (see
 // sample.ts).
 
-import { conditions, selector, time } from './parts.js';
+import { conditions, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';
 
 const microTime = "'2005-01-01T00:00:00.000000Z'";
@@ -132,7 +132,7 @@ export const policySamples: readonly Sample[] = [
   {
     kind: 'certificates.k8s.io/v1 CertificateSigningRequest',
     body: `{spec: {request: ${certificateRequest}, signerName: a.io/b, usages: [client auth], expirationSeconds: 600},
-      status: {conditions: [{type: Failed, status: 'True', lastUpdateTime: ${time}}]}}`,
+      status: {conditions: [{type: Failed, status: 'True', lastUpdateTime: ${timestamp}}]}}`,
     also: {
       'spec.signerName': ['a/b', 'A.io/B', 'a.io/', 'kubernetes.io/legacy-unknown'],
       'status.conditions.0.type': ['Approved', 'Denied'],

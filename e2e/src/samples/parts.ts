@@ -1,10 +1,10 @@
 // YAML fragments that the sample objects in this folder share.
 
-export const time = "'2005-01-01T00:00:00Z'";
+export const timestamp = "'2005-01-01T00:00:00Z'";
 export const selector = '{matchLabels: {a: b}, matchExpressions: [{key: c, operator: NotIn, values: [d]}]}';
 export const nodeSelector =
   '{nodeSelectorTerms: [{matchExpressions: [{key: a, operator: In, values: [b]}]}]}';
-export const conditions = `[{type: Ready, status: 'True', reason: Good, message: fine, lastTransitionTime: ${time}}]`;
+export const conditions = `[{type: Ready, status: 'True', reason: Good, message: fine, lastTransitionTime: ${timestamp}}]`;
 
 /**
  * Pod spec fields that keep a pod unchanged: no scheduler binds it, and admission plugins add nothing to it.

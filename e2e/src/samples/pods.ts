@@ -1,6 +1,6 @@
 // Valid pods. Validation tests mutate their fields one at a time (see sample.ts).
 
-import { conditions, containers, inertPod, selector, time } from './parts.js';
+import { conditions, containers, inertPod, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';
 
 /** A pod with these fields in its spec, where only the paths in `only` are mutated. */
@@ -217,7 +217,7 @@ export const podSamples: readonly Sample[] = [
     body: `{spec: {${inertPod}, ${containers}, resourceClaims: [{name: a, resourceClaimName: a}]},
       status: {phase: Running, qosClass: BestEffort, conditions: ${conditions}, podIP: 10.0.0.1, podIPs: [{ip: 10.0.0.1}, {ip: 'fd00::1'}],
         hostIP: 10.0.0.2, hostIPs: [{ip: 10.0.0.2}], nominatedNodeName: a, resourceClaimStatuses: [{name: a, resourceClaimName: a}],
-        containerStatuses: [{name: c, image: i, imageID: i, ready: true, restartCount: 1, state: {running: {startedAt: ${time}}},
+        containerStatuses: [{name: c, image: i, imageID: i, ready: true, restartCount: 1, state: {running: {startedAt: ${timestamp}}},
           lastState: {terminated: {exitCode: 1}}, user: {linux: {uid: 1, gid: 1, supplementalGroups: [1]}}}]}}`,
     only: ['status'],
   },

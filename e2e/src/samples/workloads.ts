@@ -1,6 +1,6 @@
 // Valid workload and scaling objects. Validation tests mutate their fields one at a time (see sample.ts).
 
-import { conditions, containers, selector, time } from './parts.js';
+import { conditions, containers, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';
 
 const template = (restartPolicy: string) =>
@@ -64,7 +64,7 @@ export const batchSamples: readonly Sample[] = [
         maxFailedIndexes: 2, podReplacementPolicy: Failed, successPolicy: {rules: [{succeededIndexes: 0-2, succeededCount: 1}]},
         podFailurePolicy: {rules: [{action: FailIndex, onExitCodes: {containerName: c, operator: In, values: [1, 2]}},
           {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: 'True'}]}]}},
-      status: {active: 1, ready: 1, startTime: ${time}, completedIndexes: '0', failedIndexes: '1', conditions: ${conditions},
+      status: {active: 1, ready: 1, startTime: ${timestamp}, completedIndexes: '0', failedIndexes: '1', conditions: ${conditions},
         uncountedTerminatedPods: {succeeded: [a], failed: [a2]}}}`,
       { 'status.conditions.0.type': ['Complete', 'Failed', 'SuccessCriteriaMet', 'FailureTarget'] },
     ),
@@ -85,7 +85,7 @@ export const batchSamples: readonly Sample[] = [
   workload(
     'batch/v1 CronJob',
     `{spec: {schedule: '0 0 1 1 *', suspend: true, timeZone: Etc/UTC, concurrencyPolicy: Forbid, jobTemplate: {spec: {${template('Never')}}}},
-      status: {active: [{name: a}], lastScheduleTime: ${time}}}`,
+      status: {active: [{name: a}], lastScheduleTime: ${timestamp}}}`,
     {
       'spec.schedule': [
         '@daily',

@@ -100,8 +100,8 @@ function stateLines(title: string, { running, terminated, waiting }: ContainerSt
 
 function probeLine(title: string, probe: Probe | undefined): string | undefined {
   if (probe === undefined) return undefined;
-  const times = `delay=${probe.initialDelaySeconds ?? 0}s timeout=${probe.timeoutSeconds}s period=${probe.periodSeconds}s`;
-  return `${title}:\t${probeAction(probe)} ${times} #success=${probe.successThreshold} #failure=${probe.failureThreshold}`;
+  const timingText = `delay=${probe.initialDelaySeconds ?? 0}s timeout=${probe.timeoutSeconds}s period=${probe.periodSeconds}s`;
+  return `${title}:\t${probeAction(probe)} ${timingText} #success=${probe.successThreshold} #failure=${probe.failureThreshold}`;
 }
 
 function probeAction({ httpGet, tcpSocket, grpc, exec }: Probe): string {

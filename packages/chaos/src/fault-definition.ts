@@ -1,6 +1,6 @@
 import { faultGroup, faultVersion } from './fault-object.js';
 import { faultKinds, faultTypes } from './faults.js';
-import { arraySchema, stringSchema, time, whole } from './schema.js';
+import { arraySchema, stringSchema, durationSchema, whole } from './schema.js';
 
 const kindsWithoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
@@ -25,15 +25,15 @@ const spec = {
     target: stringSchema(
       'An instance (etcd-raft-1, node-2), a kind (apiserver), leader, active scheduler, pods (pod/db-0, role=primary), their nodes (node-of/role=primary), or a zone (zone=a).',
     ),
-    duration: time('The fault heals after this time. Examples:'),
+    duration: durationSchema('The fault heals after this time. Examples:'),
     reason: stringSchema('A note that is stored with the fault.'),
     ...Object.fromEntries(faultTypes.flatMap(({ properties = {} }) => Object.entries(properties))),
     schedule: {
       type: 'object',
       description: 'If absent, the fault is injected once, immediately.',
       properties: {
-        startAfter: time('The time from the creation of the object to the first injection. Examples:'),
-        every: time('The time from one injection to the next. Examples:'),
+        startAfter: durationSchema('The time from the creation of the object to the first injection. Examples:'),
+        every: durationSchema('The time from one injection to the next. Examples:'),
         times: {
           type: 'integer',
           minimum: 1,

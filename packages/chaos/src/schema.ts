@@ -1,7 +1,7 @@
 // Builders for the field schemas in the OpenAPI schema of the Fault CRD.
 
 export const stringSchema = (description: string) => ({ type: 'string', description });
-export const time = (description: string) => ({
+export const durationSchema = (description: string) => ({
   ...stringSchema(`${description} 500ms, 30s, 5m`),
   pattern: '^[+-]?([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$',
 });

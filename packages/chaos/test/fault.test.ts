@@ -202,7 +202,7 @@ t.test('for an invalid fault, the error has the field and its expected value', a
 });
 
 t.test('durations are parsed and formatted consistently', async (t) => {
-  const times: readonly (readonly [string, number])[] = [
+  const durationCases: readonly (readonly [string, number])[] = [
     ['0s', 0],
     ['500ms', 500],
     ['1s', 1_000],
@@ -210,7 +210,7 @@ t.test('durations are parsed and formatted consistently', async (t) => {
     ['2h', 7_200_000],
     ['-10s', -10_000],
   ];
-  for (const [text, ms] of times) {
+  for (const [text, ms] of durationCases) {
     t.equal(parseDuration(text), ms, text);
     t.equal(formatDuration(ms), text);
   }

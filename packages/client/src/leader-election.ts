@@ -96,7 +96,7 @@ export class LeaderElector {
   readonly #options: ElectionOptions;
   readonly #leases: KindClient<Lease>;
   readonly #stopping = new AbortController();
-  readonly #time: ObservedTime;
+  readonly #observedTime: ObservedTime;
   #leading: AbortController | undefined;
   #hasLed = false;
   #renewedMs = 0;
@@ -114,7 +114,7 @@ export class LeaderElector {
     this.#leases = options.client.for<Lease>(leaseKind);
     // The longest normal gap between two observations is one request plus the pause after it.
     const { world } = options;
-    this.#time = new ObservedTime(world.clock, timingsOf(world).leaseLookMs + electionTimes.retryPeriodMs);
+    this.#observedTime = new ObservedTime(world.clock, timingsOf(world).leaseLookMs + electionTimes.retryPeriodMs);
   }
 
   get isLeader(): boolean {
@@ -311,7 +311,7 @@ export class LeaderElector {
     this.#lastHolder = holderNameOf(lease) ?? this.#lastHolder;
     this.#options.observed?.();
     const version = lease.metadata.resourceVersion ?? '';
-    const atMs = this.#time.look();
+    const atMs = this.#observedTime.look();
     if (this.#observed?.version !== version) this.#observed = { version, atMs };
     this.#watchHolder(this.#heldByAnother() ? lease : undefined);
   }
@@ -336,7 +336,7 @@ export class LeaderElector {
 
   /** Time until the lease expires; 0 or less if it has expired. */
   #untilExpiryMs(): number {
-    return this.#leaseDurationMs() - (this.#time.look() - (this.#observed?.atMs ?? 0));
+    return this.#leaseDurationMs() - (this.#observedTime.look() - (this.#observed?.atMs ?? 0));
   }
 
   #leaseDurationMs(): number {

@@ -94,13 +94,13 @@ export class QueueMetrics {
   #updateGauges(): void {
     const nowMs = this.#world.clock.monotonicMs();
     for (const [name, queuedAtMs] of this.#queuedAtMs) {
-      const times = [...(this.#working.get(name)?.values() ?? [])].map((sinceMs) => (nowMs - sinceMs) / 1000);
+      const runningSeconds = [...(this.#working.get(name)?.values() ?? [])].map((sinceMs) => (nowMs - sinceMs) / 1000);
       this.#depth.set({ name }, queuedAtMs.size);
       this.#unfinished.set(
         { name },
-        times.reduce((sum, time) => sum + time, 0),
+        runningSeconds.reduce((sum, time) => sum + time, 0),
       );
-      this.#longest.set({ name }, Math.max(0, ...times));
+      this.#longest.set({ name }, Math.max(0, ...runningSeconds));
     }
   }
 }

@@ -132,8 +132,8 @@ export function settingText({ value, kubernetes }: StepWait): string {
 
 /** Describes the similar steps that are collapsed into one timeline row. */
 export function foldedText(folded: readonly IncidentStep[], startMs: number): string {
-  const times = folded.map(({ timeMs }) => timeMs - startMs);
-  const [first, last] = [offsetText(Math.min(...times)), offsetText(Math.max(...times))];
+  const offsetsMs = folded.map(({ timeMs }) => timeMs - startMs);
+  const [first, last] = [offsetText(Math.min(...offsetsMs)), offsetText(Math.max(...offsetsMs))];
   const when = first === last ? `at ${first}` : `from ${first} to ${last}`;
   const subjectNoun = folded.some(({ subject }) => podOf(subject) !== undefined) ? 'pods' : 'components';
   return `${folded.length} more like this for other ${subjectNoun}, ${when}`;

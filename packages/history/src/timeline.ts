@@ -108,8 +108,8 @@ function groupRepeatedSteps(steps: readonly IncidentStep[]): IncidentStep[][] {
 
 function waitOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>): Wait | undefined {
   if (step.wait === undefined) return undefined;
-  const times = causesOf(step, byNumber).map(({ timeMs }) => timeMs);
-  const fromMs = times.length === 0 ? step.timeMs : Math.min(step.timeMs, Math.max(...times));
+  const causeTimes = causesOf(step, byNumber).map(({ timeMs }) => timeMs);
+  const fromMs = causeTimes.length === 0 ? step.timeMs : Math.min(step.timeMs, Math.max(...causeTimes));
   return { ...step.wait, fromMs, toMs: step.timeMs };
 }
 
@@ -121,10 +121,10 @@ const timerSlack = { factor: 1.25, ms: 1_000 };
  * duration is a `switch`.
  */
 export function classifyWait({ value, fromMs, toMs }: Wait): 'switch' | 'shorter' | 'fits' | 'longer' {
-  const [, times = 1, least, most = least] =
+  const [, repeatCount = 1, least, most = least] =
     /^(?:(\d+) times )?([\d.]+) s(?: to ([\d.]+) s)?/.exec(value) ?? [];
   if (least === undefined) return 'switch';
-  const msOf = (seconds: string | undefined) => Number(times) * Number(seconds) * 1_000;
+  const msOf = (seconds: string | undefined) => Number(repeatCount) * Number(seconds) * 1_000;
   if (toMs - fromMs < 0.95 * msOf(least)) return 'shorter';
   const isOver = toMs - fromMs > timerSlack.factor * msOf(most) + timerSlack.ms;
   return isOver && !value.includes('doubled') ? 'longer' : 'fits';

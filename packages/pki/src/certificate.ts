@@ -55,7 +55,7 @@ export function signCertificate(fields: CertificateFields, issuerKey: KeyObject)
     encode(tags.integer, hex(fields.serialNumber)),
     algorithm,
     fields.issuer.name,
-    sequence(time(fields.notBefore), time(fields.notAfter)),
+    sequence(encodeTime(fields.notBefore), encodeTime(fields.notAfter)),
     fields.subject.name,
     fields.subject.publicKey,
     encode(fieldTags.extensions, sequence(...fields.extensions)),
@@ -65,7 +65,7 @@ export function signCertificate(fields: CertificateFields, issuerKey: KeyObject)
 }
 
 /** Years before 2050 have two digits (4.1.2.5). */
-function time(date: Date): Uint8Array {
+function encodeTime(date: Date): Uint8Array {
   const text = Buffer.from(date.toISOString().replaceAll(/[-:T]|\.\d+/g, ''));
   return date.getUTCFullYear() < 2050
     ? encode(tags.utcTime, text.subarray(2))

@@ -16,25 +16,25 @@ function setUp() {
       bytes: 1,
       trace: undefined,
     });
-  const times = (lane: Lane) =>
+  const savedTimes = (lane: Lane) =>
     (journal.read(lane, 0, 2 ** 20)?.lines ?? [])
       .map((line) => JSON.parse(line).timeMs)
       .sort((a, b) => a - b);
-  return { saved, addMessage, times };
+  return { saved, addMessage, savedTimes };
 }
 
 t.test('only the first three and the last of many repeated pre-votes are saved', async (t) => {
-  const { addMessage, times } = setUp();
+  const { addMessage, savedTimes } = setUp();
   for (let time = 1; time <= 1_000; time += 1) addMessage('PreVote', time);
   addMessage('RequestVote', 1_001);
   addMessage('Heartbeat', 1_002);
-  t.strictSame(times('elections'), [1, 2, 3, 1_000, 1_001]);
+  t.strictSame(savedTimes('elections'), [1, 2, 3, 1_000, 1_001]);
 });
 
 t.test('when a connection is lost, its last 48 messages and its last 2 heartbeats are saved', async (t) => {
-  const { saved, addMessage, times } = setUp();
+  const { saved, addMessage, savedTimes } = setUp();
   for (let time = 1; time <= 500; time += 1) addMessage(time <= 100 ? 'AppendEntries' : 'Heartbeat', time);
-  t.strictSame(times('lastMessages'), []);
+  t.strictSame(savedTimes('lastMessages'), []);
   saved.connectionLost();
-  t.strictSame(times('lastMessages'), [...Array.from({ length: 48 }, (_, at) => 53 + at), 499, 500]);
+  t.strictSame(savedTimes('lastMessages'), [...Array.from({ length: 48 }, (_, at) => 53 + at), 499, 500]);
 });

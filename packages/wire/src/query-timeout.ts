@@ -62,10 +62,10 @@ export async function withQueryTimeout<T>(
   timeoutMs: number = queryTimeoutMs,
 ): Promise<{ readonly value: T } | Timeout> {
   const controller = new AbortController();
-  const time = new ResponseTime(world);
+  const timer = new ResponseTime(world);
   const expire = async () => {
-    for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; ) countedMs = await time.tick();
-    return time.timeout();
+    for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; ) countedMs = await timer.tick();
+    return timer.timeout();
   };
   try {
     return await Promise.race([work(controller.signal).then((value) => ({ value })), expire()]);

@@ -103,9 +103,9 @@ async function waitForFailureReason(
   { timeoutMs = queryTimeoutMs, connectedTimeoutMs = timeoutMs, busyTimeoutMs = 0, isDown }: QueryOptions,
   signal: AbortSignal,
 ): Promise<MissingComponent['reason']> {
-  const time = new ResponseTime(world);
+  const timer = new ResponseTime(world);
   let lookup: Promise<boolean> | undefined;
-  for (let countedMs = await time.tick(); !signal.aborted; countedMs = await time.tick()) {
+  for (let countedMs = await timer.tick(); !signal.aborted; countedMs = await timer.tick()) {
     if (!client.connected) {
       if (client.dialError === 'tls')
         throw new WireError('unauthenticated', 'a certificate was not accepted');
@@ -115,10 +115,10 @@ async function waitForFailureReason(
       if (await Promise.race([lookup, false])) return 'down';
     }
     if (countedMs < (client.connected ? connectedTimeoutMs : timeoutMs)) continue;
-    const { isOverloaded, waitedMs } = time.timeout();
+    const { isOverloaded, waitedMs } = timer.timeout();
     if (!isOverloaded || waitedMs >= busyTimeoutMs) break;
   }
-  return time.timeout().isOverloaded ? 'busy' : 'unresponsive';
+  return timer.timeout().isOverloaded ? 'busy' : 'unresponsive';
 }
 
 /** Returns one clause per reason, such as `etcd-raft-0, etcd-raft-1 are down`. */

@@ -41,10 +41,10 @@ export function observedTimeout(
   expired: () => void,
 ): Timer {
   const checkEveryMs = timeoutMs / checksPerTimeout;
-  const time = new ObservedTime(clock, checkEveryMs);
+  const observedTime = new ObservedTime(clock, checkEveryMs);
   let timer: Timer;
   const check = () => {
-    const leftMs = timeoutMs - time.look();
+    const leftMs = timeoutMs - observedTime.look();
     // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
     timer = leftMs > 0 ? wait(leftMs) : timers.setImmediate(expired);
   };

@@ -10,10 +10,10 @@ const advance = (simulation: Simulation, ms: number) => {
 t.test('ObservedTime counts a long stall of its process as a single check interval', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { clock } = simulation.world('observer');
-  const time = new ObservedTime(clock, 1_000);
+  const observedTime = new ObservedTime(clock, 1_000);
   const observedAfter = async (ms: number) => {
     await advance(simulation, ms);
-    return Math.round(time.look());
+    return Math.round(observedTime.look());
   };
   t.equal(await observedAfter(300), 300);
   t.equal(await observedAfter(700), 1_000);

@@ -1,7 +1,7 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
 import { changed, grepOf, logsLink, parseLogViewState, plainTextOf } from '../page/src/logs/model/address.js';
-import { periodOf, withTimes } from '../page/src/logs/model/counts.js';
+import { periodOf, addToHistogram } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
 
@@ -71,8 +71,8 @@ t.test("a component's JSON log line is formatted as text; a pod's line is unchan
 
 t.test('adding lines to a full histogram widens its buckets', async (t) => {
   const histogram = { fromMs: 100, bucketMs: 10, counts: [1, 2, 3] };
-  t.strictSame(withTimes(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
-  const later = withTimes(histogram, [100 + 5_000]);
+  t.strictSame(addToHistogram(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
+  const later = addToHistogram(histogram, [100 + 5_000]);
   t.strictSame([later.bucketMs, later.counts[0], later.counts.at(-1), later.counts.length], [40, 6, 1, 126]);
   t.strictSame(periodOf(histogram, [2, 1]), { sinceMs: 110, untilMs: 130 });
 });

@@ -45,42 +45,42 @@ function follower(): Raft {
 
 t.test('a follower that hears from its leader rarely wakes up for timers', async (t) => {
   const raft = follower();
-  const time = withClock(raft);
+  const fixture = withClock(raft);
   for (let beat = 0; beat < 40; beat += 1) {
-    await time.advanceTime(250);
-    time.hear();
+    await fixture.advanceTime(250);
+    fixture.hear();
   }
   t.equal(raft.role, 'follower');
-  t.ok(time.wakes() <= 12, `${time.wakes()} wake-ups in 10 s`);
+  t.ok(fixture.wakes() <= 12, `${fixture.wakes()} wake-ups in 10 s`);
 });
 
 t.test('a follower gives up on an unresponsive leader within two election timeouts', async (t) => {
   const raft = follower();
-  const time = withClock(raft);
-  await time.advanceTime(electionTimeoutMs - tickMs);
+  const fixture = withClock(raft);
+  await fixture.advanceTime(electionTimeoutMs - tickMs);
   t.equal(raft.role, 'follower');
-  await time.advanceTime(electionTimeoutMs + tickMs);
+  await fixture.advanceTime(electionTimeoutMs + tickMs);
   t.equal(raft.role, 'preCandidate');
 });
 
 t.test('a member that wakes up late waits longer for its leader, but not forever', async (t) => {
   const raft = follower();
-  const time = withClock(raft, 400);
-  await time.advanceTime(2 * electionTimeoutMs);
+  const fixture = withClock(raft, 400);
+  await fixture.advanceTime(2 * electionTimeoutMs);
   t.equal(raft.role, 'follower', 'the delayed member has extended its election timeout');
-  await time.advanceTime(4 * electionTimeoutMs);
+  await fixture.advanceTime(4 * electionTimeoutMs);
   t.equal(raft.role, 'preCandidate');
 });
 
 t.test('a resumed member reads waiting messages before it considers its leader unresponsive', async (t) => {
   const raft = follower();
-  const time = withClock(raft);
-  time.simulation.pause('host');
+  const fixture = withClock(raft);
+  fixture.simulation.pause('host');
   // The message arrives while the host is stopped, after the election would have been due.
-  time.world.timers.setTimeout(time.hear, 10 * electionTimeoutMs);
-  await time.advanceTime(60 * electionTimeoutMs);
-  time.simulation.resume('host');
-  await time.advanceTime(electionTimeoutMs - tickMs);
+  fixture.world.timers.setTimeout(fixture.hear, 10 * electionTimeoutMs);
+  await fixture.advanceTime(60 * electionTimeoutMs);
+  fixture.simulation.resume('host');
+  await fixture.advanceTime(electionTimeoutMs - tickMs);
   t.equal(raft.role, 'follower');
   t.equal(raft.leader, 'a');
 });

@@ -63,11 +63,11 @@ function countText(
   name: (typeof countNames)[number],
   { expectedCount, actualCount }: { expectedCount: number; actualCount: number },
 ): string {
-  const times = (count: number) => (count === 1 ? 'once' : `${count} times`);
+  const formatTimes = (count: number) => (count === 1 ? 'once' : `${count} times`);
   if (name === 'existence' && actualCount === 0) return 'is missing';
   if (name === 'existence' && expectedCount === 0) return 'exists only with faults';
   const verb = { existence: 'exists', creations: 'was created', deletions: 'was deleted' }[name];
-  return `${verb} ${times(actualCount)} instead of ${times(expectedCount)}`;
+  return `${verb} ${formatTimes(actualCount)} instead of ${formatTimes(expectedCount)}`;
 }
 
 function compareFields(expected: readonly State[], actual: State, object: string): Difference[] {

@@ -21,7 +21,7 @@ interface Group extends Counts {
 
 const uid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 const address = /\b\d{1,3}(?:\.\d{1,3}){3}\b/g;
-const time = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d)?/g;
+const timestampPattern = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d)?/g;
 const tokenVolume = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
 
@@ -116,7 +116,7 @@ export class State {
     return textWithStableNames
       .replace(uid, placeholder)
       .replace(address, placeholder)
-      .replace(time, '<time>')
+      .replace(timestampPattern, '<time>')
       .replace(tokenVolume, 'kube-api-access-*');
   }
 }

@@ -33,7 +33,7 @@ interface Edge {
   readonly server: Target;
   readonly port: ServicePort | undefined;
   /** Undefined if the client's settings name the server, but no connection was observed. */
-  readonly timeMs: number | undefined;
+  readonly lastSeenAtMs: number | undefined;
 }
 
 export interface FailingDependencies {
@@ -75,7 +75,7 @@ export async function failingDependencies(
       (cause, step) => because(refOf(step.client), edgeText(step, evidence.nowMs), cause),
       failure,
     );
-    const isInUse = path.every(({ timeMs }) => timeMs !== undefined && evidence.nowMs - timeMs < inUseMs);
+    const isInUse = path.every(({ lastSeenAtMs }) => lastSeenAtMs !== undefined && evidence.nowMs - lastSeenAtMs < inUseMs);
     if (isInUse && failure.state !== 'doubtful') causes.push(chain);
     else
       notes.push(
@@ -88,10 +88,10 @@ export async function failingDependencies(
   return { causes, notes: limited(notes) };
 }
 
-function edgeText({ server, timeMs }: Edge, nowMs: number): string {
-  return timeMs === undefined
+function edgeText({ server, lastSeenAtMs }: Edge, nowMs: number): string {
+  return lastSeenAtMs === undefined
     ? `names ${nameOf(server)} in its settings`
-    : `connects to ${nameOf(server)} (last seen ${ago(nowMs - timeMs)})`;
+    : `connects to ${nameOf(server)} (last seen ${ago(nowMs - lastSeenAtMs)})`;
 }
 
 /** Returns the observed connections, latest first, and then the other Services that the settings name. */
@@ -102,21 +102,21 @@ async function edgesOf(evidence: LiveEvidence, clientPods: readonly Pod[]): Prom
   const [firstPod] = pods.values();
   if (firstPod === undefined) return [];
   const edges: Edge[] = [];
-  for (const { clientPod, kind, server: key, port, timeMs } of await evidence.dependencies(
+  for (const { clientPod, kind, server: key, port, timeMs: lastSeenAtMs } of await evidence.dependencies(
     refOf(firstPod).namespace,
   )) {
     const client = pods.get(clientPod);
     // An earlier pod of the same name may have had other settings.
-    if (client === undefined || timeMs < Date.parse(client.metadata.creationTimestamp ?? '')) continue;
+    if (client === undefined || lastSeenAtMs < Date.parse(client.metadata.creationTimestamp ?? '')) continue;
     const { namespace = '', name } = splitKey(key);
     const server = { kind, namespace, name };
     const ports = kind === 'Service' ? (await get(evidence, kind, server))?.spec?.ports : undefined;
-    edges.push({ client, server, port: ports?.find((listed) => (listed.name ?? '') === port), timeMs });
+    edges.push({ client, server, port: ports?.find((listed) => (listed.name ?? '') === port), lastSeenAtMs });
   }
   for (const service of await servicesNamedBy(evidence, firstPod)) {
     const server: Target = { ...refOf(service), kind: 'Service' };
     if (edges.every((edge) => nameOf(edge.server) !== nameOf(server)))
-      edges.push({ client: firstPod, server, port: undefined, timeMs: undefined });
+      edges.push({ client: firstPod, server, port: undefined, lastSeenAtMs: undefined });
   }
   return edges.filter(({ server }) => !systemServiceKeys.includes(`${server.namespace}/${server.name}`));
 }

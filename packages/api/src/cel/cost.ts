@@ -63,14 +63,14 @@ export const constantCost = (units: number): CostRule => ({
 });
 
 /**
- * The rule for functions that scan or copy a string. `times` is the number of passes over the string. Set
+ * The rule for functions that scan or copy a string. `passCount` is the number of passes over the string. Set
  * `keepsSize` if the result is about as long as the first argument.
  */
-export function readingCost(times = 1, keepsSize = false): CostRule {
+export function readingCost(passCount = 1, keepsSize = false): CostRule {
   return {
-    actual: (args) => Math.ceil(valueSizeAt(args, 0) * times * perCharacter),
+    actual: (args) => Math.ceil(valueSizeAt(args, 0) * passCount * perCharacter),
     estimate: (args) => ({
-      cost: scaled(sizeAt(args, 0), times * perCharacter),
+      cost: scaled(sizeAt(args, 0), passCount * perCharacter),
       ...(keepsSize ? { size: sizeAt(args, 0) } : {}),
     }),
   };

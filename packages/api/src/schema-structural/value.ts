@@ -193,8 +193,8 @@ function checkNumber(schema: Schema, value: number | bigint, path: string, { err
 
 /** Allows for rounding, so that 0.3 is a multiple of 0.1. */
 function isMultiple(value: number, divisor: number): boolean {
-  const times = value / divisor;
-  return Math.abs(times - Math.round(times)) <= 1e-9 * Math.max(1, Math.abs(times));
+  const quotient = value / divisor;
+  return Math.abs(quotient - Math.round(quotient)) <= 1e-9 * Math.max(1, Math.abs(quotient));
 }
 
 function checkList(

@@ -5,7 +5,7 @@ import { ApiError, configMapKind, decodeObject, type KindInfo, leaseKind } from 
  * Each case has an input, its decoded value as a Time (metadata.creationTimestamp), and its decoded value as
  * a MicroTime (a Lease's renewTime). Undefined means that the input is rejected.
  */
-const times: readonly (readonly [text: string, time: string | undefined, micro: string | undefined])[] = [
+const cases: readonly (readonly [text: string, time: string | undefined, micro: string | undefined])[] = [
   ['2026-01-02T03:04:05Z', '2026-01-02T03:04:05Z', undefined],
   ['2026-01-02T03:04:05.678Z', '2026-01-02T03:04:05Z', undefined],
   ['2026-01-02T03:04:05.123456789Z', '2026-01-02T03:04:05Z', undefined],
@@ -20,7 +20,7 @@ const times: readonly (readonly [text: string, time: string | undefined, micro: 
   ['', undefined, undefined],
 ];
 
-for (const [text, time, micro] of times) {
+for (const [text, expectedTime, micro] of cases) {
   t.test(`decoding of the timestamp '${text}'`, async (t) => {
     const decoded = (kind: KindInfo, body: object) => {
       try {
@@ -31,7 +31,7 @@ for (const [text, time, micro] of times) {
       }
     };
     const metadata = { name: 'x', creationTimestamp: text };
-    t.equal(decoded(configMapKind, { metadata })?.metadata.creationTimestamp, time);
+    t.equal(decoded(configMapKind, { metadata })?.metadata.creationTimestamp, expectedTime);
     const lease = decoded(leaseKind, { metadata: { name: 'x' }, spec: { renewTime: text } });
     t.equal(JSON.stringify(lease?.spec), micro === undefined ? undefined : `{"renewTime":"${micro}"}`);
   });

@@ -3,7 +3,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { time } from '../schema.js';
+import { durationSchema } from '../schema.js';
 
 /**
  * A fault that shifts a component's wall clock by `skewMs`. The monotonic clock is unaffected, so measured
@@ -41,7 +41,7 @@ export const clock: FaultType<ClockFault> = {
       ? ["only the kubelet's clock is wrong: pods keep the correct time"]
       : [],
   properties: {
-    skew: time('For a clock: sets it ahead by this duration, or back if the duration is negative. Examples:'),
+    skew: durationSchema('For a clock: sets it ahead by this duration, or back if the duration is negative. Examples:'),
   },
   command: {
     options: [['--skew <time>', 'clock: offset, such as 10s (ahead) or -10s (behind)']],

@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { flag, time } from '../schema.js';
+import { flag, durationSchema } from '../schema.js';
 
 /** A fault that slows down a component's fsync calls, or fails its writes as if the disk were full. */
 export interface DiskFault extends WithDuration, DiskDisturbance {
@@ -37,7 +37,7 @@ export const disk: FaultType<DiskFault> = {
       ? ["only the kubelet's own writes are affected: disk faults do not reach pod volumes"]
       : [],
   properties: {
-    fsyncDelay: time('For a disk: each fsync takes this much longer. Examples:'),
+    fsyncDelay: durationSchema('For a disk: each fsync takes this much longer. Examples:'),
     full: flag('For a disk: no space is left.'),
   },
   command: {

@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
-import { flag, arraySchema, rate, stringSchema, time } from '../schema.js';
+import { flag, arraySchema, rate, stringSchema, durationSchema } from '../schema.js';
 
 /**
  * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
@@ -62,10 +62,10 @@ export const link: FaultType<LinkFault> = {
       "For a link: the sender; '*' means every component. Between pods: db-0, shop/app=db or shop/*. For isolate: api.",
     ),
     to: stringSchema("For a link: the receiver; '*' means every component. Between pods: the other pods."),
-    delay: time(
+    delay: durationSchema(
       'For link, dns, podDelay, podLink and api: the delay of each message, response or request. Examples:',
     ),
-    jitter: time('For link and podLink: an additional random delay, up to this duration. Examples:'),
+    jitter: durationSchema('For link and podLink: an additional random delay, up to this duration. Examples:'),
     lossRate: rate('For link and podLink: the fraction of messages or packets that are lost, from 0 to 1.'),
     duplicateRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),
     reorderRate: rate('For a link: the fraction of datagrams, from 0 to 1.'),

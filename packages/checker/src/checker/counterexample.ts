@@ -99,7 +99,7 @@ function removeWithObservers<State, Operation>(
 export function describeCounterexample<State, Operation>(counterexample: Counterexample<State, Operation>): string[] {
   const { model, history, order } = counterexample;
   const startMs = Math.min(...history.map((entry) => entry.calledAtMs));
-  const time = (ms: number) =>
+  const formatTime = (ms: number) =>
     (ms === Number.POSITIVE_INFINITY ? '...' : (ms - startMs).toFixed(1)).padStart(9);
   const lines = [...history]
     .sort((a, b) => a.calledAtMs - b.calledAtMs)
@@ -107,7 +107,7 @@ export function describeCounterexample<State, Operation>(counterexample: Counter
       const { call, answer } = model.describe(entry.operation);
       const place = order.placed.findIndex((placed) => placed.entry === entry);
       const mark = entry === order.stuck ? '  <- has no place' : place === -1 ? '' : `  (${place + 1})`;
-      return `${time(entry.calledAtMs)} ..${time(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${answer}${mark}`;
+      return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${answer}${mark}`;
     });
   const state = order.placed.at(-1)?.state ?? model.initial;
   return [

@@ -250,11 +250,11 @@ function orderSvg<State, Operation>(
 }
 
 function tableRow(bar: Bar, startMs: number): string {
-  const time = (ms: number) => (Number.isFinite(ms) ? (ms - startMs).toFixed(1) : 'never');
+  const formatTime = (ms: number) => (Number.isFinite(ms) ? (ms - startMs).toFixed(1) : 'never');
   const place = bar.isStuck ? 'no place' : bar.place > 0 ? String(bar.place) : '-';
   return (
     `<tr${bar.isStuck ? ' class="stuck"' : ''}><td>${place}</td><td>${escapeHtml(bar.entry.client)}</td><td>${escapeHtml(bar.call)}</td>` +
-    `<td>${escapeHtml(bar.answer)}</td><td class="number">${time(bar.entry.calledAtMs)}</td><td class="number">${time(bar.entry.returnedAtMs)}</td></tr>`
+    `<td>${escapeHtml(bar.answer)}</td><td class="number">${formatTime(bar.entry.calledAtMs)}</td><td class="number">${formatTime(bar.entry.returnedAtMs)}</td></tr>`
   );
 }
 

@@ -39,7 +39,7 @@ export function installContainerNameLookup(): void {
     const querySystem = () => Reflect.apply(systemLookup, dns, args);
     const isSupportedCall = typeof options === 'object' && options?.family !== 6 && callback !== undefined;
     if (!isSupportedCall || !isContainerName(name)) return querySystem();
-    resolveInTime(name).then(
+    resolveWithTimeout(name).then(
       (addresses) => {
         if (addresses.length === 0) querySystem();
         else if (options?.all)
@@ -73,7 +73,7 @@ function isContainerName(name: string): boolean {
  * Resolves a name with a timeout. The query keeps running after the timeout, so that a late response can
  * remove the name from `unresponsiveNames`.
  */
-function resolveInTime(name: string): Promise<string[]> {
+function resolveWithTimeout(name: string): Promise<string[]> {
   return new Promise((resolve, reject) => {
     // The rejection is deferred with setImmediate, because after a stall of this process, timers fire before
     // a response that has already arrived is read.

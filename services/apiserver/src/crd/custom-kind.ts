@@ -37,7 +37,7 @@ export interface ServedVersion {
 }
 
 /** Runs the compilation or evaluation of CEL validation rules, and records its duration. */
-export type TimeRules = <T>(step: 'compilation' | 'evaluation', work: () => T) => T;
+export type RuleTimer = <T>(step: 'compilation' | 'evaluation', work: () => T) => T;
 
 const allVerbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
 /**
@@ -68,7 +68,7 @@ export function serveVersion(
   definition: CustomResourceDefinition,
   version: CustomResourceDefinitionVersion,
   conversion?: Pick<CustomKind, 'version'> & { readonly convert?: Converter },
-  timeRules: TimeRules = (_step, work) => work(),
+  timeRules: RuleTimer = (_step, work) => work(),
 ): ServedVersion {
   const { spec, status } = definition;
   const { group = '', scope, versions = [] } = spec ?? {};
@@ -125,7 +125,7 @@ function customKind(
   schema: Schema,
   version: CustomResourceDefinitionVersion,
   storedApiVersion: string,
-  timeRules: TimeRules,
+  timeRules: RuleTimer,
 ): CustomKind {
   const scale = scaleOf(version);
   const statusSchema = { properties: { status: schema.properties?.status ?? {} } };

@@ -24,7 +24,7 @@ import { Lookup } from '../storage/lookup.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
-import { type ServedVersion, serveVersion, type TimeRules } from './custom-kind.js';
+import { type ServedVersion, serveVersion, type RuleTimer } from './custom-kind.js';
 import { OpenApiDocumentCache } from './made-documents.js';
 import { decideNames, isTrue } from './names.js';
 import type { ScalePaths } from './scale-paths.js';
@@ -75,13 +75,13 @@ export class CustomResources {
   readonly #dirty = new Set<string>();
 
   readonly #webhook: WebhookDependencies;
-  readonly #timeRules: TimeRules;
+  readonly #timeRules: RuleTimer;
 
   constructor(
     world: World,
     apiObjects: ApiObjects,
     log: Logger,
-    { callWebhook, timeRules }: Pick<WebhookDependencies, 'callWebhook'> & { readonly timeRules: TimeRules },
+    { callWebhook, timeRules }: Pick<WebhookDependencies, 'callWebhook'> & { readonly timeRules: RuleTimer },
   ) {
     this.#timeRules = timeRules;
     this.#world = world;

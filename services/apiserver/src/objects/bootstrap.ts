@@ -85,7 +85,7 @@ export class Bootstrap {
   readonly #systemObjects: SystemObjects;
   readonly #instances: Instances;
   /** Caches when each Event last occurred, to avoid decoding all Events every minute. */
-  readonly #eventTimesMs = new WeakMap<StoredObject, number>();
+  readonly #eventSeenAtMs = new WeakMap<StoredObject, number>();
   readonly #timers: Timer[] = [];
   #stopped = false;
   #isReady = false;
@@ -311,8 +311,8 @@ export class Bootstrap {
     const { apiObjects, world } = this.#dependencies;
     const cutoffMs = world.clock.nowMs() - eventTtlMs;
     for (const stored of apiObjects.storage.cache(eventKind).all()) {
-      const seenMs = this.#eventTimesMs.get(stored) ?? lastSeenMs(stored.peek() as Event);
-      this.#eventTimesMs.set(stored, seenMs);
+      const seenMs = this.#eventSeenAtMs.get(stored) ?? lastSeenMs(stored.peek() as Event);
+      this.#eventSeenAtMs.set(stored, seenMs);
       if (seenMs >= cutoffMs) continue;
       const { namespace = '', name } = stored.peek().metadata;
       await this.#systemObjects.delete({ kind: eventKind, namespace, name });

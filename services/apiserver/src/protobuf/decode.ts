@@ -84,8 +84,8 @@ const scalars: Readonly<Record<string, (raw: RawField) => unknown>> = {
   },
   JSON: (raw) => json(bytesOf([...rawFields(asBytes(raw))], 1)),
   '[]byte': (raw) => Buffer.from(asBytes(raw)).toString('base64'),
-  Time: (raw) => time(asBytes(raw), 0),
-  MicroTime: (raw) => time(asBytes(raw), 6),
+  Time: (raw) => decodeTime(asBytes(raw), 0),
+  MicroTime: (raw) => decodeTime(asBytes(raw), 6),
   Duration: (raw) => `${Number(numberOf([...rawFields(asBytes(raw))], 1)) / 1e9}s`,
   Quantity: (raw) => textOf(bytesOf([...rawFields(asBytes(raw))], 1)),
   IntOrString: (raw) => {
@@ -107,7 +107,7 @@ const firstSecond = -62_135_596_800;
 const lastSecond = 253_402_300_799;
 
 /** Returns a time in RFC 3339. An empty message is Go's zero time, which JSON omits. */
-function time(bytes: Uint8Array, decimals: 0 | 6): string | undefined {
+function decodeTime(bytes: Uint8Array, decimals: 0 | 6): string | undefined {
   const fields = [...rawFields(bytes)];
   if (fields.length === 0) return undefined;
   const seconds = Number(numberOf(fields, 1));

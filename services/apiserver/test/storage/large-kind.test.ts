@@ -48,10 +48,10 @@ t.test('a wire client receives a list that exceeds the message size limit', asyn
     [organization(tlv(0x0c, Buffer.from('system:masters')))],
   ]);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
-  const times = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
+  const validity = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
   const certPem = await signRequest(authority, pem, {
     usages: ['digital signature', 'client auth'],
-    ...times,
+    ...validity,
   });
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   const tls = { caPem, certPem, keyPem, identity: { commonName: 'ann', organizations: [] } };

@@ -27,8 +27,8 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   const { pem, keyPem } = createCsr(subject);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
   const usages = ['digital signature', 'client auth'];
-  const times = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
-  const certPem = await signRequest(authority, pem, { usages, ...times });
+  const validity = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };
+  const certPem = await signRequest(authority, pem, { usages, ...validity });
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   const identity = { commonName: 'ann', organizations: [] };
   const transport = connectApiserver(context, {

@@ -30,7 +30,7 @@ import { faultOf, objectOf, plainValue } from './values.js';
 
 export const stepsMax = 500;
 /** 24 days: the timers of Node.js are limited to 2^31 ms, and fire immediately for longer times. */
-const timeMsMax = 24 * 24 * 3_600_000;
+const durationMsMax = 24 * 24 * 3_600_000;
 const rewriteLimits = { kibibytes: 900, times: 100 };
 const waitMsDefault = 60_000;
 /**
@@ -357,8 +357,8 @@ export class StepParser {
       throw errorAt(valueNode, `the condition needs exactly one of ${tests.join(', ')}`);
     const test = this.#fieldTest(testName, value[testName], valueNode);
     const condition = { is: 'object' as const, name, path, test };
-    const withinMs = this.#time(value.within, withinDefault, valueNode);
-    const forMs = this.#time(value.for, 0, valueNode);
+    const withinMs = this.#parseDuration(value.within, withinDefault, valueNode);
+    const forMs = this.#parseDuration(value.for, 0, valueNode);
     const within = value.within === undefined ? '' : ` within ${String(value.within)}`;
     const text = `${String(value.object)} ${path} ${testName} ${testName === 'absent' ? '' : String(value[testName])}${within}`;
     return { expectation: { condition, withinMs, forMs }, text };
@@ -381,11 +381,11 @@ export class StepParser {
   }
 
   #limitTimes(valueNode: YamlNode, ...timesMs: readonly number[]): void {
-    if (timesMs.some((ms) => ms > timeMsMax))
-      throw errorAt(valueNode, `a duration must be at most ${formatDuration(timeMsMax)}`);
+    if (timesMs.some((ms) => ms > durationMsMax))
+      throw errorAt(valueNode, `a duration must be at most ${formatDuration(durationMsMax)}`);
   }
 
-  #time(value: unknown, defaultMs: number, valueNode: YamlNode): number {
+  #parseDuration(value: unknown, defaultMs: number, valueNode: YamlNode): number {
     if (value === undefined) return defaultMs;
     const ms = parseDuration(String(value));
     if (ms === undefined || ms < 0) throw errorAt(valueNode, `'${String(value)}' is not a time like 5s`);

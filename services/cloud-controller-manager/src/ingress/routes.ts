@@ -102,8 +102,8 @@ function targetOf(ingress: Ingress, { service }: IngressBackend, rule: string): 
 }
 
 function byAge(a: Ingress, b: Ingress): number {
-  const time = ({ metadata }: Ingress) => Date.parse(metadata.creationTimestamp ?? '') || 0;
-  return time(a) - time(b) || (keyOf(a) < keyOf(b) ? -1 : 1);
+  const createdAtMsOf = ({ metadata }: Ingress) => Date.parse(metadata.creationTimestamp ?? '') || 0;
+  return createdAtMsOf(a) - createdAtMsOf(b) || (keyOf(a) < keyOf(b) ? -1 : 1);
 }
 
 function bySpecificity(a: PathRule, b: PathRule): number {

@@ -32,7 +32,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   const isOrderly = !(await disk.exists(runningPath));
   const path = isOrderly ? stopped : runningPath;
   const markerText = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
-  const [time, container] = markerText.split(' ');
+  const [heartbeatTime, container] = markerText.split(' ');
   const now = () => String(Math.round(telemetry.tracer.nowMs()));
   let heartbeatFile: DiskFile | undefined;
   await folder.attempt(async () => {
@@ -53,7 +53,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   return {
     lastRun: {
       isOrderly,
-      aliveMs: Number(time) || undefined,
+      aliveMs: Number(heartbeatTime) || undefined,
       isWithoutDown: compose?.container === undefined ? !isOrderly : container === compose.container,
     },
     stop: async () => {

@@ -43,8 +43,8 @@ export class MergedSamples {
   value(metric: MetricName, aggregation: 'single' | 'group'): number | undefined {
     const accumulator = this.#metrics.get(metric);
     if (accumulator === undefined || usageMetrics[metric].merge !== 'mean') return accumulator?.value;
-    const times = (this.lastMs - this.firstMs) / sampleStepMs + 1;
-    return accumulator.value / (aggregation === 'group' ? Math.min(times, accumulator.samples) : accumulator.samples);
+    const sampleTimeCount = (this.lastMs - this.firstMs) / sampleStepMs + 1;
+    return accumulator.value / (aggregation === 'group' ? Math.min(sampleTimeCount, accumulator.samples) : accumulator.samples);
   }
 }
 

@@ -61,7 +61,7 @@ export class FaultyLink implements Link {
       .filter(({ isBlocking }) => !isBlocking)
       .map((active) => ({
         active,
-        ...active.shaper.chunkTimes(this.#dependencies.world, this.#transfer(direction, bytes)),
+        ...active.shaper.chunkDelays(this.#dependencies.world, this.#transfer(direction, bytes)),
       }));
     return () => {
       const activeHolds = holds.filter(({ active }) => !active.isHealed);

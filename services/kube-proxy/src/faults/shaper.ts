@@ -45,7 +45,7 @@ export class Shaper {
    * Returns the delays for a chunk of a proxied TCP stream. Stream data cannot be dropped, so each simulated
    * loss adds a retransmission timeout.
    */
-  chunkTimes(
+  chunkDelays(
     world: ClockAndRandom,
     transfer: Transfer,
   ): { readonly queueMs: number; readonly randomMs: number } {

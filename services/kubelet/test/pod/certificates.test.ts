@@ -65,10 +65,10 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   const pendingRequest = () => api.list(resource)[0] as PodCertificateRequest;
   const deleteRequest = () => api.remove(resource, `default/${pendingRequest().metadata.name}`);
   const completeRequest = async (type: string) => {
-    const times = { beginRefreshAt: timestamp(nowMs + 60_000), notAfter: timestamp(nowMs + 90_000) };
+    const validityTimes = { beginRefreshAt: timestamp(nowMs + 60_000), notAfter: timestamp(nowMs + 90_000) };
     api.put(resource, {
       ...pendingRequest(),
-      status: { conditions: [{ type }], certificateChain: pem('AAAA'), ...times },
+      status: { conditions: [{ type }], certificateChain: pem('AAAA'), ...validityTimes },
     });
     return readCredentials().finally(deleteRequest);
   };

@@ -265,10 +265,10 @@ t.test('a condition keeps its transition time while its status stays the same', 
   const firstStatus = status(makePod(), { c: { runs: [makeContainerRun('c', 0)], started: true } });
   const storedPod = { ...makePod(), status: firstStatus };
   const result = status(storedPod, { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } }, { nowMs: msAt(40) });
-  const times = Object.fromEntries(
+  const transitionTimes = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
   );
-  t.match(times, {
+  t.match(transitionTimes, {
     Initialized: timestampAt(30),
     PodScheduled: timestampAt(30),
     Ready: timestampAt(40),

@@ -18,10 +18,10 @@ t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
   ];
   kubelet.addPod('web', { containers });
   await kubelet.advanceTime(25_000);
-  const timesMs = (text: string) =>
+  const callTimesMs = (text: string) =>
     kubelet.runtime.calls.filter((call) => call.endsWith(text)).map((call) => Number.parseFloat(call));
-  const [startMs = 0] = timesMs('start a_0');
-  const secondsAfterStart = (name: string) => timesMs(name).map((atMs) => Math.round((atMs - startMs) / 500) / 2);
+  const [startMs = 0] = callTimesMs('start a_0');
+  const secondsAfterStart = (name: string) => callTimesMs(name).map((atMs) => Math.round((atMs - startMs) / 500) / 2);
   t.strictSame(['ready', 'live', 'delayed'].map(secondsAfterStart), [[0.5, 1.5, 11.5, 21.5], [10, 20], [20]]);
   kubelet.stop();
 });

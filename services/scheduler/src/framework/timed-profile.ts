@@ -26,7 +26,7 @@ export function timedProfile(profile: Profile, now: () => number, times: PluginT
 
 function timedPlugin(plugin: Plugin, now: () => number, times: PluginTimes): Plugin {
   const { name } = plugin;
-  const time = <T>(point: string, work: () => T): T => {
+  const measure = <T>(point: string, work: () => T): T => {
     const startedAtMs = now();
     const result = work();
     const key = `${name}/${point}`;
@@ -34,15 +34,15 @@ function timedPlugin(plugin: Plugin, now: () => number, times: PluginTimes): Plu
     return result;
   };
   const timedFilter = (filter: NodeFilter): NodeFilter => ({
-    filter: (node) => time('filter', () => filter.filter(node)),
+    filter: (node) => measure('filter', () => filter.filter(node)),
     ...(filter.addPod === undefined ? {} : { addPod: (pod, node) => filter.addPod?.(pod, node) }),
     ...(filter.removePod === undefined ? {} : { removePod: (pod, node) => filter.removePod?.(pod, node) }),
   });
   const timedScorer = (scorer: NodeScorer): NodeScorer => ({
-    score: (node) => time('score', () => scorer.score(node)),
+    score: (node) => measure('score', () => scorer.score(node)),
     ...(scorer.normalize === undefined
       ? {}
-      : { normalize: (scores) => time('score', () => scorer.normalize?.(scores)) }),
+      : { normalize: (scores) => measure('score', () => scorer.normalize?.(scores)) }),
   });
   return {
     name,
@@ -50,7 +50,7 @@ function timedPlugin(plugin: Plugin, now: () => number, times: PluginTimes): Plu
       ? {}
       : {
           preFilter: (pod, snapshot) => {
-            const result = time('preFilter', () => plugin.preFilter?.(pod, snapshot));
+            const result = measure('preFilter', () => plugin.preFilter?.(pod, snapshot));
             if (result === undefined || 'refused' in result || result.filter === undefined) return result;
             return { ...result, filter: timedFilter(result.filter) };
           },
@@ -59,7 +59,7 @@ function timedPlugin(plugin: Plugin, now: () => number, times: PluginTimes): Plu
       ? {}
       : {
           preScore: (pod, nodes, snapshot) => {
-            const scorer = time('preScore', () => plugin.preScore?.(pod, nodes, snapshot));
+            const scorer = measure('preScore', () => plugin.preScore?.(pod, nodes, snapshot));
             return scorer === undefined ? undefined : timedScorer(scorer);
           },
         }),

@@ -112,7 +112,7 @@ type ReadMetrics = Pick<
  */
 function readMetrics(log: ClientLog, healedMs: number): ReadMetrics {
   const { acknowledged, unacknowledged, unnamedWrites, readBack } = log;
-  if (acknowledged.size === 0 || readBack === undefined || readBack.timeMs < healedMs)
+  if (acknowledged.size === 0 || readBack === undefined || readBack.startedAtMs < healedMs)
     return {
       lostWrites: null,
       lostValues: [],

@@ -7,7 +7,7 @@ const pauseMs = 500;
  */
 export class ReadBack {
   /** When the read began. */
-  readonly timeMs: number;
+  readonly startedAtMs: number;
   readonly values = new Set<string>();
   duplicates = 0;
   readonly #acknowledged: ReadonlySet<string>;
@@ -16,7 +16,7 @@ export class ReadBack {
   #lastLineMs: number;
 
   constructor(timeMs: number, acknowledged: ReadonlySet<string>) {
-    this.timeMs = timeMs;
+    this.startedAtMs = timeMs;
     this.#lastLineMs = timeMs;
     this.#acknowledged = acknowledged;
   }

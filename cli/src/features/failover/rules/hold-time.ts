@@ -34,12 +34,12 @@ export function delayedEffectsMs(kind: FaultKind, pods: readonly Pod[], leases: 
 
 /** A frozen container ignores SIGTERM, so its liveness probe restarts it only after the grace period. */
 export function livenessRestartMs(pod: Pod): number {
-  const timesMs = containersOf(pod).map(({ livenessProbe: probe }) => {
+  const restartDelaysMs = containersOf(pod).map(({ livenessProbe: probe }) => {
     const graceSeconds =
       probe?.terminationGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30;
     return probe === undefined ? 0 : failureMs(probe) + graceSeconds * 1_000 + marginMs;
   });
-  return Math.min(delayMsMax, Math.max(0, ...timesMs));
+  return Math.min(delayMsMax, Math.max(0, ...restartDelaysMs));
 }
 
 /**

@@ -93,8 +93,8 @@ export class CaseRun {
     await this.#session.host.world.timers.sleep(healthyMs, this.#session.signal);
     const obstacle = await pollUntilClear(this.#session, () => applicationObstacle(this.#session));
     if (obstacle === undefined) return;
-    const time = formatDuration(this.#session.test.timeoutMs);
-    throw new TestFailure(`the application was not ready ${time} after the fault ended: ${obstacle}`);
+    const timeoutText = formatDuration(this.#session.test.timeoutMs);
+    throw new TestFailure(`the application was not ready ${timeoutText} after the fault ended: ${obstacle}`);
   }
 
   async #runWithClient(spec: ClientSpec): Promise<void> {

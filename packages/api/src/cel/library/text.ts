@@ -65,10 +65,10 @@ function lastIndexOf(text: string, part: string, from?: bigint): bigint {
 
 function replace(text: string, from: string, to: string, count = -1n): string {
   const parts = from === '' ? ['', ...codePointsOf(text), ''] : text.split(from);
-  const times = count < 0n ? parts.length - 1 : Math.min(Number(count), parts.length - 1);
-  if (text.length + times * (to.length - from.length) > textLengthMax)
+  const replacementCount = count < 0n ? parts.length - 1 : Math.min(Number(count), parts.length - 1);
+  if (text.length + replacementCount * (to.length - from.length) > textLengthMax)
     throw new EvaluationError(`a text of more than ${textLengthMax} characters`);
-  return [parts.slice(0, times + 1).join(to), ...parts.slice(times + 1)].join(from);
+  return [parts.slice(0, replacementCount + 1).join(to), ...parts.slice(replacementCount + 1)].join(from);
 }
 
 function split(text: string, separator: string, limit = -1n): string[] {

@@ -60,8 +60,8 @@ export class RuleCosts {
       readonly bytesMin: number;
     },
   ): void {
-    const times = count ?? Math.floor(requestBytesMax / (bytesMin + 1));
-    const totalCost = Math.min(saturationLimit, cost * times);
+    const evaluationsMax = count ?? Math.floor(requestBytesMax / (bytesMin + 1));
+    const totalCost = Math.min(saturationLimit, cost * evaluationsMax);
     if (totalCost > expressionCostMax)
       this.errors.push(
         fieldErrors.forbidden(field, overBudgetMessage(`estimated ${expressionField} cost`, totalCost, expressionCostMax)),

@@ -1,7 +1,7 @@
 import type { Metrics } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { AdmissionObserver } from '../../admission/contract.js';
-import type { TimeRules } from '../../crd/custom-kind.js';
+import type { RuleTimer } from '../../crd/custom-kind.js';
 import type { UserInfo } from '../../request/scope.js';
 
 const admissionBuckets = [0.005, 0.025, 0.1, 0.5, 1, 2.5];
@@ -18,7 +18,7 @@ export class GateMetrics {
   /** Measures the admission plugins. */
   readonly admission: AdmissionObserver;
   /** Measures the CEL validation rules of CRDs. */
-  readonly timeRules: TimeRules;
+  readonly timeRules: RuleTimer;
 
   constructor({ clock }: Pick<World, 'clock'>, metrics: Metrics) {
     this.#attempts = metrics.counter(
@@ -55,20 +55,20 @@ export class GateMetrics {
 
 function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionObserver {
   const ofStep = ['type', 'operation', 'rejected'];
-  const times = (part: string, labels: readonly string[], buckets = admissionBuckets) =>
+  const durationHistogram = (part: string, labels: readonly string[], buckets = admissionBuckets) =>
     metrics.histogram(
       `apiserver_admission_${part}_admission_duration_seconds`,
       `Time of each admission ${part}.`,
       labels,
       buckets,
     );
-  const plugins = times('controller', ['name', ...ofStep]);
-  const phases = times('step', ofStep);
-  const webhooks = times('webhook', ['name', ...ofStep], [...admissionBuckets, 10, 25]);
+  const plugins = durationHistogram('controller', ['name', ...ofStep]);
+  const phases = durationHistogram('step', ofStep);
+  const webhooks = durationHistogram('webhook', ['name', ...ofStep], [...admissionBuckets, 10, 25]);
   const check = 'apiserver_validating_admission_policy_check';
   const ofCheck = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
   const checks = metrics.counter(`${check}_total`, 'Failed validations of policies.', ofCheck);
-  const checkTimes = metrics.histogram(
+  const checkDurations = metrics.histogram(
     `${check}_duration_seconds`,
     'Time of policies with a failed validation.',
     ofCheck,
@@ -81,20 +81,20 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
     webhook: (labels, seconds) => webhooks.observe(labels, seconds),
     policy: (labels, seconds) => {
       checks.add(labels);
-      checkTimes.observe(labels, seconds);
+      checkDurations.observe(labels, seconds);
     },
   };
 }
 
-function ruleTimer(clock: World['clock'], metrics: Metrics): TimeRules {
-  const times = (step: string) =>
+function ruleTimer(clock: World['clock'], metrics: Metrics): RuleTimer {
+  const durationHistogram = (step: string) =>
     metrics.histogram(
       `apiserver_cel_${step}_duration_seconds`,
       `Time for the ${step} of a custom resource's validation rules.`,
       [],
       ruleBuckets,
     );
-  const histogramByStep = { compilation: times('compilation'), evaluation: times('evaluation') };
+  const histogramByStep = { compilation: durationHistogram('compilation'), evaluation: durationHistogram('evaluation') };
   return (step, work) => {
     const startedMs = clock.monotonicMs();
     const result = work();

@@ -26,7 +26,7 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   // A field that is just `,` is valid but matches nothing. Return early, to avoid searching five years minute
   // by minute.
   if (fields.minute.values.size === 0 || fields.hour.values.size === 0) return { next: () => undefined };
-  return { next: (afterMs) => nextTime(fields, zone, afterMs) };
+  return { next: (afterMs) => findNextRun(fields, zone, afterMs) };
 }
 
 interface WallClockTime {
@@ -77,7 +77,7 @@ function zoneOf(timeZone: string): Zone {
  * Advances by days, hours and minutes of the wall clock to the next match. Hours that the time zone skips in
  * spring have no runs. Hours that occur twice in autumn have runs both times.
  */
-function nextTime(fields: CronFields, zone: Zone, afterMs: number): number | undefined {
+function findNextRun(fields: CronFields, zone: Zone, afterMs: number): number | undefined {
   let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
   while (ms - afterMs < horizonMs) {
     const wall = zone(ms);

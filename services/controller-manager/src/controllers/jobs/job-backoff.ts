@@ -17,12 +17,12 @@ function finishedAtMs(pod: Pod): number {
   );
   const ready = readyCondition(pod);
   const { deletionTimestamp = '', deletionGracePeriodSeconds = 0, creationTimestamp = '' } = pod.metadata;
-  const times = [
+  const candidateTimesMs = [
     Math.max(...exitTimesMs),
     ready?.status === 'False' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN,
     Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000,
   ];
-  return times.find(Number.isFinite) ?? Date.parse(creationTimestamp);
+  return candidateTimesMs.find(Number.isFinite) ?? Date.parse(creationTimestamp);
 }
 
 /**

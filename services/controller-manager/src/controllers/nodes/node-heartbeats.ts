@@ -54,7 +54,7 @@ export class NodeHeartbeats {
   readonly #context: Pick<ControllerContext, 'world' | 'watchProcess'>;
   readonly #limits: NodeLimits;
   readonly #onExit: ((node: string) => void) | undefined;
-  readonly #time: ObservedTime;
+  readonly #observedTime: ObservedTime;
   readonly #heartbeats = new Map<string, Heartbeat>();
   /** By address, because hollow nodes share a kubelet. */
   readonly #kubelets = new Map<string, WatchedKubelet>();
@@ -75,17 +75,17 @@ export class NodeHeartbeats {
     this.#context = context;
     this.#limits = options.limits;
     this.#onExit = options.ended;
-    this.#time = new ObservedTime(context.world.clock, options.lookEveryMs);
+    this.#observedTime = new ObservedTime(context.world.clock, options.lookEveryMs);
   }
 
   /** Called for every event of the watch on leases. */
   noteLeaseEvent(): void {
-    this.#lastLeaseEventMs = this.#time.look();
+    this.#lastLeaseEventMs = this.#observedTime.look();
   }
 
   /** Called whenever the node renews its Lease or posts its status. */
   noteHeartbeat(name: string): void {
-    const heartbeat = { atMs: this.#context.world.clock.monotonicMs(), observedMs: this.#time.look() };
+    const heartbeat = { atMs: this.#context.world.clock.monotonicMs(), observedMs: this.#observedTime.look() };
     this.#heartbeats.set(name, heartbeat);
     void this.#backdateIfLate(name, heartbeat);
   }
@@ -110,7 +110,7 @@ export class NodeHeartbeats {
    */
   lossOf(node: Node): 'ended' | 'silent' | undefined {
     const { name } = node.metadata;
-    this.#time.look();
+    this.#observedTime.look();
     const heartbeat = this.#heartbeats.get(name);
     const watch = this.#watch(node);
     if (heartbeat === undefined) {

@@ -60,9 +60,9 @@ export const taintEvictionController: Controller = {
       changed: (node, old, trace) => {
         const previousTimes = firstSeen.get(node.metadata.name);
         const nowMs = context.world.clock.nowMs();
-        const times = noExecute(node).map(({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const);
-        if (times.length === 0) firstSeen.delete(node.metadata.name);
-        else firstSeen.set(node.metadata.name, new Map(times));
+        const taintTimes = noExecute(node).map(({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const);
+        if (taintTimes.length === 0) firstSeen.delete(node.metadata.name);
+        else firstSeen.set(node.metadata.name, new Map(taintTimes));
         if (deepEqual(noExecute(node), noExecute(old))) return;
         for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod), trace);
       },

@@ -193,15 +193,15 @@ export const endpointsController: Controller = {
       },
       deleted: (endpoints) => queue.add(keyOf(endpoints)),
     });
-    const times = new TriggerTimes();
-    services.handle({ deleted: (service) => times.forget(keyOf(service)) });
-    return (key, callContext) => reconcileEndpoints(context, times, key, callContext);
+    const triggerTimes = new TriggerTimes();
+    services.handle({ deleted: (service) => triggerTimes.forget(keyOf(service)) });
+    return (key, callContext) => reconcileEndpoints(context, triggerTimes, key, callContext);
   },
 };
 
 async function reconcileEndpoints(
   context: ControllerContext,
-  times: TriggerTimes,
+  triggerTimes: TriggerTimes,
   key: string,
   callContext: CallContext,
 ): Promise<undefined> {
@@ -217,7 +217,7 @@ async function reconcileEndpoints(
   }
   if (!followsPods(service)) return undefined;
   const selected = selectedPods(context, service);
-  const triggerTime = times.computeTriggerTime(service, selected);
+  const triggerTime = triggerTimes.computeTriggerTime(service, selected);
   const { subsets, isTruncated } = subsetsOf(service, selected);
   const headless = service.spec?.clusterIP === 'None' ? '' : undefined;
   const labels = definedEntries({

@@ -44,11 +44,11 @@ export const endpointSliceController: Controller = {
     watchTopology(context, (key) => queue.add(key));
     const services = context.informer<Service>(serviceKind);
     const writer = new SliceWriter(context, queue, { manager, endpointsMax, ownerKind: serviceKind });
-    const times = new TriggerTimes();
+    const triggerTimes = new TriggerTimes();
     const hintEvents = new HintEventRecorder(context.events);
     services.handle({
       deleted: (service) => {
-        times.forget(keyOf(service));
+        triggerTimes.forget(keyOf(service));
         hintEvents.forget(service);
       },
     });
@@ -70,7 +70,7 @@ export const endpointSliceController: Controller = {
       };
       try {
         await writer.write(
-          { owner: service, groups, labels, triggerTime: times.computeTriggerTime(service, selected) },
+          { owner: service, groups, labels, triggerTime: triggerTimes.computeTriggerTime(service, selected) },
           callContext,
         );
       } catch (error) {

@@ -19,8 +19,8 @@ export function ObjectsBanner() {
   // Without a timestamp from the health check, the age is unknown. The history service's timestamp could be
   // too recent, because apiservers keep reporting to it after they lose etcd.
   const isUnknown = health.state === 'cached' && health.asOfMs === undefined;
-  const times = isUnknown ? [] : [health, ...lists].flatMap(({ asOfMs }) => asOfMs ?? []);
-  const ageMs = times.length === 0 ? undefined : nowMs.value - Math.min(...times);
+  const timestampsMs = isUnknown ? [] : [health, ...lists].flatMap(({ asOfMs }) => asOfMs ?? []);
+  const ageMs = timestampsMs.length === 0 ? undefined : nowMs.value - Math.min(...timestampsMs);
   if (ageMs !== undefined && ageMs < gracePeriodMs) return null;
   return (
     <Banner tone="warn" title={titles[health.state]}>

@@ -31,8 +31,8 @@ export function startTab(build: string): Promise<void> {
     receive(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
     // Keep spare workers paused at likely rewind targets, so that a rewind is fast.
-    const timesMs = spareTimes(inputs.peek(), message.time.elapsedMs);
-    withSite((loaded) => workers.trail(loaded, message.moment, timesMs));
+    const spareTimesMs = spareTimes(inputs.peek(), message.time.elapsedMs);
+    withSite((loaded) => workers.trail(loaded, message.moment, spareTimesMs));
   };
   const workers: Workers = new Workers(`assets/worker-${build}.js`, listener, handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports

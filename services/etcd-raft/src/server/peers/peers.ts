@@ -37,7 +37,7 @@ export interface Applied {
   readonly txn?: { readonly succeeded: boolean; readonly responses: readonly OperationResponse[] };
 }
 
-export interface LeaseTime {
+export interface LeaseTtl {
   /** Seconds left; -1 if the lease does not exist. */
   readonly ttl: number;
   readonly grantedTtl: number;
@@ -51,8 +51,8 @@ export interface ClusterView {
 /** Requests that members send to the leader on behalf of their clients. All reject with StoreError. */
 export interface PeerCalls {
   enqueue(entry: Uint8Array): Promise<Applied>;
-  leaseKeepAlive(id: LeaseId): Promise<LeaseTime>;
-  leaseTimeToLive(id: LeaseId): Promise<LeaseTime>;
+  leaseKeepAlive(id: LeaseId): Promise<LeaseTtl>;
+  leaseTimeToLive(id: LeaseId): Promise<LeaseTtl>;
   changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<Applied>;
 }
 
@@ -258,11 +258,11 @@ function decodeAppliedEntry({ head, payload }: Message): Applied {
   return { index, revision, txn: { succeeded, responses } };
 }
 
-function encodeLeaseTtl({ ttl, grantedTtl }: LeaseTime): Message {
+function encodeLeaseTtl({ ttl, grantedTtl }: LeaseTtl): Message {
   return { head: [ttl, grantedTtl], payload: noBytes };
 }
 
-function decodeLeaseTtl({ head }: Message): LeaseTime {
+function decodeLeaseTtl({ head }: Message): LeaseTtl {
   const [ttl, grantedTtl] = readNumbers(head);
   return { ttl, grantedTtl };
 }

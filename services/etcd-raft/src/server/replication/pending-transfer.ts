@@ -25,9 +25,9 @@ export class PendingTransfer {
 
   /** Resolves when `to` leads. */
   wait(to: MemberId, timeoutMs: number): Promise<void> {
-    this.#timeOut();
+    this.#failWithTimeout();
     return new Promise((resolve, reject) => {
-      const deadline = this.#world.timers.setTimeout(() => this.#timeOut(), timeoutMs);
+      const deadline = this.#world.timers.setTimeout(() => this.#failWithTimeout(), timeoutMs);
       this.#transfer = { to, resolve, reject, deadline };
     });
   }
@@ -47,7 +47,7 @@ export class PendingTransfer {
     });
   }
 
-  #timeOut(): void {
+  #failWithTimeout(): void {
     if (this.#transfer === undefined) return;
     const message = `${this.#transfer.to} did not take over in time`;
     this.fail(new RaftUnavailableError('transferTimeout', message, { leader: this.#raft.leader }));

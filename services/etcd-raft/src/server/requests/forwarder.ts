@@ -2,7 +2,7 @@ import { type LeaseId, type MemberId, StoreError, storeError } from '@kubelab/st
 import type { Timer, World } from '@kubelab/world';
 import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
 import type { ApplyResult, StoreState } from '../../state/state-machine.js';
-import type { Applied, LeaseTime, PeerCalls, PeerLinks } from '../peers/peers.js';
+import type { Applied, LeaseTtl, PeerCalls, PeerLinks } from '../peers/peers.js';
 import { isMisdirected, storeErrorOf, unavailable } from './raft-errors.js';
 
 /**
@@ -85,11 +85,11 @@ export class Forwarder {
     return this.#runAndWaitForApply((leader) => leader.changeMembership(changes, context));
   }
 
-  leaseKeepAlive(id: LeaseId): Promise<LeaseTime> {
+  leaseKeepAlive(id: LeaseId): Promise<LeaseTtl> {
     return this.#runOnLeader((leader) => leader.leaseKeepAlive(id));
   }
 
-  leaseTimeToLive(id: LeaseId): Promise<LeaseTime> {
+  leaseTimeToLive(id: LeaseId): Promise<LeaseTtl> {
     return this.#runOnLeader((leader) => leader.leaseTimeToLive(id));
   }
 

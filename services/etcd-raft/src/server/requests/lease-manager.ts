@@ -4,7 +4,7 @@ import type { Timer, World } from '@kubelab/world';
 import type { RaftNode, RaftStatus } from '../../contract.js';
 import { type Command, encodeEntry, type Origin } from '../../state/entry.js';
 import type { Lessor } from '../../state/lessor.js';
-import type { LeaseTime } from '../peers/peers.js';
+import type { LeaseTtl } from '../peers/peers.js';
 import { isMisdirected } from './raft-errors.js';
 
 /**
@@ -44,7 +44,7 @@ export class LeaseManager {
   }
 
   /** Renews a lease. ttl -1 means that it does not exist. Rejects with RaftUnavailableError or StoreError. */
-  async leaseKeepAlive(id: LeaseId): Promise<LeaseTime> {
+  async leaseKeepAlive(id: LeaseId): Promise<LeaseTtl> {
     await this.#untilReady();
     const { lessor, node } = this.#options;
     for (;;) {
@@ -58,7 +58,7 @@ export class LeaseManager {
     }
   }
 
-  async leaseTimeToLive(id: LeaseId): Promise<LeaseTime> {
+  async leaseTimeToLive(id: LeaseId): Promise<LeaseTtl> {
     await this.#untilReady();
     const remainingMs = this.#options.lessor.remainingMs(id, this.#nowMs());
     const lease = this.#options.lessor.get(id);

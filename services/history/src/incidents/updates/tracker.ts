@@ -81,11 +81,11 @@ export class IncidentTracker {
     this.#checkpoints = this.#checkpoints.slice(0, this.#checkpoints.indexOf(startCheckpoint) + 1);
     const incidents: ExplainedIncident[] = [];
     let records = await this.#source.records(startCheckpoint.evidenceFromMs);
-    const times = records.map(({ timeMs }) => timeMs).sort((a, b) => a - b);
+    const recordTimes = records.map(({ timeMs }) => timeMs).sort((a, b) => a - b);
     let recordCount = 0;
     for (let checkpoint = startCheckpoint; ; await this.#source.pause()) {
       const sinceMs = checkpoint.evidenceFromMs;
-      const untilMs = Math.min(nowMs, sliceEndMs(times, checkpoint.atMs + lagMs));
+      const untilMs = Math.min(nowMs, sliceEndMs(recordTimes, checkpoint.atMs + lagMs));
       const isLast = untilMs === nowMs;
       records = records.filter(({ timeMs }) => timeMs >= sinceMs);
       const recent = { ...(await this.#source.surroundings({ sinceMs, untilMs })), records, nowMs };
@@ -106,8 +106,8 @@ export class IncidentTracker {
   }
 }
 
-function sliceEndMs(times: readonly number[], fromMs: number): number {
-  const fullMs = times[times.findLastIndex((timeMs) => timeMs < fromMs) + slice.records] ?? forever;
+function sliceEndMs(recordTimes: readonly number[], fromMs: number): number {
+  const fullMs = recordTimes[recordTimes.findLastIndex((timeMs) => timeMs < fromMs) + slice.records] ?? forever;
   return Math.min(fromMs + slice.maxMs, Math.max(fromMs + slice.minMs, fullMs));
 }
 

@@ -148,13 +148,13 @@ function probeLastPassedAtMs(
   { containers }: PodSyncState,
   { tracer, clock }: { readonly tracer: Tracer; readonly clock: Clock },
 ): number | undefined {
-  const times = [...containers.values()].flatMap(({ run }) => {
+  const passTimesMs = [...containers.values()].flatMap(({ run }) => {
     const { counter, passedMs = [] } = run?.counters.get('readiness') ?? {};
     return counter?.verdict === false ? passedMs : [];
   });
-  return times.length === 0
+  return passTimesMs.length === 0
     ? undefined
-    : Math.round(tracer.nowMs() - clock.monotonicMs() + Math.min(...times));
+    : Math.round(tracer.nowMs() - clock.monotonicMs() + Math.min(...passTimesMs));
 }
 
 function exitCauses({ pod, own }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {

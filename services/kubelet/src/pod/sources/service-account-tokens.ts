@@ -68,8 +68,8 @@ export class ServiceAccountTokens {
   /** Returns the time until one of the pod's tokens must be renewed, or Infinity if it has none. */
   refreshInMs(uid: string): number {
     const nowMs = this.#world.clock.nowMs();
-    const times = [...(this.#cache.get(uid)?.values() ?? [])].map(({ refreshAtMs }) => refreshAtMs - nowMs);
-    return Math.max(0, Math.min(...times, Number.POSITIVE_INFINITY));
+    const delaysMs = [...(this.#cache.get(uid)?.values() ?? [])].map(({ refreshAtMs }) => refreshAtMs - nowMs);
+    return Math.max(0, Math.min(...delaysMs, Number.POSITIVE_INFINITY));
   }
 
   forget(uid: string): void {

@@ -130,11 +130,11 @@ export class StatusReporter {
       const target = { namespace, name, subresource: 'status' };
       const patch = { status: statusPatch(status) };
       const limit = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
-      const timeMs = tracer?.nowMs();
+      const sentAtMs = tracer?.nowMs();
       const updated = await client
         .for<Pod>(podKind)
         .patch(target, 'strategic', patch, { trace: podState.trace, signal: cancel.signal, ...limit });
-      recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, timeMs);
+      recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
       podState.written = statusJson;
       podState.writtenVersion = updated.metadata.resourceVersion;
     } catch (error) {

@@ -116,7 +116,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     ...(view.failure === undefined ? {} : { reason: view.failure.reason, message: view.failure.message }),
     ...podResourceStatus(pod, view),
     phase,
-    conditions: withTimes(conditions, pod, view.nowMs),
+    conditions: withTransitionTimes(conditions, pod, view.nowMs),
     hostIP: view.hostIp,
     hostIPs: addressList(view.hostIp, view.additionalHostIps),
     ...(view.podIp === undefined
@@ -225,7 +225,7 @@ function condition(
   return { type, status: problem === undefined ? 'True' : 'False', ...problem };
 }
 
-function withTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number): PodCondition[] {
+function withTransitionTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number): PodCondition[] {
   return conditions.map((newCondition) => {
     const previousCondition = pod.status?.conditions?.find(({ type }) => type === newCondition.type);
     const since = previousCondition?.status === newCondition.status ? previousCondition.lastTransitionTime : undefined;

@@ -53,7 +53,7 @@ export function certificatePem(key: RsaKey, { subject, hosts, validity }: Certif
     integer(BigInt.asUintN(64, key.modulus)),
     algorithm(oids.rsaWithSha256),
     name,
-    sequence(...validity.map(time)),
+    sequence(...validity.map(encodeTime)),
     name,
     sequence(algorithm(oids.rsa), bits(sequence(integer(key.modulus), integer(publicExponent)))),
     der('extensions', sequence(extension(oids.basicConstraints, trueValue), alternatives)),
@@ -71,7 +71,7 @@ function attribute(text: string): string {
   return der('set', sequence(der('oid', oid), der(name === 'C' ? 'printable' : 'utf8', hexOf(value))));
 }
 
-function time(date: Date): string {
+function encodeTime(date: Date): string {
   const text = date.toISOString().replace(/[-:T]|\.\d+/g, '');
   return date.getUTCFullYear() < 2050 ? der('shortTime', hexOf(text.slice(2))) : der('longTime', hexOf(text));
 }

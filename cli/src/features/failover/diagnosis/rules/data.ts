@@ -47,12 +47,12 @@ export function lostWrites(row: Row): Finding[] {
   );
   const workload = stores.length === 1 ? stores[0] : undefined;
   const age = (ms: number): string => `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
-  const times = `The lost writes were acknowledged between ${age(oldestMs)} and ${age(newestMs)} the start of ${isTotal || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
+  const timingText = `The lost writes were acknowledged between ${age(oldestMs)} and ${age(newestMs)} the start of ${isTotal || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
   const base = {
     certainty: 'likely',
     workload,
     symptom: `${lost.length} of ${writes.length} acknowledged writes were lost.`,
-    evidence: `${times} ${isTotal ? 'No write from before it' : 'Other writes from before it'} survived.`,
+    evidence: `${timingText} ${isTotal ? 'No write from before it' : 'Other writes from before it'} survived.`,
   } as const;
   if (isTotal || oldestMs > lagMsMax)
     return [{ ...base, ...explainLostData(base.evidence, workload, fault, isTotal) }];

@@ -209,14 +209,14 @@ function Controls(props: {
           {durationText(t.value)} <span class="muted">of {durationText(playback.lengthMs)}</span>
         </span>
         <fieldset class="segments" aria-label="Speed">
-          {speeds.map((times) => (
+          {speeds.map((speedFactor) => (
             <button
               type="button"
-              key={times}
-              aria-pressed={speed.value === times}
-              onClick={() => (speed.value = times)}
+              key={speedFactor}
+              aria-pressed={speed.value === speedFactor}
+              onClick={() => (speed.value = speedFactor)}
             >
-              {times}×
+              {speedFactor}×
             </button>
           ))}
         </fieldset>

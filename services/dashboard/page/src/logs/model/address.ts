@@ -16,12 +16,12 @@ export interface LogViewState extends LogFilter {
 /** Ignores invalid values, such as a time that is not a number. */
 export function parseLogViewState(query: URLSearchParams): LogViewState {
   const getParameter = (name: string) => query.get(name) || undefined;
-  const time = (name: string) =>
+  const getTimeParameter = (name: string) =>
     /^\d{1,15}(\.\d+)?$/.test(getParameter(name) ?? '') ? Number(getParameter(name)) : undefined;
   return {
     of: (['pods', 'components'] as const).find((name) => name === getParameter('of')),
     ...Object.fromEntries(textFields.map((name) => [name, getParameter(name)])),
-    ...Object.fromEntries(timeFields.map((name) => [name, time(name)])),
+    ...Object.fromEntries(timeFields.map((name) => [name, getTimeParameter(name)])),
     paused: getParameter('paused') === 'true' ? true : undefined,
   };
 }

@@ -14,7 +14,7 @@ export function endOf({ fromMs, bucketMs, counts }: LogHistogram): number {
  * Returns a histogram that also counts the given line timestamps. Appends buckets as needed, and doubles the
  * bucket width when there would be more than `bucketsMax`.
  */
-export function withTimes(histogram: LogHistogram, timesMs: readonly number[]): LogHistogram {
+export function addToHistogram(histogram: LogHistogram, timesMs: readonly number[]): LogHistogram {
   const { fromMs } = histogram;
   let { bucketMs } = histogram;
   let counts = [...histogram.counts];

@@ -1,6 +1,6 @@
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { linesMax } from '../../objects/model/log-lines.js';
-import { targetBucketCount, type LogHistogram, withTimes } from './counts.js';
+import { targetBucketCount, type LogHistogram, addToHistogram } from './counts.js';
 import { LogRows } from './rows.js';
 
 const pageLines = 1_000;
@@ -60,7 +60,7 @@ export class LogReader {
       .map(({ timeMs }) => timeMs)
       .filter((timeMs) => timeMs > this.#countedUntilMs);
     if (this.histogram !== undefined && timesMs.length > 0)
-      this.histogram = withTimes(this.histogram, timesMs);
+      this.histogram = addToHistogram(this.histogram, timesMs);
     return this.log?.addNewer(response) ?? false;
   }
 

@@ -133,7 +133,7 @@ function eventLine(object: JsonObject): EventLine {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const series = isObject(object.series) ? object.series : {};
   const source = isObject(object.source) ? object.source : {};
-  const time = (...values: unknown[]) =>
+  const parseFirstTimestamp = (...values: unknown[]) =>
     Date.parse(String(values.find((value) => typeof value === 'string' && value !== '')));
   const stringOrEmpty = (value: unknown) => (typeof value === 'string' ? value : '');
   return {
@@ -143,6 +143,6 @@ function eventLine(object: JsonObject): EventLine {
     message: stringOrEmpty(object.message),
     source: stringOrEmpty(object.reportingComponent) || stringOrEmpty(source.component),
     count: Number(series.count ?? object.count ?? 1),
-    lastMs: time(series.lastObservedTime, object.lastTimestamp, object.eventTime, object.firstTimestamp),
+    lastMs: parseFirstTimestamp(series.lastObservedTime, object.lastTimestamp, object.eventTime, object.firstTimestamp),
   };
 }

@@ -55,14 +55,14 @@ const isLength = (name: string): name is UsageViewState['last'] => Object.hasOwn
 
 export function parseUsageViewState(query: URLSearchParams): UsageViewState {
   const getParameter = (name: string) => query.get(name) ?? '';
-  const time = (name: string) => (/^\d{1,14}(\.\d+)?$/.test(getParameter(name)) ? Number(getParameter(name)) : undefined);
+  const getTimeParameter = (name: string) => (/^\d{1,14}(\.\d+)?$/.test(getParameter(name)) ? Number(getParameter(name)) : undefined);
   const [last, top] = [getParameter('last'), getParameter('top')];
   const isOfPods = ['namespace', 'workload', 'pod'].some((name) => getParameter(name) !== '');
   const implied = getParameter('component') !== '' ? 'components' : isOfPods ? 'pods' : 'nodes';
   return {
     scope: usageScopes.find((scope) => scope === getParameter('of')) ?? implied,
-    sinceMs: time('sinceMs'),
-    untilMs: time('untilMs'),
+    sinceMs: getTimeParameter('sinceMs'),
+    untilMs: getTimeParameter('untilMs'),
     last: isLength(last) ? last : '15m',
     node: getParameter('node'),
     namespace: getParameter('namespace'),

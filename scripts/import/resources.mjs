@@ -25,7 +25,7 @@ const unmarked = {
 };
 
 /** Subresources whose request body has a different kind than the parent resource. */
-const withOwnBody = {
+const subresourcesWithKind = {
   scale: `scale:${readWrite}:autoscaling/v1/Scale`,
   token: 'token:create:authentication.k8s.io/v1/TokenRequest',
 };
@@ -54,7 +54,7 @@ export function resourcesOf(sources) {
     const subresourceNames = markerValues(struct, 'genclient:method').map((text) => /subresource=(\w+)/.exec(text)[1]);
     if (isStored && hasStatus && jsonFields(sources, type).some(({ name }) => name === 'status'))
       subresourceNames.push('status');
-    const marked = [...new Set(subresourceNames)].map((name) => withOwnBody[name] ?? `${name}:${readWrite}`);
+    const marked = [...new Set(subresourceNames)].map((name) => subresourcesWithKind[name] ?? `${name}:${readWrite}`);
     const groupVersion = `${sources.groups.get(packageOf(type)) || '-'}/${shortName(packageOf(type))}`;
     const scope = struct.markers.includes('genclient:nonNamespaced') ? 'cluster' : 'namespaced';
     const columns = [groupVersion, kind, plural(kind), scope, type, verbs.join(',')];

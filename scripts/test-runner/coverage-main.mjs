@@ -48,8 +48,8 @@ function measure(workspace) {
     '--reporter=json-summary',
     `--reports-dir=${reportsFolder}`,
   ];
-  const ownTests = tests.filter((test) => workspaceOf(test) === workspace);
-  const runner = [process.execPath, 'scripts/test-runner/main.mjs', ...ownTests];
+  const workspaceTests = tests.filter((test) => workspaceOf(test) === workspace);
+  const runner = [process.execPath, 'scripts/test-runner/main.mjs', ...workspaceTests];
   const { status } = spawnSync(process.execPath, [...c8, ...runner], { cwd: root, stdio: 'inherit' });
   rmSync(join(reportsFolder, 'tmp'), { recursive: true, force: true });
   const { total } = JSON.parse(readFileSync(join(reportsFolder, 'coverage-summary.json'), 'utf8'));

@@ -71,8 +71,8 @@ export class ProcessTree {
       this.#ancestors.set(pid, undefined);
       if (stat === undefined || stat.isZombie) continue;
       const inherited = previous.get(pid) ?? this.#ancestors.get(stat.parent) ?? previous.get(stat.parent);
-      const ownGroup = this.#daemonCpuByGroup.has(stat.group) ? stat.group : undefined;
-      const ancestor = stat.parent === process.pid ? pid : (inherited ?? ownGroup);
+      const trackedGroup = this.#daemonCpuByGroup.has(stat.group) ? stat.group : undefined;
+      const ancestor = stat.parent === process.pid ? pid : (inherited ?? trackedGroup);
       this.#ancestors.set(pid, ancestor);
       if (ancestor !== undefined && stat.parent === 1) this.#daemonCpuByGroup.get(ancestor)?.set(pid, stat.seconds);
     }

@@ -130,7 +130,7 @@ export { compilePattern, programSize } from './values/regex.js';
 export { type CronFields, parseCron, ScheduleError } from './values/schedule.js';
 export * from './version.js';
 export {
-  inOwnFolderAnnotation,
+  inDefaultFolderAnnotation,
   isLocallyProvisioned,
   localProvisioner,
   localVolumeFolder,

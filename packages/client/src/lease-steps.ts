@@ -32,14 +32,14 @@ interface Takeover {
 export function recordTakeover({ tracer, name, identity }: Elector, takeover: Takeover): void {
   const { previousHolder, isReleased, expiredAfterMs, timeMs } = takeover;
   const subject = `lease/${name}` as const;
-  const ownLoss: StepCause = { kind: 'lease.lost', subject, otherwise: true };
+  const previousLossCause: StepCause = { kind: 'lease.lost', subject, otherwise: true };
   const recordAcquired = (cause: StepCause) => {
     const text = `takes the Lease ${name}, and is the active one`;
     tracer?.recordStep({ kind: 'lease.acquired', subject, text, causes: [cause] });
   };
   if (previousHolder === undefined || previousHolder === identity) {
     const startupCause = { kind: 'component.started', subject: `component/${identity}`, withinMs: 60_000 } as const;
-    recordAcquired(takeover.hasLed ? ownLoss : startupCause);
+    recordAcquired(takeover.hasLed ? previousLossCause : startupCause);
     return;
   }
   const hasExpired = !isReleased && expiredAfterMs !== undefined;
@@ -58,7 +58,7 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
     text: `finds the Lease ${name} free: its holder ${previousHolder} ${reason}`,
     causes: [
       { ...failureOf(previousHolder), inferred: hasExpired ? true : undefined },
-      { ...ownLoss, subject: `component/${previousHolder}`, withinMs: outageMs, inferred: true },
+      { ...previousLossCause, subject: `component/${previousHolder}`, withinMs: outageMs, inferred: true },
     ],
     wait,
     timeMs,

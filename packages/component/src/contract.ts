@@ -107,6 +107,6 @@ export function requireOperator({ organizations, commonName }: Identity, method:
 }
 
 /** Converts a listen address to an address for local connections: 0.0.0.0 becomes 127.0.0.1. */
-export function ownAddress({ host, port }: Address): Address {
+export function localDialAddress({ host, port }: Address): Address {
   return { host: host === '0.0.0.0' ? '127.0.0.1' : host, port };
 }

@@ -1,7 +1,7 @@
 import { failureOf, type StepCause, type Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { RunningComponent } from './contract.js';
-import { type CpuTimes, watchOwnStalls } from './stall-steps.js';
+import { type CpuTimes, watchProcessStalls } from './stall-steps.js';
 
 /** A command or a fault that is older than this is not taken as the reason for a start or a stop. */
 const causeWindowMs = 10_000;
@@ -44,7 +44,7 @@ export async function withLifecycleSteps(
     }
   };
   pollReadiness();
-  const stalls = watchOwnStalls(world, telemetry, cpuTimes);
+  const stalls = watchProcessStalls(world, telemetry, cpuTimes);
   let isStopping = false;
   return {
     ...component,

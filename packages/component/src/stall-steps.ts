@@ -25,7 +25,7 @@ export type CpuTimes = () => {
  * Detects from delayed timer ticks when this process was paused or starved of CPU time, and records each
  * stall for incident reports.
  */
-export function watchOwnStalls(
+export function watchProcessStalls(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   { tracer, component, instance }: Telemetry,
   cpuTimes: CpuTimes = () => ({ ranMs: 0, waitedMs: 0 }),

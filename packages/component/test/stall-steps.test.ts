@@ -1,7 +1,7 @@
 import { createTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { watchOwnStalls } from '../src/stall-steps.js';
+import { watchProcessStalls } from '../src/stall-steps.js';
 
 /**
  * Each case has the cause of a 5 s stall, the CPU times that the kernel reports afterwards, and the incident
@@ -35,7 +35,7 @@ for (const [reason, cpuTimesAfterStall, kinds] of cases)
       destination,
       keepsJournal: true,
     });
-    watchOwnStalls(world, telemetry, () => (simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : cpuTimesAfterStall));
+    watchProcessStalls(world, telemetry, () => (simulation.nowMs === 0 ? { ranMs: 0, waitedMs: 0 } : cpuTimesAfterStall));
     simulation.pause('dns-0');
     simulation.world('other').timers.setTimeout(() => simulation.resume('dns-0'), 5_000);
     await simulation.run({ untilMs: 20_000 });

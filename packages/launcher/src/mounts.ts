@@ -48,14 +48,14 @@ const firstSourceDescriptor = 100;
 export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): void {
   const { root, linux } = spec;
   const { terminal, cwd } = spec.process;
-  const hasOwnDev = !spec.mounts.some(({ type, destination }) => type === 'bind' && destination === '/dev');
+  const createsDevices = !spec.mounts.some(({ type, destination }) => type === 'bind' && destination === '/dev');
   const devices = defaultDevices.map((path) => ({
     type: 'bind',
     source: path,
     destination: path,
     options: [],
   }));
-  const mounts = [...spec.mounts.filter(({ type }) => type !== 'proc'), ...(hasOwnDev ? devices : [])];
+  const mounts = [...spec.mounts.filter(({ type }) => type !== 'proc'), ...(createsDevices ? devices : [])];
   const inProc = mounts.find(({ destination }) => `${destination}/`.startsWith('/proc/'));
   if (inProc !== undefined) throw new UnsupportedFeatureError(`a mount at ${inProc.destination}`);
 
@@ -80,7 +80,7 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     else createFolder();
     mount(plan, entry, type === 'bind' ? descriptorOf(source) : source);
   }
-  if (hasOwnDev) {
+  if (createsDevices) {
     for (const [path, target] of Object.entries(defaultLinks))
       plan.attempt('symlinkat', target, AT.FDCWD, path);
     if (terminal) createPath(plan, '/dev/console', 'file');

@@ -71,10 +71,10 @@ class RingTracer implements Tracer {
     return this.adopt(name, kind, childTraceparent(parent, this.#options.world.random), parent);
   }
 
-  adopt(name: string, kind: SpanKind, own: Traceparent, parent: Traceparent | undefined): Span | undefined {
-    if (!isSampled(own)) return undefined;
+  adopt(name: string, kind: SpanKind, traceparent: Traceparent, parent: Traceparent | undefined): Span | undefined {
+    if (!isSampled(traceparent)) return undefined;
     const ended = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
-    return new OpenSpan({ name, kind, own, parent, startMs: this.nowMs(), ended });
+    return new OpenSpan({ name, kind, traceparent, parent, startMs: this.nowMs(), ended });
   }
 
   record(
@@ -85,11 +85,11 @@ class RingTracer implements Tracer {
   ): void {
     if (!isSampled(parent)) return;
     /** The traceparent of the span itself. */
-    const own = childTraceparent(parent, this.#options.world.random);
+    const traceparent = childTraceparent(parent, this.#options.world.random);
     const endMs = this.nowMs();
     const startMs = Math.min(endMs, startMonotonicMs + this.#offsetMs);
     const ended = (span: OpenSpan, error: string) => this.#storeSpan(span, error);
-    const span = new OpenSpan({ name, kind: 'internal', own, parent, startMs, ended });
+    const span = new OpenSpan({ name, kind: 'internal', traceparent, parent, startMs, ended });
     for (const [key, value] of Object.entries(attributes)) span.set(key, value);
     span.end();
   }
@@ -137,10 +137,10 @@ class RingTracer implements Tracer {
 
   #storeSpan(span: OpenSpan, error: string): void {
     const { component, instance } = this.#options;
-    const { name, kind, own, parent, startMs } = span.facts;
+    const { name, kind, traceparent, parent, startMs } = span.facts;
     const record: SpanRecord = {
-      traceId: own.slice(3, 35),
-      spanId: own.slice(36, 52),
+      traceId: traceparent.slice(3, 35),
+      spanId: traceparent.slice(36, 52),
       parentSpanId: parent?.slice(36, 52) ?? '',
       name,
       kind,
@@ -175,7 +175,7 @@ function sizeOf({ name, attributes, links, error }: SpanRecord): number {
 interface SpanFields {
   name: string;
   readonly kind: SpanKind;
-  readonly own: Traceparent;
+  readonly traceparent: Traceparent;
   readonly parent: Traceparent | undefined;
   readonly startMs: number;
   readonly ended: (span: OpenSpan, error: string) => void;
@@ -192,7 +192,7 @@ class OpenSpan implements Span {
   }
 
   get traceparent(): Traceparent {
-    return this.facts.own;
+    return this.facts.traceparent;
   }
 
   rename(name: string): void {

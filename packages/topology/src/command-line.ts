@@ -99,7 +99,7 @@ function siteOf(layout: ClusterLayout, instance: Instance): Site {
   const isActivePeer = ({ name, description }: Instance) =>
     name === instance.name || description.perNode || topology.own?.[name]?.phase === undefined;
   return {
-    own: topology.own?.[instance.name] ?? {},
+    instanceSettings: topology.own?.[instance.name] ?? {},
     name: instance.name,
     index: instance.index,
     topology,

@@ -154,7 +154,7 @@ export interface Site {
   readonly name: string;
   readonly index: number;
   readonly topology: Topology;
-  readonly own: InstanceSettings;
+  readonly instanceSettings: InstanceSettings;
   /** Returns the HOST:PORT on which the instance listens for the named port. */
   listen(port: string): string;
   /** Returns the IP:PORT at which other components reach the instance's named port. */

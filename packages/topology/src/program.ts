@@ -6,7 +6,7 @@ import type { Flags, Program, Site } from './contract.js';
 export const mountedPathOf = ({ path }: Program): string => `/program/${path.split('/').at(-1)}`;
 
 /** Returns the flags with which an instance runs the user's program, or no flags if none is configured. */
-export function programFlags({ own: { program }, topology, dataDirectory }: Site): Flags {
+export function programFlags({ instanceSettings: { program }, topology, dataDirectory }: Site): Flags {
   if (program === undefined) return {};
   return {
     program: topology.containers === true ? mountedPathOf(program) : program.path,

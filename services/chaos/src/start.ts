@@ -1,7 +1,7 @@
 import { Client, connectApiserver } from '@kubelab/client';
 import {
   type ComponentConfig,
-  ownAddress,
+  localDialAddress,
   type RunningComponent,
   withDataDirectory,
 } from '@kubelab/component';
@@ -58,7 +58,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const { telemetry, links, tls, name, dataDirectory } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
-  const allComponents = derived(config.components, (otherComponents) => ({ ...otherComponents, [name]: ownAddress(config.listen) }));
+  const allComponents = derived(config.components, (otherComponents) => ({ ...otherComponents, [name]: localDialAddress(config.listen) }));
   const calls = new ComponentCalls(context, tls, allComponents);
   const processes =
     config.supervisor === undefined

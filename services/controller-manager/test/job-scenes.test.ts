@@ -239,9 +239,9 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
 });
 
 t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from its template', async (t) => {
-  const [own, otherVariable] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
+  const [indexVariable, otherVariable] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
   const spec = {
-    containers: [{ name: 'a', env: [own, otherVariable] }],
+    containers: [{ name: 'a', env: [indexVariable, otherVariable] }],
     initContainers: [{ name: 'b', env: [otherVariable] }],
   };
   const testJob = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
@@ -252,7 +252,7 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
     [created?.metadata.finalizers, created?.spec?.containers],
     [[trackingFinalizer], spec.containers],
   );
-  t.hasStrict(created?.spec?.initContainers, [{ env: [otherVariable, { name: own.name }] }]);
+  t.hasStrict(created?.spec?.initContainers, [{ env: [otherVariable, { name: indexVariable.name }] }]);
 });
 
 t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {

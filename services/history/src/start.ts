@@ -2,7 +2,7 @@ import { isObject } from '@kubelab/api';
 import { type ApiTransport, connectApiserver } from '@kubelab/client';
 import {
   type ComponentConfig,
-  ownAddress,
+  localDialAddress,
   type RunningComponent,
   withDataDirectory,
 } from '@kubelab/component';
@@ -63,7 +63,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const stop = new AbortController();
   const addresses = derived(config.components, (others) => ({
     ...others,
-    [config.name]: ownAddress(config.listen),
+    [config.name]: localDialAddress(config.listen),
   }));
   const sources = dialSources(wire, tls, addresses, stop.signal);
   const context = {

@@ -22,7 +22,7 @@ export interface ClientNamesOptions {
   readonly world: World;
   readonly loadBalancerIps: readonly string[];
   /** Returns the pod on this node that has the address, as `NAMESPACE/NAME`. */
-  readonly ownPodAt: (address: string) => string | undefined;
+  readonly localPodAt: (address: string) => string | undefined;
   /** Set if the pods of other nodes connect to this kube-proxy too. */
   readonly followPods: (() => Informer<Pod>) | undefined;
   readonly podsAreProcesses: () => boolean;
@@ -44,7 +44,7 @@ export class ClientNames {
   #nextSearchMs = 0;
   #searches = 0;
   #isStopped = false;
-  #podWatch: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['ownPodAt'] } | undefined;
+  #podWatch: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['localPodAt'] } | undefined;
   #idleTimer: Timer | undefined;
 
   constructor(options: ClientNamesOptions) {
@@ -74,14 +74,14 @@ export class ClientNames {
   };
 
   #identifyByAddress(address: string | undefined, hopStart: HopStart): HopClient | Promise<HopClient> {
-    const { world, ownPodAt } = this.#options;
+    const { world, localPodAt } = this.#options;
     if (!address) return {};
-    const clientPod = ownPodAt(address) ?? this.#remotePodAt(address);
+    const clientPod = localPodAt(address) ?? this.#remotePodAt(address);
     // Do not retry for UDP: the delay would record a DNS query after the connection that followed it.
     if (clientPod !== undefined || hopStart.protocol === 'UDP') return { clientPod };
     return world.timers
       .sleep(lookupRetryMs)
-      .then(() => ({ clientPod: ownPodAt(address) ?? this.#podWatch?.podAt(address) }));
+      .then(() => ({ clientPod: localPodAt(address) ?? this.#podWatch?.podAt(address) }));
   }
 
   stop(): void {

@@ -20,22 +20,22 @@ export interface NodeHosts {
   /**
    * The node's InternalIPs. Unlike loopback and wildcard addresses, they are never shared with other nodes.
    */
-  readonly own: readonly string[];
+  readonly internalIps: readonly string[];
   /** The addresses at which health checks of load balancers are served. */
   readonly health: readonly string[];
 }
 
 export function nodeHosts({ network, nodeIp, nodeIpv6, proxyMode }: NodeAddresses): NodeHosts {
   const isDualStack = nodeIpv6 !== undefined;
-  const own = isDualStack ? [nodeIp, nodeIpv6] : [nodeIp];
-  const udp = [...own, '127.0.0.1', ...(isDualStack ? ['::1'] : [])];
+  const internalIps = isDualStack ? [nodeIp, nodeIpv6] : [nodeIp];
+  const udp = [...internalIps, '127.0.0.1', ...(isDualStack ? ['::1'] : [])];
   const bindsEachAddress = network === 'loopback' || proxyMode === 'nftables';
   const wildcards = ['0.0.0.0', ...(isDualStack ? ['::'] : [])];
   return {
-    own,
+    internalIps,
     udp,
     tcp: bindsEachAddress ? udp : wildcards,
-    health: network === 'loopback' ? own : wildcards,
+    health: network === 'loopback' ? internalIps : wildcards,
   };
 }
 

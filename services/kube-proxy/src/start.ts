@@ -153,7 +153,7 @@ function clientNames(
   return new ClientNames({
     world,
     loadBalancerIps,
-    ownPodAt: dependencies.ownPodAt,
+    localPodAt: dependencies.ownPodAt,
     followPods: network === 'loopback' ? dependencies.followPods : undefined,
     podsAreProcesses: () => simulatedPlane === undefined && !hasPodNetworks(dependencies.nodes.get(nodeName)),
   });
@@ -234,14 +234,14 @@ function addressesToAssign(
 
 function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {
   const place = node === undefined ? undefined : topologyOf(node);
-  const { own } = nodeHosts(config);
+  const { internalIps } = nodeHosts(config);
   const isShared = config.network === 'loopback';
   const { loadBalancerIps = [] } = config;
   return {
     zone: place?.zone,
     balancerSources: loadBalancerIps.length === 0 ? undefined : hostCidrs(loadBalancerIps),
-    ownHosts: isShared ? own : undefined,
-    insideSources: [...(place?.sources ?? []), ...(isShared ? [] : hostCidrs(own))],
+    ownHosts: isShared ? internalIps : undefined,
+    insideSources: [...(place?.sources ?? []), ...(isShared ? [] : hostCidrs(internalIps))],
   };
 }
 

@@ -85,9 +85,9 @@ t.test('each address of a Service is served by endpoints of its family', async (
 });
 
 t.test('a node with both IP families serves NodePorts at addresses of both', async (t) => {
-  const { tcp, own } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
+  const { tcp, internalIps } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
   const clusterIPs = ['10.96.0.9', 'fd00:96::9'];
-  t.strictSame(routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: own }), [
+  t.strictSame(routesOf([createService({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: internalIps }), [
     '10.96.0.9:80 1.1 1.2',
     '[fd00:96::9]:80 fd00::1',
     '10.64.1.1:30080 1.1 1.2',

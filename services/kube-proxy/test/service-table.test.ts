@@ -42,7 +42,7 @@ function tableOf(services: readonly Service[], slices: readonly EndpointSlice[])
   return serviceTable({
     nodeName: 'node-1',
     nodeIp: '192.0.2.1',
-    ownPods: ['10.244.1.0/24'],
+    localPodCidrs: ['10.244.1.0/24'],
     neighbours: new Map(),
     listeners: listenersOf(services, slices).filter(isInKernel),
   });
@@ -192,7 +192,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
       nodePortHosts: [nodePortHost],
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
-    const input = { nodeName: 'node-1', nodeIp, ownPods: [localPods], neighbours: new Map(), listeners };
+    const input = { nodeName: 'node-1', nodeIp, localPodCidrs: [localPods], neighbours: new Map(), listeners };
     return diffTables('TABLE', undefined, serviceTable(input))
       .apply.replace(/-[0-9a-f]{16}\b/g, '')
       .replace(/\{ 0 : .*/g, '');

@@ -73,7 +73,7 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         listeners: [{ ...listener, backends: [backend] }],
         nodeName: 'node-1',
         nodeIp: '10.244.1.1',
-        ownPods: ['10.244.1.0/24'],
+        localPodCidrs: ['10.244.1.0/24'],
         neighbours: new Map(),
         pinsHandshakes,
       });

@@ -95,7 +95,7 @@ async function killAllPods(
   await releaseGuards(world, options.dataDirectory);
   // Unmount the drivers' volumes, so that deleting the data directory does not delete their files.
   if (await disk.exists('/proc/self/mountinfo'))
-    await unmountBelow(world, csiPaths(options.dataDirectory).own);
+    await unmountBelow(world, csiPaths(options.dataDirectory).root);
   await stopLogWriter(world, options.dataDirectory);
   return leftoverWarning;
 }

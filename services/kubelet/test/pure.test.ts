@@ -73,7 +73,7 @@ t.test('a node reports the fields that Helm charts read', async (t) => {
 t.test('the command and args of a container override the entrypoint and cmd of its image', async (t) => {
   const commandLine = (image: object, command: string[], args: string[]) => {
     const commandParts = commandOf({ entrypoint: [], env: {}, workingDir: '', ...image }, { command, args });
-    return [...commandParts.ofImage, ...commandParts.own].join(' ');
+    return [...commandParts.ofImage, ...commandParts.fromSpec].join(' ');
   };
   const busybox = { cmd: ['sh'], optionsTo: ['sh'] };
   t.equal(commandLine(busybox, [], []), 'sh');

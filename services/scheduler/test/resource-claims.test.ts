@@ -142,13 +142,13 @@ t.test('a pod is tried again if its claim changes, or if another claim frees its
   const table = new HintTable(clusterWithClaims(makeClaim('x')).profile);
   const helps = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
     table.helps('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
-  const [own, otherClaim, busy] = [makeClaim('x'), makeClaim('y'), makeClaim('y', allocatedOn('b'))];
+  const [podClaim, otherClaim, busy] = [makeClaim('x'), makeClaim('y'), makeClaim('y', allocatedOn('b'))];
   t.strictSame(
-    [helps(own), helps(makeClaim('x', allocatedOn('b')), own), helps(otherClaim, busy)],
+    [helps(podClaim), helps(makeClaim('x', allocatedOn('b')), podClaim), helps(otherClaim, busy)],
     [true, true, true],
   );
   t.strictSame(
-    [helps(own, own), helps(otherClaim), helps(busy, busy), helps(own, undefined, podWithClaims('x', 'z'))],
+    [helps(podClaim, podClaim), helps(otherClaim), helps(busy, busy), helps(podClaim, undefined, podWithClaims('x', 'z'))],
     [false, false, false, false],
   );
 });

@@ -53,7 +53,7 @@ export function containerAddress(instance: Instance, port: string): Address {
 /** The differences between docker compose and Swarm. Values may be expressions that Docker replaces. */
 export interface Orchestrator {
   /** The IP address of a component's container, which the component advertises to its peers. */
-  ownIp(instance: Instance): string;
+  containerIp(instance: Instance): string;
   /** The IP address that the components of a node share. */
   nodeIp(node: number): string;
   readonly settings: Omit<Settings, 'volumeDirectory'>;
@@ -64,7 +64,7 @@ export interface Orchestrator {
  */
 export function containerDeployment(
   topology: Topology,
-  { ownIp, nodeIp, settings }: Orchestrator,
+  { containerIp, nodeIp, settings }: Orchestrator,
 ): ClusterLayout {
   const containerPort = (instance: Instance, port: string) => portOf(instance.description, port).container;
   return {
@@ -73,8 +73,8 @@ export function containerDeployment(
     settings: { ...settings, volumeDirectory: '/data/volumes' },
     listen: (instance, port) => `0.0.0.0:${containerPort(instance, port)}`,
     address: (instance, port) => addressText(containerAddress(instance, port)),
-    advertised: (instance, port) => `${ownIp(instance)}:${containerPort(instance, port)}`,
-    containerIp: ownIp,
+    advertised: (instance, port) => `${containerIp(instance)}:${containerPort(instance, port)}`,
+    containerIp: containerIp,
     dataDirectory: () => '/data',
     pki: '/pki',
   };
@@ -92,7 +92,7 @@ export function composeDeployment(
   settings: Orchestrator['settings'] = {},
 ): ClusterLayout {
   const inContainers = containerDeployment(topology, {
-    ownIp: (instance) => fixedIp(netExpression, instance),
+    containerIp: (instance) => fixedIp(netExpression, instance),
     nodeIp: (node) => machineIp(netExpression, node),
     settings: { ...settings, containerSupervisor: addressText(supervisorContainer) },
   });

@@ -51,12 +51,12 @@ export function mappingsOf(subordinate: string, user: User): IdMapping[] {
 }
 
 /**
- * Returns the ID mappings for a cluster that root starts, in which each id of `ownMap` (root's own uid_map)
+ * Returns the ID mappings for a cluster that root starts, in which each id of `uidMap` (root's own uid_map)
  * maps to itself. The highest id is left out, because programs that see a complete map assume that they are
  * not in a user namespace. Pure.
  */
-export function identityMappings(ownMap: string): IdMapping[] {
-  return [...ownMap.matchAll(/^\s*(\d+)\s+\d+\s+(\d+)$/gm)].map(([, first, count]) => ({
+export function identityMappings(uidMap: string): IdMapping[] {
+  return [...uidMap.matchAll(/^\s*(\d+)\s+\d+\s+(\d+)$/gm)].map(([, first, count]) => ({
     inside: Number(first),
     outside: Number(first),
     count: Math.min(Number(count), 2 ** 32 - 2),

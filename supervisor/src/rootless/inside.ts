@@ -12,7 +12,7 @@ import { ComponentPorts } from './component-ports.js';
 import { egressSocketOf, type PublishedAddress } from './contract.js';
 import { podsCgroupRoot } from './control-groups.adapter.js';
 import { serveOutside } from './gateway.adapter.js';
-import { ownPidNamespace } from './pids.adapter.js';
+import { readPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';
 
 /**
@@ -43,7 +43,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
     cluster,
     tls,
     context,
-    pidNamespace: await ownPidNamespace(),
+    pidNamespace: await readPidNamespace(),
     reconfigured: (nextCluster) => {
       componentPorts.follow(nextCluster);
       apiservers.set(addressesOf(nextCluster, 'apiserver'));

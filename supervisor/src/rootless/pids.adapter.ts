@@ -1,7 +1,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 
 /** Returns the pid namespace of this process, such as `pid:[4026532201]`. */
-export function ownPidNamespace(): Promise<string> {
+export function readPidNamespace(): Promise<string> {
   return readlink('/proc/self/ns/pid');
 }
 

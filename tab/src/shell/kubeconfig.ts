@@ -7,7 +7,7 @@ import { pathOf } from '../pods/system/task.js';
 export type Section = 'cluster' | 'context' | 'user';
 
 export const defaultServer = 'https://kubernetes.default.svc';
-export const ownUser = 'kubernetes-admin';
+export const adminUser = 'kubernetes-admin';
 const kubeconfigPath = '/.kube/config';
 
 export const defaultKubeconfig = `apiVersion: v1
@@ -18,12 +18,12 @@ clusters:
 contexts:
 - context:
     cluster: kubelab
-    user: ${ownUser}
+    user: ${adminUser}
   name: kubelab
 current-context: kubelab
 kind: Config
 users:
-- name: ${ownUser}
+- name: ${adminUser}
   user: {}
 `;
 

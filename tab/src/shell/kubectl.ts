@@ -10,7 +10,7 @@ import { Tty } from '../pods/system/tty.js';
 import { apiTransport } from './api-transport.js';
 import { commandWorld } from './command-world.js';
 import { documentedExample } from './documented-examples.js';
-import { defaultServer, Kubeconfig, ownUser } from './kubeconfig.js';
+import { defaultServer, Kubeconfig, adminUser } from './kubeconfig.js';
 import { runPodCommand } from './pod-command.js';
 import { type Session, stdinBytes, terminalOf } from './session.js';
 import { tabVerbs } from './verbs/index.js';
@@ -92,7 +92,7 @@ function resolveContext(task: Task, contextName: string | undefined) {
   const [, claims = ''] = String(config.entries('user').get(String(entry.user))?.token).split('.');
   const user = /"sub":"([^"]+)"/.exec(Buffer.from(claims, 'base64url').toString())?.[1] ?? entry.user;
   const flags = [
-    user && user !== ownUser ? `--as=${user}` : [],
+    user && user !== adminUser ? `--as=${user}` : [],
     server === defaultServer ? [] : `--server=${server}`,
   ];
   return { namespace: String(entry.namespace || 'default'), flags: flags.flat() };

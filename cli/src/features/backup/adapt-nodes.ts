@@ -34,7 +34,7 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
       return 'delete';
     }
     // Applies the target's labels and taints here, because a kubelet sets them only when it creates its Node.
-    const settings = target.own?.[name];
+    const settings = target.instanceSettings?.[name];
     if (settings?.labels !== undefined || settings?.taints !== undefined)
       Object.assign(node, mergePatch(node, labelsAndTaintsPatch(node, settings) ?? {}));
     const podCIDRs = target.network.podCidr(nodeNumber).split(',');
@@ -85,7 +85,7 @@ function adaptVolumes(
 ): string[] {
   const moves = new Map<string, number>();
   // Prefers untainted nodes, because the volume's pod would stay Pending on a tainted one.
-  const untainted = target.nodes.filter((name) => target.own?.[name]?.taints === undefined);
+  const untainted = target.nodes.filter((name) => target.instanceSettings?.[name]?.taints === undefined);
   const candidates = untainted.length > 0 ? untainted : target.nodes;
   const replacementNode = (name: string) => {
     const newNode = candidates[((nodeNumberOf(name) ?? 1) - 1) % candidates.length];

@@ -1,6 +1,6 @@
 // Locates the data of PersistentVolumes for backup and restore.
 
-import { inOwnFolderAnnotation, isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
+import { inDefaultFolderAnnotation, isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
 import { diskDriver } from '@kubelab/api/machine-disks';
 import { isVolumePath } from '@kubelab/kubelet/backup';
 
@@ -16,10 +16,10 @@ export function archivePathOf(volume: PersistentVolume): string | undefined {
   const { csi } = volume.spec ?? {};
   if (csi?.driver === diskDriver) return ifValid(`disks/${csi.volumeHandle}`);
   // Volumes created by older kubelab releases lack the annotation, so the path is checked too.
-  const isInOwnFolder =
-    annotations?.[inOwnFolderAnnotation] === 'true' ||
+  const isInManagedFolder =
+    annotations?.[inDefaultFolderAnnotation] === 'true' ||
     volume.spec?.hostPath?.path.endsWith(`/volumes/${name}`);
-  return isLocallyProvisioned(volume) && isInOwnFolder === true ? ifValid(`volumes/${name}`) : undefined;
+  return isLocallyProvisioned(volume) && isInManagedFolder === true ? ifValid(`volumes/${name}`) : undefined;
 }
 
 const ifValid = (path: string) => (isVolumePath(path) ? path : undefined);

@@ -19,18 +19,18 @@ export interface RestoreTarget {
   readonly network: Pick<Network, 'serviceCidr' | 'loadBalancerCidr' | 'podCidr'>;
   readonly nodes: readonly string[];
   /** Per-instance settings, such as a node's labels and taints. */
-  readonly own: ClusterOptions['own'];
+  readonly instanceSettings: ClusterOptions['own'];
   readonly caPem: string;
   readonly volumeDirectory: ClusterLayout['settings']['volumeDirectory'];
 }
 
 export function targetOf(cluster: ClusterOptions, caPem: string): RestoreTarget {
   const nodes = namesIn(cluster, 'kubelet');
-  const { own } = cluster;
+  const { own: instanceSettings } = cluster;
   if (cluster.containers === true)
-    return { network: containerRanges, nodes, own, caPem, volumeDirectory: '/data/volumes' };
+    return { network: containerRanges, nodes, instanceSettings, caPem, volumeDirectory: '/data/volumes' };
   const { network, settings } = processDeployment(cluster);
-  return { network, nodes, own, caPem, volumeDirectory: settings.volumeDirectory };
+  return { network, nodes, instanceSettings, caPem, volumeDirectory: settings.volumeDirectory };
 }
 
 /** Returns the peer address of each member of the restored etcd cluster, by name. */

@@ -23,8 +23,8 @@ export function withDifference(
  * Returns the services that must be started for the instances being added, including their node's machine
  * container.
  */
-export function joiningServices({ own = {} }: Instances): string[] {
-  return Object.entries(own).flatMap(([name, { phase }]) => {
+export function joiningServices({ own: instanceSettings = {} }: Instances): string[] {
+  return Object.entries(instanceSettings).flatMap(([name, { phase }]) => {
     const instance = parseInstanceName(name);
     if (instance === undefined || phase === undefined || phase === 'leaving') return [];
     const machine = machineOf(instance);
@@ -34,11 +34,11 @@ export function joiningServices({ own = {} }: Instances): string[] {
 }
 
 /** Whether a service is being removed, by itself or with its node. */
-export function isLeaving({ own = {} }: Instances, service: string): boolean {
+export function isLeaving({ own: instanceSettings = {} }: Instances, service: string): boolean {
   const instance = parseInstanceName(service);
   const node = instance === undefined ? Number(service.split('-').at(-1)) : machineOf(instance);
   return [service, ...(node === undefined ? [] : namesOnNode(node))].some(
-    (name) => own[name]?.phase === 'leaving',
+    (name) => instanceSettings[name]?.phase === 'leaving',
   );
 }
 

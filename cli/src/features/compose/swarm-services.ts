@@ -33,7 +33,7 @@ const settings = {
 export function swarmServices(topology: Topology): ComposeService[] {
   const layout = containerDeployment(
     { ...topology, kubernetesVersion: versionPath },
-    { ownIp: () => ipPlaceholder, nodeIp: () => ipPlaceholder, settings },
+    { containerIp: () => ipPlaceholder, nodeIp: () => ipPlaceholder, settings },
   );
   return swarmContainers(topology).map((container) => serviceOf(layout, container));
 }

@@ -16,14 +16,14 @@ type VersionFields = Pick<Version, (typeof versionFieldNames)[number]>;
 /**
  * Kubernetes moves a field that is equal in all versions of a CRD up to `spec`, and reports its errors there.
  */
-export function splitShared(versions: readonly Version[]): { shared: VersionFields; own: Version[] } {
+export function splitShared(versions: readonly Version[]): { shared: VersionFields; perVersion: Version[] } {
   const shared: VersionFields = { ...versions[0] };
-  const own = versions.map((version) => ({ ...version }));
+  const perVersion = versions.map((version) => ({ ...version }));
   for (const name of versionFieldNames) {
     const isShared = versions.every((version) => deepEqual(version[name], shared[name]));
-    for (const versionFields of isShared ? own : [shared]) delete versionFields[name];
+    for (const versionFields of isShared ? perVersion : [shared]) delete versionFields[name];
   }
-  return { shared, own };
+  return { shared, perVersion };
 }
 
 const schemaPath = (path: string) => `${path}.${path === 'spec' ? 'validation' : 'schema'}.openAPIV3Schema`;
@@ -33,8 +33,8 @@ const schemaPath = (path: string) => `${path}.${path === 'spec' ? 'validation' :
  * returned once.
  */
 export function versionSchemas(versions: readonly Version[]): { schema: Schema; path: string }[] {
-  const { shared, own } = splitShared(versions);
-  return [shared, ...own].flatMap((versionFields, at) => {
+  const { shared, perVersion } = splitShared(versions);
+  return [shared, ...perVersion].flatMap((versionFields, at) => {
     const schema = versionFields.schema?.openAPIV3Schema;
     return schema === undefined
       ? []

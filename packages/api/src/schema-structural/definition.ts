@@ -85,9 +85,9 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
       true,
       'must be false in order to use defaults in the schema',
     );
-  const { shared, own } = splitShared(versions);
+  const { shared, perVersion } = splitShared(versions);
   const hasStatus = versions.map(({ subresources }) => subresources?.status !== undefined);
-  for (const [at, version] of own.entries()) {
+  for (const [at, version] of perVersion.entries()) {
     const path = `spec.versions[${at}]`;
     yield* labelErrors(`${path}.name`, version.name);
     yield* deprecationErrors(version, path);
@@ -96,14 +96,14 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
   const invalid = (why: string) =>
     fieldErrors.invalid(
       'spec.versions',
-      own.length === 0 ? null : own.map((version) => toCrdGoStruct('version', version)),
+      perVersion.length === 0 ? null : perVersion.map((version) => toCrdGoStruct('version', version)),
       why,
     );
-  if (new Set(own.map(({ name }) => name)).size < own.length)
+  if (new Set(perVersion.map(({ name }) => name)).size < perVersion.length)
     yield invalid('must contain unique version names');
-  if (own.filter(({ storage }) => storage).length !== 1)
+  if (perVersion.filter(({ storage }) => storage).length !== 1)
     yield invalid('must have exactly one version marked as storage version');
-  if (own[0]?.name) yield* labelErrors('spec.version', own[0].name);
+  if (perVersion[0]?.name) yield* labelErrors('spec.version', perVersion[0].name);
   for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
     if (!names[name]) yield fieldErrors.required(`spec.names.${name}`);
   yield* namesErrors(names, 'spec.names');

@@ -9,7 +9,7 @@ export function isLocallyProvisioned({ metadata }: PersistentVolume): boolean {
 }
 
 /** Marks a volume that is in the provisioner's default folder, not under the `path` of its StorageClass. */
-export const inOwnFolderAnnotation = 'kubelab.dev/in-local-volume-dir';
+export const inDefaultFolderAnnotation = 'kubelab.dev/in-local-volume-dir';
 
 /**
  * Returns the folder of a volume of the local provisioner. The path in the spec is immutable and may be
@@ -25,6 +25,6 @@ export async function localVolumeFolder(
   const volumePath = `${root}/${metadata.name}`;
   if (root === undefined || volumePath === recorded) return recorded;
   if (await disk.exists(volumePath)) return volumePath;
-  const isOwn = metadata.annotations?.[inOwnFolderAnnotation] === 'true';
-  return isOwn && !(await disk.exists(recorded)) ? volumePath : recorded;
+  const isInDefaultFolder = metadata.annotations?.[inDefaultFolderAnnotation] === 'true';
+  return isInDefaultFolder && !(await disk.exists(recorded)) ? volumePath : recorded;
 }

@@ -50,9 +50,9 @@ export class ObservedLease {
 
   /** Inspects a request of the program and its response. Returns the response to pass on to the program. */
   async observe({ method, path, query }: ApiRequest, response: ApiResponse): Promise<ApiResponse> {
-    const isOwnPath = path === `${leasesPath}/${this.#options.lease}`;
-    if (isOwnPath) this.#usesElection = true;
-    const lease = isOwnPath || path === leasesPath ? parseLease(response) : undefined;
+    const isElectionLeasePath = path === `${leasesPath}/${this.#options.lease}`;
+    if (isElectionLeasePath) this.#usesElection = true;
+    const lease = isElectionLeasePath || path === leasesPath ? parseLease(response) : undefined;
     if (lease?.metadata.name !== this.#options.lease || query?.dryRun !== undefined) return response;
     const previousLease = this.#lease;
     this.#lease = lease;

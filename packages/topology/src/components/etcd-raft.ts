@@ -20,7 +20,7 @@ export const etcdRaft = describe({
   flags: (site) => ({
     'data-dir': site.dataDirectory,
     'initial-cluster': memberList(site.peers('etcd-raft')),
-    'initial-cluster-state': site.own.joins && 'existing',
+    'initial-cluster-state': site.instanceSettings.joins && 'existing',
     'wait-for-members': true,
     'remote-restore': site.topology.containers === true || undefined,
     'listen-client': site.listen('client'),

@@ -45,17 +45,17 @@ export async function lockFolder(
     client.on('error', () => undefined);
     client.end(`${holder} (process ${process.pid} on ${hostname()})`);
   });
-  const own = `.lock-${randomBytes(8).toString('hex')}`;
+  const tempName = `.lock-${randomBytes(8).toString('hex')}`;
   try {
     // Listen under a temporary name first: then a visible lock socket that refuses connections
     // always belongs to a dead holder.
-    const path = `${shortPath(directory, folder)}/${own}`;
+    const path = `${shortPath(directory, folder)}/${tempName}`;
     if (Buffer.byteLength(path) > socketPathBytesMax)
       throw Object.assign(new Error(`${path} is too long for a socket`), { code: 'ENAMETOOLONG' });
     await listen(server, path);
     server.unref();
-    const name = await acquire({ directory, folder, own, deadlineAtMs: performance.now() + waitMs });
-    const { ino } = await lstat(`${directory}/${own}`);
+    const name = await acquire({ directory, folder, tempName, deadlineAtMs: performance.now() + waitMs });
+    const { ino } = await lstat(`${directory}/${tempName}`);
     return { unsupported: undefined, release: () => release(server, `${directory}/${name}`, ino) };
   } catch (error) {
     server.close();
@@ -63,7 +63,7 @@ export async function lockFolder(
     if (error instanceof DiskError || !unsupported.has(String(code))) throw error;
     return { unsupported: String(code), release: () => Promise.resolve() };
   } finally {
-    await rm(`${directory}/${own}`, { force: true });
+    await rm(`${directory}/${tempName}`, { force: true });
     await folder.close();
   }
 }
@@ -84,16 +84,16 @@ function listen(server: Server, path: string): Promise<void> {
   });
 }
 
-/** `own` is the temporary name of this process's socket. */
+/** `tempName` is the temporary name of this process's socket. */
 interface AcquireOptions {
   readonly directory: string;
   readonly folder: FileHandle;
-  readonly own: string;
+  readonly tempName: string;
   readonly deadlineAtMs: number;
 }
 
 /** Takes the lock. Returns the name of its file. */
-async function acquire({ directory, folder, own, deadlineAtMs }: AcquireOptions): Promise<string> {
+async function acquire({ directory, folder, tempName, deadlineAtMs }: AcquireOptions): Promise<string> {
   for (;;) {
     const latest = Math.max(0, ...(await lockNumbers(directory)));
     const holder =
@@ -106,7 +106,7 @@ async function acquire({ directory, folder, own, deadlineAtMs }: AcquireOptions)
     }
     const name = `lock.${latest + 1}`;
     try {
-      await link(`${directory}/${own}`, `${directory}/${name}`);
+      await link(`${directory}/${tempName}`, `${directory}/${name}`);
     } catch (error) {
       if (codeOf(error) === 'EEXIST') continue;
       throw error;

@@ -33,7 +33,7 @@ const groupPriorities: Readonly<Record<string, number>> = {
 };
 const versionPriorities: Readonly<Record<string, number>> = { 'autoscaling/v2': 30, '/v1': 1 };
 const versionPriorityDefault = 15;
-const ownGroup = 'apiregistration.k8s.io';
+const registrationGroup = 'apiregistration.k8s.io';
 /** The priorities of custom resources. */
 export const customPriority = { group: 1_000, version: 100 };
 
@@ -55,12 +55,12 @@ export function isBuiltIn(name: string): boolean {
  */
 export function localServices(served: readonly GroupVersion[]): APIService[] {
   return served
-    .filter(({ group }) => group !== ownGroup)
+    .filter(({ group }) => group !== registrationGroup)
     .map(({ group, version }) => {
       const isCustom = !isBuiltIn(apiServiceName({ group, version }));
       const versionPriority = versionPriorities[`${group}/${version}`] ?? versionPriorityDefault;
       return {
-        apiVersion: `${ownGroup}/v1`,
+        apiVersion: `${registrationGroup}/v1`,
         kind: 'APIService',
         metadata: {
           name: apiServiceName({ group, version }),

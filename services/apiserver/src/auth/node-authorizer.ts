@@ -138,10 +138,10 @@ export class NodeAuthorizer {
   }
 }
 
-const ownVerbs = ['get', 'create', 'update', 'patch', 'delete'];
+const singleObjectVerbs = ['get', 'create', 'update', 'patch', 'delete'];
 
 function authorizeLease(nodeName: string, { verb, namespace, name }: ResourceAttributes): Decision {
-  if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a node lease');
+  if (!singleObjectVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a node lease');
   if (namespace !== leaseNamespace)
     return abstain(`can only access leases in the "${leaseNamespace}" system namespace`);
   // The name of a new object is not known yet. NodeRestriction checks it.
@@ -151,7 +151,7 @@ function authorizeLease(nodeName: string, { verb, namespace, name }: ResourceAtt
 }
 
 function authorizeCsiNode(nodeName: string, { verb, subresource, name }: ResourceAttributes): Decision {
-  if (!ownVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a CSINode');
+  if (!singleObjectVerbs.includes(verb)) return abstain('can only get, create, update, patch, or delete a CSINode');
   if (subresource !== '') return abstain('cannot authorize CSINode subresources');
   if (verb !== 'create' && name !== nodeName)
     return abstain('can only access CSINode with the same name as the requesting node');

@@ -91,7 +91,7 @@ export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
 
 export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, options: DeleteOptions): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
-  const { uid: ownUid = '', resourceVersion: actual = '' } = old.metadata;
+  const { uid: actualUid = '', resourceVersion: actual = '' } = old.metadata;
   const conflictError = (fieldName: string, expected: string, record: string, likelyCause: string) =>
     ref.kind === namespaceKind || ref.kind === crdKind
       ? statusErrors.conflict(
@@ -104,8 +104,8 @@ export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, option
           ref.name,
           `the ${fieldName} in the precondition (${expected}) does not match the ${fieldName} in record (${record}). The object might have been ${likelyCause}`,
         );
-  if (uid !== undefined && uid !== ownUid)
-    throw conflictError('UID', uid, ownUid, 'deleted and then recreated');
+  if (uid !== undefined && uid !== actualUid)
+    throw conflictError('UID', uid, actualUid, 'deleted and then recreated');
   if (resourceVersion !== undefined && resourceVersion !== actual)
     throw conflictError('ResourceVersion', resourceVersion, actual, 'modified');
 }

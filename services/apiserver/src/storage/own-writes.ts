@@ -12,7 +12,7 @@ const valueBytesMax = 8 * 1024;
  * The values of one kind that this server has sent to the store, and whose watch events have not arrived yet.
  * When the event arrives, the watch cache reuses the JSON that was written.
  */
-export class OwnWrites {
+export class PendingWrites {
   readonly #byKey = new Map<string, WrittenValue>();
 
   add(key: string, value: WrittenValue): void {

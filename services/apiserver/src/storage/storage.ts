@@ -383,7 +383,7 @@ export class Storage {
     const keyText = objectKeyText(kind, object.metadata.namespace ?? '', object.metadata.name);
     const written = new WrittenValue(storedText(kind, stored, !skipsPruning));
     const [key, value] = [Buffer.from(keyText), written.bytes];
-    if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.own.add(keyText, written);
+    if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.ownWrites.add(keyText, written);
     const { revision, timeMs } = await this.#execute(
       { type: 'put', key, value },
       expected,

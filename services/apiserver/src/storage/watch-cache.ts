@@ -5,7 +5,7 @@ import type { World } from '@kubelab/world';
 import { type ConvertedValue, convertValues } from './converted.js';
 import { type CacheEvent, EventWindow } from './event-window.js';
 import { collectionPrefixText } from './keys.js';
-import { OwnWrites } from './own-writes.js';
+import { PendingWrites } from './own-writes.js';
 import { undoEvents } from './past-objects.js';
 import { type LoadedState, readState } from './read-state.js';
 import { RevisionWaiters } from './revision-waiters.js';
@@ -52,7 +52,7 @@ export class WatchCache implements FeedListener {
   readonly #prefix: string;
   readonly #objects = new SortedObjects();
   /** This server's writes whose watch events have not arrived yet. */
-  readonly own = new OwnWrites();
+  readonly ownWrites = new PendingWrites();
   /** Keys with values that cannot be decoded, and the previous object, which watchers still have. */
   readonly #undecodable = new Map<string, StoredObject | undefined>();
   readonly #window = new EventWindow();
@@ -342,7 +342,7 @@ export class WatchCache implements FeedListener {
   #decodeAndApply(type: 'put' | 'delete', key: string, kv: ConvertedValue): void {
     // The loaded state was newer than the feed and already contains this event.
     if (kv.modRevision <= this.#revision) return;
-    const current = type === 'put' ? tryDecode(this.kind, kv, this.own.take(key, kv)) : undefined;
+    const current = type === 'put' ? tryDecode(this.kind, kv, this.ownWrites.take(key, kv)) : undefined;
     const previousObject = this.#objects.get(key) ?? this.#undecodable.get(key);
     if (current instanceof UndecodableError) {
       this.#objects.delete(key);

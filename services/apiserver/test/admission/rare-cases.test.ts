@@ -144,16 +144,16 @@ t.test('a LimitRange counts sidecars, and does not block the deletion of a PVC',
 });
 
 t.test('a TLS Secret with a mismatched key pair gets a warning', async (t) => {
-  const { admin: own, reader: readerIdentity } = server.identities;
+  const { admin: adminIdentity, reader: readerIdentity } = server.identities;
   const createTlsSecret = (certificate = '', key = '') =>
     send(
       'POST',
       `${core}/secrets?dry`,
       `metadata: {name: a}, type: kubernetes.io/tls, data: {tls.crt: ${btoa(certificate)}, tls.key: ${btoa(key)}}`,
     );
-  t.match(await createTlsSecret(own?.certPem, own?.keyPem), /^201 {/);
-  t.match(await createTlsSecret(own?.keyPem, own?.certPem), 'PEM inputs may have been switched');
-  t.match(await createTlsSecret(own?.certPem, readerIdentity?.keyPem), 'private key does not match public key');
+  t.match(await createTlsSecret(adminIdentity?.certPem, adminIdentity?.keyPem), /^201 {/);
+  t.match(await createTlsSecret(adminIdentity?.keyPem, adminIdentity?.certPem), 'PEM inputs may have been switched');
+  t.match(await createTlsSecret(adminIdentity?.certPem, readerIdentity?.keyPem), 'private key does not match public key');
 });
 
 t.test('the selectors of access reviews are checked', async (t) => {

@@ -1,10 +1,10 @@
-// `OwnWrites` remembers the JSON that this apiserver wrote, so that the watch cache need not decode the value
+// `PendingWrites` remembers the JSON that this apiserver wrote, so that the watch cache need not decode the value
 // when its etcd event arrives.
 
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';
 import { selection } from '../../src/endpoints/list.js';
-import { OwnWrites } from '../../src/storage/own-writes.js';
+import { PendingWrites } from '../../src/storage/own-writes.js';
 import { WrittenValue } from '../../src/storage/stored-json.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
 
@@ -21,7 +21,7 @@ const event = (value: string) => ({
 });
 
 t.test('a cached local write equals the decoded object, even after it left the event window', async (t) => {
-  const ownWrites = new OwnWrites();
+  const ownWrites = new PendingWrites();
   const kv = event(configMapJson('ü\n"resourceVersion"'));
   ownWrites.add(key, new WrittenValue(kv.value.toString()));
   const json = ownWrites.take(key, kv);
@@ -35,7 +35,7 @@ t.test('a cached local write equals the decoded object, even after it left the e
 });
 
 t.test("the cached value of a failed write is not used for another writer's event", async (t) => {
-  const ownWrites = new OwnWrites();
+  const ownWrites = new PendingWrites();
   ownWrites.add(key, new WrittenValue(configMapJson('mine')));
   t.equal(ownWrites.take(key, event(configMapJson('ours'))), undefined);
 });

@@ -183,9 +183,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
    */
   #sync(): Promise<void> {
     const pods = this.#pods?.list().filter((pod) => !isFinished(pod)) ?? [];
-    const withOwnNetwork = pods.filter(hasOwnNetwork);
-    this.#addresses = new Set(withOwnNetwork.flatMap(addressesOf));
-    this.#localAddresses = withOwnNetwork
+    const nonHostNetworkPods = pods.filter(hasOwnNetwork);
+    this.#addresses = new Set(nonHostNetworkPods.flatMap(addressesOf));
+    this.#localAddresses = nonHostNetworkPods
       .filter(({ spec }) => spec?.nodeName === this.#options.nodeName)
       .flatMap(addressesOf);
     for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);

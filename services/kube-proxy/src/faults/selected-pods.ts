@@ -57,9 +57,9 @@ export class SelectedPods {
   /** Recomputes the selection from all non-terminated pods of the cluster. */
   update(pods: readonly Pod[]): void {
     this.#pods = pods.filter(this.#selects);
-    const withOwnNetwork = this.#pods.filter(hasOwnNetwork);
-    this.addresses = new Set(withOwnNetwork.flatMap(addressesOf));
-    this.hasStartingPod = withOwnNetwork.some(
+    const nonHostNetworkPods = this.#pods.filter(hasOwnNetwork);
+    this.addresses = new Set(nonHostNetworkPods.flatMap(addressesOf));
+    this.hasStartingPod = nonHostNetworkPods.some(
       (pod) => Boolean(pod.spec?.nodeName) && addressesOf(pod).length === 0,
     );
   }

@@ -84,7 +84,7 @@ export class NodeServices {
         nodeIp,
         pinsHandshakes: this.#options.world.isStrict,
         listeners: [...hostPorts, ...listeners].filter(({ host }) => isOfFamily(host)),
-        ownPods: node === undefined ? [] : podCidrsOf(node),
+        localPodCidrs: node === undefined ? [] : podCidrsOf(node),
         neighbours: new Map(otherNodes.map((other) => [other.metadata.name, podCidrsOf(other)])),
       });
     }

@@ -20,7 +20,7 @@ export function sampleServiceRules(isStrict: boolean): string {
     ],
     nodeName: 'node-1',
     nodeIp: '10.244.1.1',
-    ownPods: ['10.244.1.0/24'],
+    localPodCidrs: ['10.244.1.0/24'],
     neighbours: new Map(),
     pinsHandshakes: isStrict,
   });

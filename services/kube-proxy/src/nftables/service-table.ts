@@ -10,7 +10,7 @@ export interface ServiceTableInput {
   readonly nodeName: string;
   readonly nodeIp: string;
   /** The CIDRs of this node's pods. */
-  readonly ownPods: readonly string[];
+  readonly localPodCidrs: readonly string[];
   /**
    * The other nodes whose pods are on this machine and in its network, with their pod CIDRs. Traffic from
    * those pods is handled by the tables of their nodes' kube-proxies.
@@ -159,7 +159,7 @@ export function serviceTable(input: ServiceTableInput): NftTable {
   });
   const addressMap = `${family.type} . inet_proto . inet_service : verdict`;
   const sets = new Map([
-    ['own-pods', createCidrSet(input.ownPods)],
+    ['own-pods', createCidrSet(input.localPodCidrs)],
     ['other-pods', createCidrSet([...input.neighbours.values()].flat())],
     ['service-ips', map(addressMap, maps.services)],
     ['service-nodeports', map(nodePortMap, maps.nodePorts)],

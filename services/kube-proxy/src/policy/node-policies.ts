@@ -48,7 +48,7 @@ export class NodePolicies {
       policies: this.#feed,
       checksOtherNodes: proxyMode === 'nftables' && hasOwnMachine,
     });
-    const localIps = hasOwnMachine ? nodeHosts(place).own : undefined;
+    const localIps = hasOwnMachine ? nodeHosts(place).internalIps : undefined;
     const owners = new SocketOwners(world.clock);
     const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
     this.permits = (connection, trace) => {

@@ -8,13 +8,13 @@ export const sha256 = (text: string): string => createHash('sha256').update(text
  * the pod directories, because runtimes delete those recursively, which would destroy the volume's data.
  */
 export function csiPaths(dataDirectory: string) {
-  const own = `${dataDirectory}/plugins/kubernetes.io/csi`;
+  const root = `${dataDirectory}/plugins/kubernetes.io/csi`;
   return {
-    own,
+    root,
     registry: `${dataDirectory}/plugins_registry`,
     /** Contains `UID/VOLUME/mount` and `UID/VOLUME/vol_data.json`. */
-    pods: `${own}/pods`,
+    pods: `${root}/pods`,
     staging: ({ driver, volumeHandle }: CsiVolumeId) =>
-      `${own}/${driver}/${sha256(volumeHandle)}/globalmount`,
+      `${root}/${driver}/${sha256(volumeHandle)}/globalmount`,
   };
 }

@@ -17,7 +17,7 @@ export interface SharedNode {
   readonly addresses: PodAddresses;
   readonly logs: LogWriterProcess;
   /** Whether a sandbox of the data directory belongs to this runtime. */
-  readonly owns: (sandbox: PodSandbox) => boolean;
+  readonly ownsSandbox: (sandbox: PodSandbox) => boolean;
 }
 
 interface StoredSandbox extends PodSandbox {
@@ -72,7 +72,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     const wasNodeDown = !(await isLogWriterAlive(world, dataDirectory));
     for (const uid of await world.disk.list(this.podsDirectory)) {
       const sandbox = await readSandbox<Sandbox>(world, `${this.podsDirectory}/${uid}`);
-      if (sandbox === undefined || shared?.owns(sandbox) === false) continue;
+      if (sandbox === undefined || shared?.ownsSandbox(sandbox) === false) continue;
       this.#sandboxes.set(uid, sandbox);
       if (hasUserNamespace(sandbox)) await writeSandbox(world, sandbox); // Migrates the file name of kubelab 0.4.0.
       await callbacks.sandbox?.(sandbox);

@@ -174,11 +174,11 @@ async function openBothRuntimes(
     nodePath,
     imageStore,
     registries,
-    shared: { ...sharedState, owns: (sandbox) => !isProcess(sandbox) },
+    shared: { ...sharedState, ownsSandbox: (sandbox) => !isProcess(sandbox) },
   });
   const processes = await openProcessRuntime({
     ...options,
-    shared: { ...sharedState, owns: isProcess },
+    shared: { ...sharedState, ownsSandbox: isProcess },
     addressDevice: nodeNames(dataDirectory).bridge,
     noRegistries:
       'the pod runs as a host process and cannot pull images; remove its runtimeClassName to run it in a container',

@@ -142,7 +142,7 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
       ]),
       imageVolumes: [],
       shm: undefined,
-      hasOwnUsers: false,
+      usesUserNamespace: false,
       ...overrides,
     })
       .mounts.filter(({ source }) => !source.startsWith('/pod/'))

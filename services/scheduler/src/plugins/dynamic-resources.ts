@@ -181,8 +181,8 @@ function queueingHints(listers: Listers): QueueingHint[] {
         if (!('object' in event) || typeof claims === 'string') return false;
         const { object, before } = event;
         if (isAllocated(before) && !isAllocated(object)) return true;
-        const isOwn = claims.some(({ metadata }) => metadata.uid === object.metadata.uid);
-        return isOwn && (before === undefined || !deepEqual(before.status, object.status));
+        const isUsedByPod = claims.some(({ metadata }) => metadata.uid === object.metadata.uid);
+        return isUsedByPod && (before === undefined || !deepEqual(before.status, object.status));
       },
     },
     {
@@ -210,11 +210,11 @@ function resourceClaimsOf(pod: Pod, listers: Listers): ResourceClaim[] | string 
     if (claim === undefined) return `could not find ResourceClaim "${key}"`;
     if (claim.metadata.deletionTimestamp !== undefined)
       return `resourceclaim "${claim.metadata.name}" is being deleted`;
-    const isOwn = claim.metadata.ownerReferences?.some(
+    const isOwnedByPod = claim.metadata.ownerReferences?.some(
       ({ uid, controller }) => controller && uid === metadata.uid,
     );
     // A claim that was generated from a template must be owned by the pod.
-    if (source !== entry && !isOwn)
+    if (source !== entry && !isOwnedByPod)
       return `ResourceClaim ${key} was not created for pod ${keyOf(pod)} (pod is not owner)`;
     if (!claims.includes(claim)) claims.push(claim);
   }

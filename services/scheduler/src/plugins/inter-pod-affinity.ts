@@ -245,7 +245,7 @@ function affinityScorer(
   const { preferred, preferredAnti } = info.affinities;
   const hardWeight = args.hardPodAffinityWeight ?? 1;
   const weightedTerms: { topologyKey: string; weight: number; in: (domain: string) => number }[] = [];
-  const addOwnTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
+  const addIncomingTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
       const counts = countMatching([term], term.topologyKey, snapshot, lookup);
       if (counts.totalPods > 0)
@@ -256,8 +256,8 @@ function affinityScorer(
         });
     }
   };
-  addOwnTerms(preferred, 1);
-  addOwnTerms(preferredAnti, -1);
+  addIncomingTerms(preferred, 1);
+  addIncomingTerms(preferredAnti, -1);
   const hasPreferredTerms = preferred.length + preferredAnti.length > 0;
   const { held } = snapshot.terms;
   const addExistingTerms = (kind: keyof typeof held, weightOf: (term: AffinityTerm) => number) => {

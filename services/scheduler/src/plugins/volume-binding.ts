@@ -18,7 +18,7 @@ import {
   findVolume,
   hasCapacity,
   isBound,
-  ownClaimHint,
+  podPvcChangedHint,
   selectedNodeAnnotation,
   storageClassOf,
   volumeFitsNode,
@@ -94,7 +94,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
     needsPreBind: (info) => binder.hasPlan(info),
     preBind: (info, nodeName) => binder.bind(info, nodeName),
     hints: [
-      ownClaimHint,
+      podPvcChangedHint,
       {
         on: [
           'PersistentVolume/Change',

@@ -1,7 +1,7 @@
 import type { PersistentVolumeClaim } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { unschedulable } from '../framework/status.js';
-import { ownClaimHint, storageClassOf } from './volume-claims.js';
+import { podPvcChangedHint, storageClassOf } from './volume-claims.js';
 
 const name = 'NodeVolumeLimits';
 const exceeded = unschedulable(name, 'node(s) exceed max volume count');
@@ -63,7 +63,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
       };
     },
     hints: [
-      ownClaimHint,
+      podPvcChangedHint,
       {
         on: [
           'CSINode/Change',

@@ -2,7 +2,7 @@ import type { Pod, Volume } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { claimNames, type PodInfo } from '../framework/pod-info.js';
 import { unresolvable, unschedulable } from '../framework/status.js';
-import { ownClaimHint } from './volume-claims.js';
+import { podPvcChangedHint } from './volume-claims.js';
 
 const name = 'VolumeRestrictions';
 const diskTaken = unschedulable(name, 'node(s) had no available disk');
@@ -81,7 +81,7 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
         on: ['AssignedPod/Delete'],
         helps: (info, event) => 'pod' in event && sharesVolume(info, event.pod.before),
       },
-      ownClaimHint,
+      podPvcChangedHint,
       { on: ['Node/Add'] },
     ],
   };

@@ -1,7 +1,7 @@
 import type { PersistentVolume } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
-import { claimsOf, isBound, ownClaimHint } from './volume-claims.js';
+import { claimsOf, isBound, podPvcChangedHint } from './volume-claims.js';
 
 const name = 'VolumeZone';
 const conflict = unresolvable(name, 'node(s) had no available volume zone');
@@ -57,7 +57,7 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
       };
     },
     hints: [
-      ownClaimHint,
+      podPvcChangedHint,
       {
         on: ['Node/Add', 'Node/UpdateLabel', 'PersistentVolume/Change', 'StorageClass/Change'],
       },

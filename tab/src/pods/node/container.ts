@@ -99,8 +99,8 @@ export class Container implements ContainerControl {
   /** Throws RuntimeError if the image lacks the program. */
   start(): void {
     const { image, config, node } = this.#dependencies;
-    const { ofImage, own } = commandOf(image, config);
-    const command = [...ofImage, ...own];
+    const { ofImage, fromSpec } = commandOf(image, config);
+    const command = [...ofImage, ...fromSpec];
     this.status = { ...this.status, state: 'CONTAINER_RUNNING', startedAtMs: node.world.clock.nowMs() };
     const message = this.#notFoundMessage(command);
     if (message !== undefined) {

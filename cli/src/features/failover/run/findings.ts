@@ -240,16 +240,16 @@ function belongsTo(application: Application, { metadata }: Pod): boolean {
     kind: 'Pod',
     name: metadata.name,
   };
-  const owns = (kind: string, name: string) =>
+  const isOwnedBy = (kind: string, name: string) =>
     kind === { ReplicaSet: 'Deployment', Job: 'CronJob' }[owner.kind]
       ? owner.name.replace(/-[^-]*$/, '') === name
       : owner.kind === kind && owner.name === name;
   const isInNamespace = metadata.namespace === namespace;
-  if (workloads.some((item) => item.namespace === metadata.namespace && owns(item.kind.kind, item.name)))
+  if (workloads.some((item) => item.namespace === metadata.namespace && isOwnedBy(item.kind.kind, item.name)))
     return true;
   if (isInNamespace && workload === undefined && objects.length === 0) return true;
   // An operator may create any pod for a custom resource.
   return objects
     .filter((object) => (object.metadata.namespace ?? namespace) === metadata.namespace)
-    .some((object) => builtInKind(object) === undefined || owns(object.kind, object.metadata.name));
+    .some((object) => builtInKind(object) === undefined || isOwnedBy(object.kind, object.metadata.name));
 }

@@ -148,18 +148,18 @@ function operationErrors(resources: MatchResources | undefined, parentField: str
 
 /** For each patchType: the required field, the forbidden field, and the result type of the expression. */
 const patchFields = {
-  ApplyConfiguration: { own: 'applyConfiguration', forbiddenField: 'jsonPatch', wanted: 'Object' },
-  JSONPatch: { own: 'jsonPatch', forbiddenField: 'applyConfiguration', wanted: 'list(JSONPatch)' },
+  ApplyConfiguration: { requiredField: 'applyConfiguration', forbiddenField: 'jsonPatch', wanted: 'Object' },
+  JSONPatch: { requiredField: 'jsonPatch', forbiddenField: 'applyConfiguration', wanted: 'list(JSONPatch)' },
 } as const;
 
 function mutationErrors(mutation: Mutation, parentField: string, declarations: CelDeclarations): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
-  const { own, forbiddenField, wanted: resultType } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
-  const { expression = '' } = mutation[own] ?? {};
-  const field = `${parentField}.${own}`;
+  const { requiredField, forbiddenField, wanted: resultType } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
+  const { expression = '' } = mutation[requiredField] ?? {};
+  const field = `${parentField}.${requiredField}`;
   const errors =
-    mutation[own] === undefined
+    mutation[requiredField] === undefined
       ? [fieldErrors.required(field, `must be specified when patchType is ${patchType}`)]
       : expression.trim() === ''
         ? [fieldErrors.required(`${field}.expression`)]

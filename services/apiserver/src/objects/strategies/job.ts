@@ -11,11 +11,11 @@ export const jobStrategy: Strategy = {
     if (spec === undefined || spec.manualSelector === true || spec.template === undefined) return;
     const { uid = '' } = metadata;
     const labels = { ...generatedJobLabels(metadata), ...spec.template.metadata?.labels };
-    const hasOwnLabels =
+    const hasExplicitLabels =
       metadata.labels !== spec.template.metadata?.labels && Object.keys(metadata.labels ?? {}).length > 0;
     spec.template.metadata = Object.assign({}, spec.template.metadata, { labels });
     // A Job without labels inherits the labels of its pod template.
-    if (!hasOwnLabels) metadata.labels = { ...labels };
+    if (!hasExplicitLabels) metadata.labels = { ...labels };
     spec.selector = {
       ...spec.selector,
       matchLabels: { 'batch.kubernetes.io/controller-uid': uid, ...spec.selector?.matchLabels },

@@ -2,7 +2,7 @@
 
 import {
   ApiError,
-  inOwnFolderAnnotation,
+  inDefaultFolderAnnotation,
   localProvisioner,
   localVolumeFolder,
   type Node,
@@ -71,7 +71,7 @@ export async function provision(
   const { path, shared } = storageClass.parameters ?? {};
   const root = path ?? context.options.localVolumeDir;
   const folderAnnotations: Record<string, string> =
-    path === undefined ? { [inOwnFolderAnnotation]: 'true' } : {};
+    path === undefined ? { [inDefaultFolderAnnotation]: 'true' } : {};
   const { namespace, uid } = claim.metadata;
   const onNode = { matchExpressions: [{ key: hostnameLabel, operator: 'In', values: [hostnameOf(node)] }] };
   const volume: PersistentVolume = {

@@ -106,7 +106,7 @@ class Grouping {
 
   #withLaterCause(event: Event): readonly Link[] {
     const links = this.#links.get(event) ?? [];
-    if (this.#hasOwnCause(links)) return links;
+    if (this.#hasContextCause(links)) return links;
     return [...inferLinks((rule) => rule.laterCauseOf?.(event, this.#model, this.#suspects)), ...links];
   }
 
@@ -116,7 +116,7 @@ class Grouping {
    */
   #isPlausible(event: Event, cause: Event, recorded: readonly Link[]): boolean {
     const isOverload = this.#openIncidentsByEvent.list(cause).some(overloadOf);
-    return !isOverload || canFollowFromOverload(event, cause, this.#hasOwnCause(recorded));
+    return !isOverload || canFollowFromOverload(event, cause, this.#hasContextCause(recorded));
   }
 
   #place(event: Event, reported: readonly Link[]): void {
@@ -150,7 +150,7 @@ class Grouping {
     const context: RuleContext = {
       model: this.#model,
       graphs: this.#openGraphs,
-      hasOwnCause: this.#hasOwnCause(recorded),
+      hasContextCause: this.#hasContextCause(recorded),
       openerOf: (...keys) => {
         const openers = this.#ledger.find(...keys).map(({ openedBy }) => openedBy);
         const graph = newest(openers.flatMap((opener) => this.#openIncidentsByEvent.list(opener)));
@@ -282,7 +282,7 @@ class Grouping {
     );
   }
 
-  #hasOwnCause(links: readonly Link[]): boolean {
+  #hasContextCause(links: readonly Link[]): boolean {
     return this.#contextOf(links).some((cause) => !is(cause, 'app.affected'));
   }
 }

@@ -17,7 +17,7 @@ export interface RuleContext {
   readonly model: ClusterModel;
   readonly graphs: readonly IncidentGraph[];
   /** The event's recorded causes lead to a change of an object, or to a brief pause. */
-  readonly hasOwnCause: boolean;
+  readonly hasContextCause: boolean;
   /**
    * Returns the event that opened one of these conditions, from the newest incident in which such a condition
    * is open.
@@ -62,8 +62,8 @@ export const isElection = (event: Event): boolean =>
     'raft.committed',
   );
 
-const isUnexplainedOutage = (event: Event, { hasOwnCause }: RuleContext) =>
-  is(event, 'app.failing') && !hasOwnCause;
+const isUnexplainedOutage = (event: Event, { hasContextCause }: RuleContext) =>
+  is(event, 'app.failing') && !hasContextCause;
 
 /**
  * All inference rules. In each phase, the first one that finds a cause wins.
@@ -138,7 +138,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
         : undefined,
   },
   'cpu-limit': {
-    appliesTo: (event, { hasOwnCause }) => !hasOwnCause && isTimeout(event),
+    appliesTo: (event, { hasContextCause }) => !hasContextCause && isTimeout(event),
     causeOf: (event, { model }) =>
       model.cpuShortages.findLast(
         (shortage) =>
@@ -148,7 +148,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       )?.onset,
   },
   'deposed-leader': {
-    appliesTo: (event, { hasOwnCause }) => is(event, 'raft.leaderLost') && !hasOwnCause,
+    appliesTo: (event, { hasContextCause }) => is(event, 'raft.leaderLost') && !hasContextCause,
     causeOf: ({ causes: [leader] }, { openerOf }) =>
       leader && openerOf(['deposed', nameOf(leader.subject)], ['leaderUnknown', nameOf(leader.subject)]),
   },
@@ -191,8 +191,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       )?.root,
   },
   'api-outage': {
-    appliesTo: (event, { hasOwnCause }) =>
-      is(event, 'lease.lost', 'lease.holderLost', 'node.lost') && !hasOwnCause,
+    appliesTo: (event, { hasContextCause }) =>
+      is(event, 'lease.lost', 'lease.holderLost', 'node.lost') && !hasContextCause,
     causeOf: ({ timeMs }, { model, graphs }) => {
       const outage = model.api.writes.findLast(
         (span) => span.toMs - span.fromMs >= timingErrorMs && covers(widened(span, 0, expiryMs), timeMs),
@@ -205,8 +205,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
   },
   'cpu-shortage': {
     // A pause or a partition is a better explanation, so wait until it would have been detected.
-    appliesTo: (event, { model, hasOwnCause }) =>
-      !hasOwnCause && isTimeout(event) && model.evidence.nowMs >= event.timeMs + detectionMs,
+    appliesTo: (event, { model, hasContextCause }) =>
+      !hasContextCause && isTimeout(event) && model.evidence.nowMs >= event.timeMs + detectionMs,
     causeOf: (event, { model }) =>
       model.cpuShortages.findLast(
         (shortage) =>

@@ -18,7 +18,7 @@ interface Target {
   readonly podState: PodSyncState;
   readonly container: Container;
   /** The kubelet's in-memory state for this container. */
-  readonly own: ContainerSyncState;
+  readonly containerState: ContainerSyncState;
 }
 
 /**
@@ -35,11 +35,11 @@ export class ContainerSteps {
   }
 
   /** Records that `run` is about to be stopped because this probe failed. */
-  unhealthy({ pod, container, own }: Target, run: ContainerStatus, kind: string, probe: Probe): void {
+  unhealthy({ pod, container, containerState }: Target, run: ContainerStatus, kind: string, probe: Probe): void {
     const { failureThreshold = 3, periodSeconds = 10 } = probe;
-    own.unhealthyRun = run.id;
+    containerState.unhealthyRun = run.id;
     const subject = podSubject(pod);
-    const isCrashLoop = own.hasCrashLoop === true;
+    const isCrashLoop = containerState.hasCrashLoop === true;
     const wait = {
       setting: `failureThreshold times periodSeconds of the ${kind}Probe`,
       value: `${failureThreshold} times ${periodSeconds} s`,
@@ -60,11 +60,11 @@ export class ContainerSteps {
    * Records a container exit, at most once per run. `isFinal` means that the container will not be restarted.
    */
   ended(target: Target, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
-    const { pod, container, own, podState } = target;
+    const { pod, container, containerState, podState } = target;
     const tracer = this.#tracer;
     const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);
-    if (tracer === undefined || isExpected || own.crashedRun === run.id) return;
-    own.crashedRun = run.id;
+    if (tracer === undefined || isExpected || containerState.crashedRun === run.id) return;
+    containerState.crashedRun = run.id;
     const [subject, trace] = [podSubject(pod), tracer.sampledRoot()];
     const span = tracer.adopt('container exited', 'internal', trace, undefined);
     span?.set('k8s.object', keyOf(pod));
@@ -80,7 +80,7 @@ export class ContainerSteps {
       subject,
       text: `finds that container ${container.name} of pod ${keyOf(pod)} exited with code ${run.exitCode}${reason}`,
       causes: exitCauses(target, run, isFinal),
-      timeMs: Math.max(tracer.nowMs() - agoMs, own.startMs ?? 0),
+      timeMs: Math.max(tracer.nowMs() - agoMs, containerState.startMs ?? 0),
       group: incidentGroupOf(pod),
       isJobAttempt: isJobPod(pod) || undefined,
       endsHere: isFinal ? true : undefined,
@@ -90,15 +90,15 @@ export class ContainerSteps {
 
   /** Records a container start. `previousRun` is the container's previous run. */
   started(target: Target, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
-    const { pod, container, own, podState } = target;
+    const { pod, container, containerState, podState } = target;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
-    const { backOffMs } = own;
-    own.backOffMs = undefined;
+    const { backOffMs } = containerState;
+    containerState.backOffMs = undefined;
     const subject = podSubject(pod);
     const kind = previousRun === undefined ? 'pod.started' : 'container.restarted';
-    own.hasCrashLoop = previousRun !== undefined && own.crashedRun === previousRun.id;
+    containerState.hasCrashLoop = previousRun !== undefined && containerState.crashedRun === previousRun.id;
     const nodeSubject = `component/${pod.spec?.nodeName}` as const;
-    const restartCause: StepCause = own.hasCrashLoop
+    const restartCause: StepCause = containerState.hasCrashLoop
       ? { kind: 'container.crashed', subject }
       : { kind: 'component.started', subject: nodeSubject, withinMs: 60_000 };
     podState.lastStart = { kind, subject };
@@ -108,7 +108,7 @@ export class ContainerSteps {
       text: `${verb} container ${container.name} of pod ${keyOf(pod)}${previousRun === undefined ? '' : ' again'}`,
       causes: [previousRun === undefined ? { kind: 'pod.bound', subject } : restartCause],
       wait: backOffMs === undefined ? undefined : backOffWait(backOffMs),
-      timeMs: own.startMs,
+      timeMs: containerState.startMs,
       trace: podState.trace,
     });
   }
@@ -157,10 +157,10 @@ function probeLastPassedAtMs(
     : Math.round(tracer.nowMs() - clock.monotonicMs() + Math.min(...passTimesMs));
 }
 
-function exitCauses({ pod, own }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {
+function exitCauses({ pod, containerState }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {
   const subject = podSubject(pod);
-  if (own.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
-  if (own.hasCrashLoop === true)
+  if (containerState.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
+  if (containerState.hasCrashLoop === true)
     return [{ kind: 'container.restarted', subject, withinMs: crashLoopWindowMs }];
   // Link the failed pods of one Job into one chain of causes.
   return isFinal ? [{ kind: 'pod.started', subject, withinMs: crashLoopWindowMs }] : [];

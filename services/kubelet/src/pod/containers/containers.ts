@@ -70,7 +70,7 @@ export interface PreparedPod {
 interface Target extends PreparedPod {
   readonly container: Container;
   /** The kubelet's in-memory state for this container. */
-  readonly own: ContainerSyncState;
+  readonly containerState: ContainerSyncState;
 }
 
 type ContainerAction = Exclude<PodAction, { readonly do: 'complete' }>;
@@ -89,9 +89,9 @@ export class ContainerManager {
   async perform(prepared: PreparedPod, action: ContainerAction): Promise<number> {
     const { container } = action;
     const { podState } = prepared;
-    const own = podState.containers.get(container.name) ?? {};
-    podState.containers.set(container.name, own);
-    const target = { ...prepared, container, own };
+    const containerState = podState.containers.get(container.name) ?? {};
+    podState.containers.set(container.name, containerState);
+    const target = { ...prepared, container, containerState };
     switch (action.do) {
       case 'remove':
         await this.#dependencies.pendingOperations.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
@@ -100,7 +100,7 @@ export class ContainerManager {
       case 'finish':
         if (prepared.pod.spec?.containers.includes(container))
           this.#steps.ended(target, action.run, { isFinal: true });
-        own.waiting = undefined;
+        containerState.waiting = undefined;
         return Number.POSITIVE_INFINITY;
       case 'check':
         return this.#check(target, action.run);
@@ -113,11 +113,11 @@ export class ContainerManager {
   }
 
   async #check(target: Target, run: ContainerStatus): Promise<number> {
-    const { own } = target;
-    own.waiting = undefined;
+    const { containerState } = target;
+    containerState.waiting = undefined;
     if (!(await this.#applyResize(target, run))) return this.#startContainer(target, run.attempt + 1, run);
     const waitMs = await this.#probe(target, run);
-    return own.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
+    return containerState.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
   }
 
   /**
@@ -126,13 +126,13 @@ export class ContainerManager {
    */
   #backOff(target: Target, run: ContainerStatus): number {
     const { backoff, world } = this.#dependencies;
-    const { pod, container, own, sandbox } = target;
+    const { pod, container, containerState, sandbox } = target;
     const key = `${sandbox.uid}/${container.name}`;
     const savedBackoffMs = run.annotations?.[backoffAnnotation];
     backoff.restore(key, savedBackoffMs === undefined ? undefined : Number(savedBackoffMs), run.createdAtMs);
     // Kubernetes kills and restarts an unhealthy container in one sync, which knows only the previous exit.
-    const exitMs = world.isStrict && own.unhealthyRun === run.id ? own.lastExitMs : run.finishedAtMs;
-    own.lastExitMs = run.finishedAtMs;
+    const exitMs = world.isStrict && containerState.unhealthyRun === run.id ? containerState.lastExitMs : run.finishedAtMs;
+    containerState.lastExitMs = run.finishedAtMs;
     if (run.interrupted === true || exitMs === undefined) return 0;
     const remainingMs = backoff.remainingMs(key, exitMs, world.clock.nowMs());
     if (remainingMs <= 0) {
@@ -140,13 +140,13 @@ export class ContainerManager {
       return 0;
     }
     const podName = `${pod.metadata.name}_${pod.metadata.namespace}(${sandbox.uid})`;
-    if (own.waiting?.reason !== 'CrashLoopBackOff') {
+    if (containerState.waiting?.reason !== 'CrashLoopBackOff') {
       const message = `Back-off restarting failed container ${container.name} in pod ${podName}`;
       this.#event(target, 'Warning', 'BackOff', message);
     }
-    own.backOffMs = backoff.delayMs(key);
-    const delay = goDuration(own.backOffMs);
-    own.waiting = {
+    containerState.backOffMs = backoff.delayMs(key);
+    const delay = goDuration(containerState.backOffMs);
+    containerState.waiting = {
       reason: 'CrashLoopBackOff',
       message: `back-off ${delay} restarting failed container=${container.name} pod=${podName}`,
     };
@@ -159,11 +159,11 @@ export class ContainerManager {
    */
   async #applyResize(target: Target, run: ContainerStatus): Promise<boolean> {
     const { runtime, reporter, stopper } = this.#dependencies;
-    const { pod, container, own, podState, sandbox } = target;
-    own.actuated ??= actuatedFromStatus(pod, container);
-    own.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
-    const step = resizeStepInPod(pod, container, { container: own.actuated, pod: own.actuatedOfPod });
-    own.resizeError = undefined;
+    const { pod, container, containerState, podState, sandbox } = target;
+    containerState.actuated ??= actuatedFromStatus(pod, container);
+    containerState.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
+    const step = resizeStepInPod(pod, container, { container: containerState.actuated, pod: containerState.actuatedOfPod });
+    containerState.resizeError = undefined;
     if (step === 'none') return true;
     if (step === 'restart') {
       this.#event(target, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
@@ -174,11 +174,11 @@ export class ContainerManager {
     try {
       const { resources, podResources } = linuxContainer(pod, container);
       await runtime.UpdateContainerResources?.(run.id, resources, podResources);
-      own.actuated = container.resources ?? {};
-      own.actuatedOfPod = pod.spec?.resources ?? {};
+      containerState.actuated = container.resources ?? {};
+      containerState.actuatedOfPod = pod.spec?.resources ?? {};
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
-      own.resizeError = error.message;
+      containerState.resizeError = error.message;
     }
     return true;
   }
@@ -186,7 +186,7 @@ export class ContainerManager {
   /** Pulls the image, then creates and starts the container. Returns the delay until the next check. */
   async #startContainer(target: Target, attempt: number, previousRun: ContainerStatus | undefined): Promise<number> {
     const { runtime, pendingOperations } = this.#dependencies;
-    const { pod, container, own, sandbox } = target;
+    const { pod, container, containerState, sandbox } = target;
     const event = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
       this.#event(target, ...args);
     const imageKey = `${sandbox.uid}/${container.name}/image`;
@@ -194,13 +194,13 @@ export class ContainerManager {
     const pullRetryMs = await ensureImages(
       { ...this.#dependencies, event, pod, secret, runtimeHandler: sandbox.runtimeHandler },
       container,
-      own,
+      containerState,
       imageKey,
     );
     if (pullRetryMs !== undefined) return pullRetryMs;
     const span = this.#span('container start', target);
-    own.startMs = undefined;
-    own.run = undefined;
+    containerState.startMs = undefined;
+    containerState.run = undefined;
     try {
       const config = await this.#config(target, attempt);
       const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
@@ -216,14 +216,14 @@ export class ContainerManager {
           notEnforcedReason,
           `Container ${container.name} runs without ${unenforced.join(', ')}`,
         );
-      own.startMs = this.#dependencies.tracer?.nowMs();
+      containerState.startMs = this.#dependencies.tracer?.nowMs();
       await pendingOperations.run(() => runtime.StartContainer(id));
-      own.actuated = container.resources ?? {};
-      own.actuatedOfPod = pod.spec?.resources ?? {};
+      containerState.actuated = container.resources ?? {};
+      containerState.actuatedOfPod = pod.spec?.resources ?? {};
       span?.end();
       this.#steps.started(target, previousRun, 'starts');
       event('Normal', 'Started', `Started container ${container.name}`);
-      own.waiting = undefined;
+      containerState.waiting = undefined;
       return (await this.#postStart(target, id)) ?? (await this.#startProbes(target, id));
     } catch (error) {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
@@ -232,7 +232,7 @@ export class ContainerManager {
       if (reason === 'RunContainerError') this.#steps.started(target, previousRun, 'tries to start');
       const isFinalFailure =
         reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
-      own.waiting = isFinalFailure ? undefined : { reason, message: error.message };
+      containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
       event('Warning', 'Failed', `Error: ${error.message}`);
       return isFinalFailure ? 1 : failureRetryMs;
     }
@@ -305,7 +305,7 @@ export class ContainerManager {
    * container and returns the delay until the next attempt.
    */
   async #postStart(target: Target, containerId: string): Promise<number | undefined> {
-    const { pod, container, own, sandbox } = target;
+    const { pod, container, containerState, sandbox } = target;
     const hook = container.lifecycle?.postStart;
     if (hook === undefined) return undefined;
     const hookTarget = { container, containerId, podIp: sandbox.ip };
@@ -313,7 +313,7 @@ export class ContainerManager {
     if (hookError === undefined) return undefined;
     this.#event(target, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
     this.#event(target, 'Normal', 'Killing', 'FailedPostStartHook');
-    own.waiting = { reason: 'PostStartHookError', message: hookError };
+    containerState.waiting = { reason: 'PostStartHookError', message: hookError };
     await this.#dependencies.runtime.StopContainer(containerId, graceMsOf(pod));
     return unmetRetryMs;
   }
@@ -339,17 +339,17 @@ export class ContainerManager {
    */
   async #probe(target: Target, run: ContainerStatus): Promise<number> {
     const { queue, stopper } = this.#dependencies;
-    const { pod, container, own, sandbox } = target;
-    if (own.run?.id !== run.id) own.run = { id: run.id, counters: new Map() };
-    own.probeTicksMs ??= new Map();
+    const { pod, container, containerState, sandbox } = target;
+    if (containerState.run?.id !== run.id) containerState.run = { id: run.id, counters: new Map() };
+    containerState.probeTicksMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,
-      ticksMs: own.probeTicksMs,
+      ticksMs: containerState.probeTicksMs,
       unhealthy: (message: string) => this.#event(target, 'Warning', 'Unhealthy', message),
       span: () => this.#span('probe', target),
       changed: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
     };
-    const outcome = runProbes(dependencies, { container, containerId: run.id, podIp: sandbox.ip }, own.run);
+    const outcome = runProbes(dependencies, { container, containerId: run.id, podIp: sandbox.ip }, containerState.run);
     if (outcome.failed === undefined) return outcome.waitMs;
     const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
     this.#event(target, 'Normal', 'Killing', why);

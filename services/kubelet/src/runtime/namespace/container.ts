@@ -83,11 +83,11 @@ export async function prepareContainer(
     await assertMountPoints(image.rootfs);
   }
   const firstId = firstHostIdOf(sandbox);
-  const hasOwnUsers = firstId !== undefined;
-  if (hasOwnUsers && host.overlayOptions === undefined)
+  const usesUserNamespace = firstId !== undefined;
+  if (usesUserNamespace && host.overlayOptions === undefined)
     throw new RuntimeError('hostUsers: false needs overlayfs, which this data directory does not allow');
   const allowsDevices = config.linux?.securityContext.privileged === true;
-  const rootfs = rootfsOf({ directory, host, image: image.rootfs, allowsDevices, hasOwnUsers });
+  const rootfs = rootfsOf({ directory, host, image: image.rootfs, allowsDevices, usesUserNamespace });
   const protection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
   const mounts = await Promise.all(protection.mounts.map((mount) => withImageFolder(node, mount, directory)));
   const volumes = await volumesOf({ ...target, config: { ...config, mounts } }, image);
@@ -96,7 +96,7 @@ export async function prepareContainer(
   const record: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
     steps: [...rootfs.steps, ...protection.steps, ...volumes.steps],
-    users: hasOwnUsers ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
+    users: usesUserNamespace ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
   };
   const command = await runCommand(node, bundle, stage);
   await Promise.all([
@@ -160,15 +160,15 @@ async function volumesOf(
   const resolved = await Promise.all(
     pathsToResolve.map(async (path) => [path, await resolvedWithin(rootfs, path)] as const),
   );
-  const hasOwnShm = sandbox.linux?.namespaceOptions.ipc !== 'NODE';
+  const usesPodShm = sandbox.linux?.namespaceOptions.ipc !== 'NODE';
   return volumeMounts({
     directory,
     sandboxDirectory: sandbox.directory,
     mounts: await Promise.all(mounts),
     resolved: new Map(resolved),
     imageVolumes: await Promise.all(imageVolumes),
-    shm: hasOwnShm ? { source: shmPathOf(sandbox), namespace: `/proc/${pause.pid}/ns/mnt` } : undefined,
-    hasOwnUsers: firstHostIdOf(sandbox) !== undefined,
+    shm: usesPodShm ? { source: shmPathOf(sandbox), namespace: `/proc/${pause.pid}/ns/mnt` } : undefined,
+    usesUserNamespace: firstHostIdOf(sandbox) !== undefined,
   });
 }
 

@@ -33,7 +33,7 @@ export interface RootfsOptions {
   /** If false, device nodes of the image, or those that a container creates, cannot be opened. */
   readonly allowsDevices: boolean;
   /** The pod has its own user namespace, whose root owns the container's files. */
-  readonly hasOwnUsers: boolean;
+  readonly usesUserNamespace: boolean;
 }
 
 export interface Rootfs {
@@ -113,18 +113,18 @@ const rootfsMount = ({ allowsDevices }: RootfsOptions): StageStep[] => [
 ];
 
 function overlay(
-  { directory, host, allowsDevices, hasOwnUsers }: RootfsOptions,
+  { directory, host, allowsDevices, usesUserNamespace }: RootfsOptions,
   { lower, at, index }: { readonly lower: string; readonly at: string; readonly index: number },
 ): StageStep[] {
   const [upper, work, mapped] = [`layers/${index}`, `layers/${index}-work`, `layers/${index}-lower`];
   const { overlayOptions: options = '' } = host;
   return [
     ...[at, upper, work].map((path) => folder(path)),
-    ...(hasOwnUsers ? [{ type: 'bind' as const, at: mapped, source: lower, mapsIds: true }] : []),
+    ...(usesUserNamespace ? [{ type: 'bind' as const, at: mapped, source: lower, mapsIds: true }] : []),
     {
       type: 'overlay',
       at,
-      lower: hasOwnUsers ? mapped : lower,
+      lower: usesUserNamespace ? mapped : lower,
       upper,
       work,
       options,

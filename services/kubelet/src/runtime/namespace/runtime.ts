@@ -42,7 +42,7 @@ import {
 import { type ExitDependencies, observeExit, stopContainer } from './container-end.js';
 import { killPodProcesses } from './end-node.js';
 import { commandsFolder, execIn, execSyncIn } from './exec.js';
-import { ownCapabilities, resizeTerminal } from './host/host.adapter.js';
+import { readBoundingCapabilities, resizeTerminal } from './host/host.adapter.js';
 import { hostLayout } from './host/host-layout.js';
 import { Launcher } from './host/launcher.js';
 import { chooseOciRuntime } from './host/oci-runtimes.js';
@@ -163,7 +163,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       }),
       Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
       copyTools(world, `${dataDirectory}/tools`),
-      ownCapabilities(),
+      readBoundingCapabilities(),
       refusesPivotRoot(world),
       setUpPodNetwork(world, network),
     ]);

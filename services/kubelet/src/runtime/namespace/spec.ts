@@ -149,8 +149,8 @@ function withNodev(mount: Mount): Mount {
 }
 
 function processOf({ config, image, sandbox, identity, capabilities, hasSingleId }: SpecInput): Process {
-  const { ofImage, own } = commandOf(image, config);
-  const args = [...ofImage, ...own];
+  const { ofImage, fromSpec } = commandOf(image, config);
+  const args = [...ofImage, ...fromSpec];
   if (args.length === 0) throw new RuntimeError('no command specified');
   const env = {
     PATH: systemPath,

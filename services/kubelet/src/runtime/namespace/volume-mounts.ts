@@ -34,7 +34,7 @@ export interface VolumeMountsOptions {
    */
   readonly shm: { readonly source: string; readonly namespace: string } | undefined;
   /** Whether the pod has its own user namespace (`hostUsers: false`). */
-  readonly hasOwnUsers: boolean;
+  readonly usesUserNamespace: boolean;
 }
 
 /**
@@ -47,7 +47,7 @@ export function volumeMounts(options: VolumeMountsOptions): {
   readonly mounts: readonly OciMount[];
   readonly steps: readonly StageStep[];
 } {
-  const { directory, sandboxDirectory, shm, hasOwnUsers: mapsIds } = options;
+  const { directory, sandboxDirectory, shm, usesUserNamespace: mapsIds } = options;
   const steps: StageStep[] = [{ type: 'folder', at: stageName }];
   const staged = (createStep: (at: string) => StageStep): string => {
     const at = `${stageName}/${steps.length}`;

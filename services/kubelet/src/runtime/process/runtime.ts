@@ -224,7 +224,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const mapImagePath = (text: string) =>
       text === nodePath || text.startsWith(`${imageDirectory}/`) ? text : toHostPath(text);
     const commandParts = commandOf(image, config);
-    const argv = [...commandParts.ofImage.map(mapImagePath), ...commandParts.own.map(toHostPath)];
+    const argv = [...commandParts.ofImage.map(mapImagePath), ...commandParts.fromSpec.map(toHostPath)];
     const [program] = argv;
     if (program === undefined) throw new RuntimeError('no command specified');
     const env: Record<string, string> = {

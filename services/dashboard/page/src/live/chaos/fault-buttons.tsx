@@ -58,7 +58,7 @@ export function FaultButtons(props: {
   readonly name: string;
   readonly buttons: readonly FaultButton[];
   /** Whether a fault affects this target. */
-  readonly isOwn: (record: FaultRecord) => boolean;
+  readonly affectsTarget: (record: FaultRecord) => boolean;
 }) {
   const busy = useSignal(false);
   useEffect(subscribeToChaos, []);
@@ -87,7 +87,7 @@ export function FaultButtons(props: {
           </button>
         ))}
       </div>
-      <ActiveFaults faults={activeFaults.value.filter(props.isOwn)} />
+      <ActiveFaults faults={activeFaults.value.filter(props.affectsTarget)} />
       <p class="muted" aria-live="polite" role="status">
         {chaosError.value === '' ? chaosMessage.value : `Faults need chaos-0: ${chaosError.value}`}
       </p>
@@ -105,7 +105,7 @@ export function ObjectFaults({ namespace, name }: { readonly namespace: string; 
       <FaultButtons
         name={name}
         buttons={isNode ? nodeButtons(name) : podButtons(`pod/${namespace}/${name}`)}
-        isOwn={targetsObject}
+        affectsTarget={targetsObject}
       />
     </section>
   );

@@ -92,7 +92,7 @@ function Actions({ name }: { readonly name: string }) {
   ];
   return (
     <div class="actions">
-      <FaultButtons name={name} buttons={buttons} isOwn={({ targets }) => targets.includes(name)} />
+      <FaultButtons name={name} buttons={buttons} affectsTarget={({ targets }) => targets.includes(name)} />
       <p class="muted">
         Other faults: <a href={`#/chaos?kind=disk&target=${name}`}>disk</a>,{' '}
         <a href={`#/chaos?kind=clock&target=${name}`}>clock</a>,{' '}

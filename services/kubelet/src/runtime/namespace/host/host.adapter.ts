@@ -9,7 +9,7 @@ import { codeOf } from '@kubelab/world/helpers';
 /** Host operations that containers need and that World does not provide. */
 
 /** Returns the capabilities that this process can pass on. */
-export async function ownCapabilities(): Promise<string[]> {
+export async function readBoundingCapabilities(): Promise<string[]> {
   const [, bits = '0'] = /^CapBnd:\s+(\w+)$/m.exec(await readFile('/proc/self/status', 'utf8')) ?? [];
   return capabilityNames.filter((_, bitIndex) => ((BigInt(`0x${bits}`) >> BigInt(bitIndex)) & 1n) === 1n);
 }

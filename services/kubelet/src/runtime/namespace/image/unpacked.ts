@@ -205,9 +205,9 @@ export class UnpackedImages {
     const users = `${folder}/users`;
     let isUsed = false;
     for (const name of (await disk.exists(users)) ? await disk.list(users) : []) {
-      const isOwn = name.replace(/^[^@]*/, '') === this.#userSuffix;
+      const isFromThisNode = name.replace(/^[^@]*/, '') === this.#userSuffix;
       const containerFolder = await readText(this.#world, `${users}/${name}`);
-      if (!isOwn || (containerFolder !== undefined && (await disk.exists(containerFolder)))) isUsed = true;
+      if (!isFromThisNode || (containerFolder !== undefined && (await disk.exists(containerFolder)))) isUsed = true;
       else await disk.remove(`${users}/${name}`);
     }
     return isUsed;

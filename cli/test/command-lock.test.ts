@@ -32,8 +32,8 @@ function setUp(target: KnownCluster) {
   const address = supervisorAddress(containers.cluster);
   const [context, supervisor] = [contextOf('cli'), contextOf(address.host)];
   const lines: string[] = [];
-  const record = (line: string) => void lines.push(line);
-  const terminal = { print: record, progress: record, write: () => {}, colour: false };
+  const recordLine = (line: string) => void lines.push(line);
+  const terminal = { print: recordLine, progress: recordLine, write: () => {}, colour: false };
   const host = { world: context.world, terminal, wireContext: () => context };
   return {
     lines,
@@ -42,8 +42,8 @@ function setUp(target: KnownCluster) {
       serveWire(supervisor, { address, tls, services: [service] }),
     command: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
       withCommandLock(host, { target, command, waitMs }, async (lock) => work?.(lock)).then(
-        () => record(`${command} done`),
-        (error: Error) => record(error.message),
+        () => recordLine(`${command} done`),
+        (error: Error) => recordLine(error.message),
       ),
     run: (work: () => Promise<unknown>) =>
       Promise.all([

@@ -64,15 +64,15 @@ t.test('a node fault must hit the application, but not the test client', async (
 });
 
 t.test("a step's fault must not be healed immediately, and must not hit the test client", async (t) => {
-  const record = (fields = {}) => ({
+  const makeFaultRecord = (fields = {}) => ({
     text: '',
     fault: parseFault({ kind: 'pause', target: 'pod/a', ...fields }),
   });
   const pods = [{ namespace: 'shop', name: 'client', uid: 'client', node: 'node-2' }];
-  t.match(stepFaultDefect({ ...record(), pods }, [client], 9_000), /the client itself/);
-  t.match(stepFaultDefect(record({ duration: '60s' }), [], 100), /healed at once/);
-  t.equal(stepFaultDefect(record({ duration: '1s' }), [], 999), undefined);
-  t.equal(stepFaultDefect(record({ kind: 'kill' }), [], 0), undefined);
+  t.match(stepFaultDefect({ ...makeFaultRecord(), pods }, [client], 9_000), /the client itself/);
+  t.match(stepFaultDefect(makeFaultRecord({ duration: '60s' }), [], 100), /healed at once/);
+  t.equal(stepFaultDefect(makeFaultRecord({ duration: '1s' }), [], 999), undefined);
+  t.equal(stepFaultDefect(makeFaultRecord({ kind: 'kill' }), [], 0), undefined);
   const untimedFault = '{ fault: { kind: pause, target: pod/a }, as: a }';
   const timed = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
   t.strictSame(heldTimes(await stepsOf(`${timed}, { heal: all }`), [2_000, 5_000]), [0]);

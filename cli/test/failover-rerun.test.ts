@@ -26,13 +26,13 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
     mkdirSync(`${dataDirectory}/proof`, { recursive: true });
     const cache = new ClusterCache({ host, parent, dataDirectory, progress: (text) => warnings.push(text) });
     await cache.open({ directory, bytesMax: 1 });
-    const record = [
+    const cacheFileArgs = [
       host.world.disk,
       selfTestRecordOf(dataDirectory).path,
       fingerprint(host, dataDirectory),
     ] as const;
-    const inherited = await readOutcomes(...record);
-    await writeOutcomes(...record, new Map(Object.entries({ crun: 'failed', runc: '' })));
+    const inherited = await readOutcomes(...cacheFileArgs);
+    await writeOutcomes(...cacheFileArgs, new Map(Object.entries({ crun: 'failed', runc: '' })));
     await cache.saveSelfTests();
     await cache.close();
     return [...inherited.keys()];

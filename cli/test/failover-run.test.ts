@@ -26,8 +26,8 @@ t.test('a blocked eviction does not delay other evictions, and the node is uncor
 
 t.test('steps must hit the application, with or without a client', async (t) => {
   for (const testYaml of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
-    const failures = async (record: object) =>
-      (await runCase({ objects: shop(), testYaml, record })).failures.join();
+    const failures = async (faultOverrides: object) =>
+      (await runCase({ objects: shop(), testYaml, faultOverrides })).failures.join();
     t.equal(await failures({ targets: ['default/web-0'] }), '');
     t.equal(await failures({ targets: ['apiserver-0'] }), '');
     t.match(await failures({ targets: ['default/mailer-0'] }), /no pod of the application/);
@@ -35,7 +35,7 @@ t.test('steps must hit the application, with or without a client', async (t) => 
   }
   const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
   t.strictSame(
-    (await runCase({ objects: shop(), testYaml: killStepYaml, record })).failures,
+    (await runCase({ objects: shop(), testYaml: killStepYaml, faultOverrides: record })).failures,
     [],
     'a fault on a node that also runs the application is valid',
   );

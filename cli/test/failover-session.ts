@@ -63,7 +63,7 @@ interface Setup {
   /** The YAML text of the test file. */
   readonly testYaml?: string;
   /** Overrides fields of the fault record that the fake chaos-0 returns for the scenario's single step. */
-  readonly record?: object;
+  readonly faultOverrides?: object;
   /** Returns the test client's log line for a tick, such as `ok` or `fail`. */
   readonly lineAt?: (tick: number) => string;
   /** Replaces `objects` as time passes. */
@@ -92,7 +92,7 @@ async function startEngine(server: WireContext, client: WireContext, setup: Setu
       text: 'kill',
       targets: [],
       injectedAtMs: server.world.clock.nowMs(),
-      ...setup.record,
+      ...setup.faultOverrides,
     };
     stream.send({ head: { step: 1, state: 'running', atMs: 0 }, payload: noBytes });
     stream.send({ head: { done: true, faults: [record] }, payload: noBytes });

@@ -18,7 +18,7 @@ const spanId = (id: number) => String(id).padStart(16, '0');
  * A write that history-0 has recorded. `previous` is the revision that the write replaced, or 0 for a
  * creation.
  */
-function record(revision: number, previous: number, overrides: Partial<ChangeRecord> = {}): ChangeRecord {
+function makeRecord(revision: number, previous: number, overrides: Partial<ChangeRecord> = {}): ChangeRecord {
   const place = { group: '', resource: 'pods', namespace: 'default', name: 'web', kind: 'Pod', uid: 'u' };
   const author = { user: 'ada', manager: 'kubectl', verb: 'patch', subresource: '', instance: 'apiserver-0' };
   const type = previous === 0 ? 'created' : 'updated';
@@ -46,7 +46,7 @@ const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: Span
   formatObjectHistory(terminal, historyOf(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
 
 t.test('without etcd, deletion and recreation are shown, and unreported writes are marked', async (t) => {
-  const records = [record(1, 0), record(3, 2), record(4, 3, { type: 'deleted' }), record(5, 0)];
+  const records = [makeRecord(1, 0), makeRecord(3, 2), makeRecord(4, 3, { type: 'deleted' }), makeRecord(5, 0)];
   t.strictSame(
     linesOf(await readStates(records)).filter((line) => line !== 'by ada'),
     [
@@ -57,12 +57,12 @@ t.test('without etcd, deletion and recreation are shown, and unreported writes a
       '5 00:00:05.001 kubectl created',
     ],
   );
-  t.match((await readStates([record(1, 0)], null)).after, 'no apiserver has reported its deletion');
+  t.match((await readStates([makeRecord(1, 0)], null)).after, 'no apiserver has reported its deletion');
 });
 
 t.test('etcd supplies the writes that history-0 lacks, without a time or an author', async (t) => {
   const etcdRevisions = [2, 3, 4, 5, 6].map((revision) => [revision, revision] as const);
-  const objectStates = await readStates([record(3, 2), record(5, 4)], etcdRevisions);
+  const objectStates = await readStates([makeRecord(3, 2), makeRecord(5, 4)], etcdRevisions);
   t.strictSame(linesOf(objectStates), [
     '2 time unknown ? the oldest known state',
     '3 00:00:03.001 kubectl step 2 -> 3',
@@ -76,7 +76,7 @@ t.test('etcd supplies the writes that history-0 lacks, without a time or an auth
 });
 
 t.test('heartbeats are not shown and are not gaps, but count for the version', async (t) => {
-  const { states } = await readStates([record(2, 1), record(7, 2, { heartbeats: 3 }), record(8, 7)], [[8, 10]]);
+  const { states } = await readStates([makeRecord(2, 1), makeRecord(7, 2, { heartbeats: 3 }), makeRecord(8, 7)], [[8, 10]]);
   t.has(states, [
     { revision: 2, version: 6 },
     { revision: 8, version: 10, followsGap: false },
@@ -110,7 +110,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     };
   });
   const traced = (id: number) => ({ trace: `00-${traceId}-${spanId(id)}-01` });
-  const objectStates = await readStates([record(1, 0, traced(4)), record(2, 1, traced(6))]);
+  const objectStates = await readStates([makeRecord(1, 0, traced(4)), makeRecord(2, 1, traced(6))]);
   t.strictSame(linesOf(objectStates, spans), [
     '1 00:00:01.001 kubectl created',
     'controller-manager-0: reconcile replicaset, after pods default/old changed',

@@ -9,7 +9,7 @@ import { objectOfKind } from '../src/cluster/named-object.js';
 import { matches, requireKnown } from '../src/features/trace/message-filter.js';
 import { RoutineMessages } from '../src/features/trace/routine-messages.js';
 
-const record = (n: number): MessageRecord => ({
+const makeRecord = (n: number): MessageRecord => ({
   timeMs: n,
   direction: 'send',
   from: 'apiserver-0',
@@ -31,7 +31,7 @@ function printedKeys(follow: boolean, limit: number): string[] {
   const world = createSimulation({ seed: 1 }).world('cli');
   const merger = new TraceMerger({ world, terminal }, { all: false, follow, output: 'text', limit });
   for (const n of [5, 1, 4, 2, 3]) {
-    merger.add(record(n));
+    merger.add(makeRecord(n));
     merger.flush(false);
   }
   merger.flush(true);
@@ -63,7 +63,7 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
   t.throws(() => requireKnown('apiserver-7', components), { message: /'apiserver-7'/ });
 });
 
-const message = (kind: string, key: string, timeMs = 0): MessageRecord => ({ ...record(timeMs), kind, key });
+const message = (kind: string, key: string, timeMs = 0): MessageRecord => ({ ...makeRecord(timeMs), kind, key });
 
 t.test(
   'leases, heartbeats and health checks are routine, and so is replication that carries only leases',

@@ -9,7 +9,7 @@ import { mergeLogs } from '../src/features/trace/merge-logs.js';
 import { describeGaps } from '../src/features/trace/past-messages.js';
 
 const componentNames = ['a-0', 'a-1', 'a-2'];
-const record = (
+const makeRecord = (
   direction: 'send' | 'receive',
   key: number,
   timeMs: number,
@@ -41,11 +41,11 @@ t.test('a chain of messages is shown once and in order, whichever component has 
       let [senderIndex, timeMs] = [0, 1];
       for (const [key, { hop, delayMs }] of chain.entries()) {
         const [from, to] = [`a-${senderIndex}`, `a-${(senderIndex + hop) % 3}`];
-        reportedRecords.push([from, record('send', key, timeMs, from, to)]);
+        reportedRecords.push([from, makeRecord('send', key, timeMs, from, to)]);
         // If the dead component's records are lost, only timestamps can order the messages to and from it, so
         // advance the time.
         timeMs += to === dead && !isStored ? 1 : delayMs;
-        reportedRecords.push([to, record('receive', key, timeMs, from, to)]);
+        reportedRecords.push([to, makeRecord('receive', key, timeMs, from, to)]);
         senderIndex = (senderIndex + hop) % 3;
       }
       const recordsOf = (name: string) =>
@@ -65,10 +65,10 @@ t.test('a chain of messages is shown once and in order, whichever component has 
 
 t.test("a restarted sender's earlier messages come from the receiver, and the gap is reported", async (t) => {
   const logs = new Map<string, MessageLog>([
-    ['a-0', { records: [record('send', 2, 6_000)], sinceMs: 5_000, hasDropped: false }],
+    ['a-0', { records: [makeRecord('send', 2, 6_000)], sinceMs: 5_000, hasDropped: false }],
     [
       'a-1',
-      { records: [record('receive', 1, 10), record('receive', 2, 6_001)], sinceMs: 0, hasDropped: false },
+      { records: [makeRecord('receive', 1, 10), makeRecord('receive', 2, 6_001)], sinceMs: 0, hasDropped: false },
     ],
   ]);
   const past = {
@@ -86,14 +86,14 @@ t.test("a restarted sender's earlier messages come from the receiver, and the ga
 
 t.test("with --follow, a disconnected sender's unreported messages are shown exactly once", async (t) => {
   const live = new LiveMessages(componentNames);
-  t.strictSame(keysOf(live.select('a-0', [record('send', 1, 10)])), [1]);
-  t.strictSame(live.select('a-1', [record('receive', 1, 11), record('receive', 2, 30)]), []);
+  t.strictSame(keysOf(live.select('a-0', [makeRecord('send', 1, 10)])), [1]);
+  t.strictSame(live.select('a-1', [makeRecord('receive', 1, 11), makeRecord('receive', 2, 30)]), []);
   t.strictSame(keysOf(live.lost('a-0')), [2]);
-  t.strictSame(keysOf(live.select('a-0', [record('send', 2, 29), record('send', 3, 900)])), [3]);
+  t.strictSame(keysOf(live.select('a-0', [makeRecord('send', 2, 29), makeRecord('send', 3, 900)])), [3]);
 });
 
 t.test("gaps in a dead sender's messages and between election terms are reported", async (t) => {
-  const records = [1, 1, 3, 4, 8].map((term) => ({ ...record('receive', 0, term), key: `term ${term}` }));
+  const records = [1, 1, 3, 4, 8].map((term) => ({ ...makeRecord('receive', 0, term), key: `term ${term}` }));
   const past = {
     logs: new Map([['a-1', { records: [], sinceMs: 5_000, hasDropped: true }]]),
     records,

@@ -7,7 +7,7 @@ import { etcdProblem } from '../src/features/why/api-outage.js';
 import { noDecisionMessage, podOf } from '../src/features/why/decisions.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
-const record: DecisionRecord = {
+const scheduledDecision: DecisionRecord = {
   pod: 'default/web',
   timeMs: Date.UTC(2026, 0, 1),
   tookMs: 0.5,
@@ -49,7 +49,7 @@ const record: DecisionRecord = {
 };
 
 t.test('a decision shows which plugin rejected which node, and all scores', async (t) => {
-  t.strictSame(whyLines(terminal, record, false), [
+  t.strictSame(whyLines(terminal, scheduledDecision, false), [
     'default/web was scheduled to node-2 (attempt 2, 2026-01-01T00:00:00.000Z, profile default-scheduler, 0.50 ms)',
     '2 of 3 checked nodes were feasible; the cluster has 3',
     '',
@@ -64,7 +64,7 @@ t.test('a decision shows which plugin rejected which node, and all scores', asyn
 
 t.test('an unschedulable pod is reported with the number of rejected nodes', async (t) => {
   const unschedulable: DecisionRecord = {
-    ...record,
+    ...scheduledDecision,
     outcome: 'unschedulable',
     node: undefined,
     feasible: 0,

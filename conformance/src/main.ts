@@ -15,10 +15,10 @@ import { detectClusterFacts } from './needs.js';
 import {
   countsByArea,
   findOutcome,
-  kubernetesRecordText,
+  renderKubernetesReport,
   parseRecord,
   recordJson,
-  recordText,
+  renderReport,
   regressions,
 } from './record.js';
 import { runBehaviours } from './run.js';
@@ -179,7 +179,7 @@ async function checkKubernetes(kubeconfigPath: string): Promise<number> {
   if (selectedChecks.length === behaviours.length)
     writeFileSync(
       join(root, 'docs/design/conformance-kubernetes.md'),
-      kubernetesRecordText(outcomes, version),
+      renderKubernetesReport(outcomes, version),
     );
   if (json) print(JSON.stringify({ version, outcomes }, null, 2));
   else printTable(outcomes);
@@ -197,7 +197,7 @@ function finish({ version, outcomes }: Result): number {
   );
   if (shouldWrite) {
     writeFileSync(recordPath, recordJson(rows));
-    writeFileSync(join(root, 'docs/design/conformance.md'), recordText(rows, version));
+    writeFileSync(join(root, 'docs/design/conformance.md'), renderReport(rows, version));
   }
   if (json) print(JSON.stringify({ version, outcomes, worse }, null, 2));
   else {

@@ -20,7 +20,7 @@ export function countsByArea(outcomes: readonly Outcome[]): Map<string, Record<O
 }
 
 /** The page docs/design/conformance.md. */
-export function recordText(outcomes: readonly Outcome[], version: string): string {
+export function renderReport(outcomes: readonly Outcome[], version: string): string {
   return [
     '# Conformance',
     '',
@@ -45,7 +45,7 @@ export function recordText(outcomes: readonly Outcome[], version: string): strin
 }
 
 /** The page docs/design/conformance-kubernetes.md. */
-export function kubernetesRecordText(outcomes: readonly Outcome[], version: string): string {
+export function renderKubernetesReport(outcomes: readonly Outcome[], version: string): string {
   return [
     '# The conformance checks on Kubernetes',
     '',
@@ -122,8 +122,8 @@ export function findOutcome(
 }
 
 /** Returns the checks that fail now but are recorded as passing. */
-export function regressions(record: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
-  const passed = record.filter(({ state }) => state === 'passes' || state === 'second try');
+export function regressions(recordedOutcomes: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
+  const passed = recordedOutcomes.filter(({ state }) => state === 'passes' || state === 'second try');
   return outcomes.filter(
     (outcome) => outcome.state === 'fails' && findOutcome(passed, outcome) !== undefined,
   );

@@ -8,7 +8,7 @@ import { detectClusterFacts } from '../src/needs.js';
 import { findOutcome, parseRecord, regressions } from '../src/record.js';
 import { runBehaviours } from '../src/run.js';
 
-const record = parseRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
+const recordedOutcomes = parseRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
 
 t.test('conformance checks that need no nodes have the results recorded in record.json', async (t) => {
   const cluster = await startCluster({ kubernetesVersion: versionText(newestVersion) });
@@ -24,10 +24,10 @@ t.test('conformance checks that need no nodes have the results recorded in recor
     isKnownFailure: () => true, // No check gets a second try.
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
-  t.strictSame(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');
+  t.strictSame(regressions(recordedOutcomes, outcomes), [], 'every behaviour that is recorded as passing still passes');
   // If a check for a later Kubernetes version fails, its state is 'not applicable' and not 'fails'.
   const lost = outcomes.filter(
-    (outcome) => outcome.state === 'not applicable' && findOutcome(record, outcome)?.state !== outcome.state,
+    (outcome) => outcome.state === 'not applicable' && findOutcome(recordedOutcomes, outcome)?.state !== outcome.state,
   );
   t.strictSame(lost, [], 'no check for a later Kubernetes version has stopped passing');
 });

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Outcome } from '../src/contract.js';
 import { absent, difference, including } from '../src/match.js';
-import { countsByArea, parseRecord, recordJson, recordText, regressions } from '../src/record.js';
+import { countsByArea, parseRecord, recordJson, renderReport, regressions } from '../src/record.js';
 import { mergeAttempts } from '../src/run.js';
 
 const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => ({
@@ -19,7 +19,7 @@ t.test('conformance results round-trip through record.json, and are rendered as 
     outcome('new pods', 'not applicable', 'requires Kubernetes 1.38'),
     { ...outcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
-  const markdown = recordText(outcomes, 'v1.33.0');
+  const markdown = renderReport(outcomes, 'v1.33.0');
   t.strictSame(parseRecord(recordJson(outcomes)), outcomes);
   t.strictSame(parseRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(markdown, 'pods \\| run', 'the Markdown report has no row for a check that passes');

@@ -65,11 +65,11 @@ t.test('pending pods are explained, and scheduling survives a failover', { timeo
 
   const whyResult = await cluster.kubelabResult('why', 'selective', '-o', 'json');
   t.equal(whyResult.code, 1);
-  const [record] = kubeJson({ items: JSON.parse(whyResult.stdout) }).items();
-  t.equal(record?.at('outcome'), 'unschedulable');
-  t.equal(record?.at('refused.0.plugin'), 'NodeAffinity');
+  const [decision] = kubeJson({ items: JSON.parse(whyResult.stdout) }).items();
+  t.equal(decision?.at('outcome'), 'unschedulable');
+  t.equal(decision?.at('refused.0.plugin'), 'NodeAffinity');
   t.strictSame(
-    new Set([record?.at('refused.0.nodes.0'), record?.at('refused.0.nodes.1')]),
+    new Set([decision?.at('refused.0.nodes.0'), decision?.at('refused.0.nodes.1')]),
     new Set(['node-1', 'node-2']),
   );
 

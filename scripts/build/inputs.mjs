@@ -29,19 +29,19 @@ function hashInputs(modules) {
 }
 
 /** `ids` are the bundler's module IDs. Virtual modules are left out. */
-export function recordInputs(record, ids) {
+export function recordInputs(recordPath, ids) {
   const paths = [...ids].filter(isAbsolute).map((id) => relative(root, id.replace(/\?.*/, '')));
   const modules = [...new Set(paths)].sort();
-  writeFileSync(record, JSON.stringify({ hash: hashInputs(modules), modules }));
+  writeFileSync(recordPath, JSON.stringify({ hash: hashInputs(modules), modules }));
 }
 
-export function recordedInputs(record) {
-  return JSON.parse(readFileSync(record, 'utf8')).modules.map((path) => join(root, path));
+export function recordedInputs(recordPath) {
+  return JSON.parse(readFileSync(recordPath, 'utf8')).modules.map((path) => join(root, path));
 }
 
-export function inputsAreUnchanged(record) {
-  if (!existsSync(record)) return false;
-  const { hash, modules } = JSON.parse(readFileSync(record, 'utf8'));
+export function inputsAreUnchanged(recordPath) {
+  if (!existsSync(recordPath)) return false;
+  const { hash, modules } = JSON.parse(readFileSync(recordPath, 'utf8'));
   return hashInputs(modules) === hash;
 }
 

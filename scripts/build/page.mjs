@@ -9,7 +9,7 @@ import { workspaceSources } from './sources.mjs';
 
 const dashboard = join(root, 'services/dashboard');
 const site = join(dashboard, 'dist/site');
-const record = join(dashboard, 'dist/site.modules');
+const inputsRecordPath = join(dashboard, 'dist/site.modules');
 /**
  * All files in these folders count as build inputs, because Vite's module list misses imported style sheets
  * and newly added course pages.
@@ -23,13 +23,13 @@ function filesIn(folder) {
 }
 
 function isUpToDate() {
-  if (!existsSync(join(site, 'index.html')) || !inputsAreUnchanged(record)) return false;
-  const recorded = new Set(recordedInputs(record));
+  if (!existsSync(join(site, 'index.html')) || !inputsAreUnchanged(inputsRecordPath)) return false;
+  const recorded = new Set(recordedInputs(inputsRecordPath));
   return sourceFiles.every((path) => recorded.has(path));
 }
 
 async function buildDashboard() {
-  rmSync(record, { force: true });
+  rmSync(inputsRecordPath, { force: true });
   const { build } = await import('vite');
   const inputs = new Set(sourceFiles);
   const { output } = await build({
@@ -45,7 +45,7 @@ async function buildDashboard() {
     writeFileSync(`${path}.br`, brotliCompressSync(bytes, { params }));
     writeFileSync(`${path}.gz`, gzipSync(bytes, { level: 9 }));
   }
-  recordInputs(record, inputs);
+  recordInputs(inputsRecordPath, inputs);
 }
 
 if (!isUpToDate()) await buildDashboard();

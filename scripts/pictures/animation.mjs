@@ -31,14 +31,14 @@ try {
   await press(/^Hide$/);
   await press('Close the guide');
   await page.getByLabel('Speed').selectOption('0.1');
-  await record((ms) => ms > 1_500);
+  await recordScene((ms) => ms > 1_500);
   await press('Kill the leader');
-  await record((ms) => ms > 3_500);
+  await recordScene((ms) => ms > 3_500);
   await page.locator('[data-component=node-1]').dispatchEvent('click');
   await press('Kill the whole node');
   await press('Close the details');
-  await record(async () => (await readyPods()).some((uid) => !initialPodUids.includes(uid)));
-  await record((ms) => ms > 3_000);
+  await recordScene(async () => (await readyPods()).some((uid) => !initialPodUids.includes(uid)));
+  await recordScene((ms) => ms > 3_000);
   execFileSync('img2webp', ['-kmax', '0', '-lossy', '-q', '50', ...frames.flat(), '-o', output]);
 } finally {
   await browser.close();
@@ -48,7 +48,7 @@ try {
 if (statSync(output).size > bytesMax) throw new Error(`${output} has more than ${bytesMax} bytes`);
 
 /** Adds frames until `isOver`, which gets the scene's length so far. */
-async function record(isOver) {
+async function recordScene(isOver) {
   const startMs = await clusterMs();
   for (let nowMs = startMs; !(await isOver(nowMs - startMs)); ) {
     if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);

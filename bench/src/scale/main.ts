@@ -60,7 +60,7 @@ async function* measure(root: string, pods: number): AsyncGenerator<{ hours: num
   try {
     await cluster.up(2, hollowNodes);
     const application = new Application(processes, pods);
-    const recording = await record(processes, application);
+    const recording = await recordEpisode(processes, application);
     for (const hours of hoursOfHistory) {
       await writeSyntheticHistory(recording, join(dataDirectory, 'history-0'), hours);
       await kubelab('start', 'history-0');
@@ -85,7 +85,7 @@ async function* measure(root: string, pods: number): AsyncGenerator<{ hours: num
  * Causes a rollout, a leader crash and a node failure, then stops history-0 and copies its data. One
  * scheduler stays down, because queries cost most while an incident is open.
  */
-async function record({ kubelab, dataDirectory }: TestCluster, application: Application): Promise<Recording> {
+async function recordEpisode({ kubelab, dataDirectory }: TestCluster, application: Application): Promise<Recording> {
   await kubelab('stop', 'scheduler-1');
   await application.deploy();
   const episodeFromMs = Date.now();

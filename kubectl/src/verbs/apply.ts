@@ -65,14 +65,14 @@ export const viewLastApplied: Verb = {
   flags: [fileFlag],
   async run(session) {
     // Read all objects before printing, so that an error produces no partial output, as in kubectl.
-    const records: unknown[] = [];
+    const lastAppliedManifests: unknown[] = [];
     for (const target of await resolveTargets(session)) {
       const object = await readTarget(session, target);
       if (!object.metadata.annotations?.[lastAppliedAnnotation])
         throw new RefusedError(`${target.kind.resource}/${target.name}, which has no record of an apply`);
-      records.push(lastAppliedOf({ kind: target.kind, object }));
+      lastAppliedManifests.push(lastAppliedOf({ kind: target.kind, object }));
     }
-    for (const record of records) session.print(yamlOutput(record));
+    for (const manifest of lastAppliedManifests) session.print(yamlOutput(manifest));
   },
 };
 

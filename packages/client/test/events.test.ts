@@ -53,8 +53,8 @@ t.test('similar events are combined in the API; a deleted Event is created again
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
   const { stored, transport } = fakeEventApi();
   const recorder = new EventRecorder({ world, log, client: new Client(transport), component: 'kubelet' });
-  const record = (message: string) => recorder.record(pod, { type: 'Warning', reason: 'Failed', message });
-  for (let index = 0; index < 12; index += 1) record(`try ${index}`);
+  const recordFailure = (message: string) => recorder.record(pod, { type: 'Warning', reason: 'Failed', message });
+  for (let index = 0; index < 12; index += 1) recordFailure(`try ${index}`);
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
   t.equal(stored.size, 10);
   const lastEvent = [...stored.values()].at(-1);
@@ -62,10 +62,10 @@ t.test('similar events are combined in the API; a deleted Event is created again
   t.equal(lastEvent?.reportingComponent, '');
 
   stored.clear();
-  record('try 12');
+  recordFailure('try 12');
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
   t.match([...stored.values()], [{ message: '(combined from similar events): try 12', count: 4 }]);
-  record('try 13');
+  recordFailure('try 13');
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
   t.match([...stored.values()], [{ message: '(combined from similar events): try 13', count: 5 }]);
   recorder.stop();

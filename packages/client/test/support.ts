@@ -57,9 +57,9 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
   const steps: Step[] = [];
   const logged: string[] = [];
   silent.tracer.recordStep = (step) => void steps.push(step);
-  const recordAt = (level: string) => (_fields: object, message: string) =>
+  const recorderForLevel = (level: string) => (_fields: object, message: string) =>
     void logged.push(`${level} ${message}`);
-  const log = { ...silent.log, warn: recordAt('warn'), error: recordAt('error') };
+  const log = { ...silent.log, warn: recorderForLevel('warn'), error: recorderForLevel('error') };
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: name, organizations: [] } };
   const finish = async <T>(work: Promise<T>): Promise<T> => {
     let isSettled = false;

@@ -130,10 +130,10 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const folder = plan.call('find the process', 'openat', proc, plan.decimal(pid).text, O.PATH | O.CLOEXEC);
   const stat = plan.call('find the process', 'openat', folder, 'stat', O.CLOEXEC);
   const boot = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
-  const record = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
+  const recordFd = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
   for (const source of [stat, boot])
-    plan.call(`write ${path}`, 'write', record, buffer, plan.call('read', 'read', source, buffer, bytesMax));
-  for (const descriptor of [proc, folder, stat, boot, record]) plan.attempt('close', descriptor);
+    plan.call(`write ${path}`, 'write', recordFd, buffer, plan.call('read', 'read', source, buffer, bytesMax));
+  for (const descriptor of [proc, folder, stat, boot, recordFd]) plan.attempt('close', descriptor);
 }
 
 /**

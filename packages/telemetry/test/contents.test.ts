@@ -13,7 +13,7 @@ import { createMessageCollector } from '../src/index.js';
 const secret = 'Zebra';
 const core = '/api/v1/namespaces/a';
 const bytesOf = (value: unknown) => Buffer.from(JSON.stringify(value));
-const record = (fields: Partial<CapturedRecord>): CapturedRecord => ({
+const buildRecord = (fields: Partial<CapturedRecord>): CapturedRecord => ({
   timeMs: 0,
   direction: 'send',
   from: 'a',
@@ -102,34 +102,34 @@ t.test('only a listener with wantsContents can read message bodies', async (t) =
   const bodies: unknown[] = [];
   collector.follow((_message, read) => bodies.push(read?.()?.body));
   const stop = collector.follow((_message, read) => bodies.push(read?.()?.body), { wantsContents: true });
-  collector.record(record({}), () => ({ body: 1 }));
+  collector.record(buildRecord({}), () => ({ body: 1 }));
   stop();
-  t.strictSame([bodies, collector.isCapturing(), collector.recent()], [[undefined, 1], false, [record({})]]);
+  t.strictSame([bodies, collector.isCapturing(), collector.recent()], [[undefined, 1], false, [buildRecord({})]]);
 });
 
 t.test('captured bodies are truncated, and writes are still captured after a flood of reads', async (t) => {
   const budget = new ContentBudget();
   const huge = () => ({ body: Array(99).fill(Array(99).fill('x'.repeat(999))) });
-  const capturedTexts = Array.from({ length: 200 }, () => budget.capture(record({}), huge));
+  const capturedTexts = Array.from({ length: 200 }, () => budget.capture(buildRecord({}), huge));
   t.ok(capturedTexts.every(({ length }) => length < 20_000));
   t.match(capturedTexts.at(-1), 'too many messages');
-  t.match(budget.capture(record({ kind: 'POST' }), huge), /x{300}/);
+  t.match(budget.capture(buildRecord({ kind: 'POST' }), huge), /x{300}/);
   for (let batch = 0; batch < 3; batch += 1) budget.refill();
   t.equal(
-    budget.capture(record({}), () => JSON.parse(secret)),
+    budget.capture(buildRecord({}), () => JSON.parse(secret)),
     '{"body":"(the content could not be decoded)"}',
   );
 });
 
 t.test('the archive pairs requests with responses, and keeps writes in a flood of reads', async (t) => {
   const archive = new MessageArchive(100);
-  const request = archive.add(record({ kind: 'POST', requestId: 1, content: '{"body":"asked"}' }));
+  const request = archive.add(buildRecord({ kind: 'POST', requestId: 1, content: '{"body":"asked"}' }));
   const back = { from: 'b', to: 'a', kind: 'POST ok' };
-  archive.add(record({ ...back, timeMs: 1, answerTo: 2 }));
-  archive.add(record({ ...back, timeMs: 900, answerTo: 1 }));
-  const response = archive.add(record({ ...back, timeMs: 5, answerTo: 1, content: '{"body":"done"}' }));
+  archive.add(buildRecord({ ...back, timeMs: 1, answerTo: 2 }));
+  archive.add(buildRecord({ ...back, timeMs: 900, answerTo: 1 }));
+  const response = archive.add(buildRecord({ ...back, timeMs: 5, answerTo: 1, content: '{"body":"done"}' }));
   const content = JSON.stringify({ body: 'x'.repeat(100_000) });
-  for (let timeMs = 0; timeMs < 150; timeMs += 1) archive.add(record({ timeMs, content }));
+  for (let timeMs = 0; timeMs < 150; timeMs += 1) archive.add(buildRecord({ timeMs, content }));
   t.has(archive.open(request), { body: 'asked', answer: { afterMs: 5, body: 'done' } });
   t.strictSame(archive.open(response), archive.open(request));
   const openedReads = archive.select(({ kind }) => kind === 'GET').map((read) => archive.open(read));

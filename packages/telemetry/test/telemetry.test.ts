@@ -79,7 +79,7 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
   );
 });
 
-const record = (n: number): MessageRecord => ({
+const messageAt = (n: number): MessageRecord => ({
   timeMs: n,
   direction: 'send',
   from: 'a',
@@ -112,9 +112,9 @@ t.test('the collector keeps the latest messages, and passes them to all follower
   collector.follow(() => {
     throw new Error('a follower that fails is dropped');
   });
-  for (let n = 0; n < 5; n += 1) collector.record(record(n));
+  for (let n = 0; n < 5; n += 1) collector.record(messageAt(n));
   stop();
-  collector.record(record(5));
+  collector.record(messageAt(5));
   t.strictSame(received, [0, 1, 2, 3, 4]);
   t.strictSame(
     collector.recent().map(({ timeMs }) => timeMs),

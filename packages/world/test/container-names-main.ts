@@ -24,8 +24,8 @@ const dnsServer = createSocket('udp4', (query, client) => {
   if (host === undefined) return;
   // RFC 1035, section 4.1. The TTL is 600 s, like Docker's.
   const header = [0x81, host === 0 ? 0x83 : 0x80, 0, 1, 0, host === 0 ? 0 : 1, 0, 0, 0, 0];
-  const record = host === 0 ? [] : [0xc0, 12, 0, 1, 0, 1, 0, 0, 2, 88, 0, 4, 127, 0, 0, host];
-  const response = [...query.subarray(0, 2), ...header, ...query.subarray(12, nameEnd + 5), ...record];
+  const answerRecord = host === 0 ? [] : [0xc0, 12, 0, 1, 0, 1, 0, 0, 2, 88, 0, 4, 127, 0, 0, host];
+  const response = [...query.subarray(0, 2), ...header, ...query.subarray(12, nameEnd + 5), ...answerRecord];
   dnsServer.send(Buffer.from(response), client.port, client.address);
 });
 await once(dnsServer.bind(53, '127.0.0.1'), 'listening');

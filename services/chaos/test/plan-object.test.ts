@@ -7,7 +7,7 @@ import { type PlanInput, planObject } from '../src/plan-object.js';
 
 const once = { startAfterMs: 0, everyMs: undefined, times: 1 };
 /** The engine's record of injection `injectionIndex` (counted from 0) of the object with the UID `u`. */
-const record = (injectionIndex: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
+const makeRecord = (injectionIndex: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
   id: `f${injectionIndex + 1}`,
   text: 'kill leader',
   origin: 'object',
@@ -29,9 +29,9 @@ t.test('scheduled faults are injected when they are due, once each time', async 
     ['at once', {}, 0, undefined],
     ['not yet', { schedule: later, nowMs: 2_000 }, undefined, 3_000],
     ['now', { schedule: later, nowMs: 5_000 }, 0, undefined],
-    ['the fault is active', { records: [record(0, 'active')] }, undefined, undefined],
-    ['the fault was healed', { records: [record(0, 'healed')], nowMs: 9_000 }, undefined, undefined],
-    ['the injection failed', { records: [record(0, 'failed')] }, undefined, undefined],
+    ['the fault is active', { records: [makeRecord(0, 'active')] }, undefined, undefined],
+    ['the fault was healed', { records: [makeRecord(0, 'healed')], nowMs: 9_000 }, undefined, undefined],
+    ['the injection failed', { records: [makeRecord(0, 'failed')] }, undefined, undefined],
     [
       'only the status still records the injection',
       { status: { injections: 1, phase: 'Healed' } },
@@ -40,27 +40,27 @@ t.test('scheduled faults are injected when they are due, once each time', async 
     ],
     [
       'the status lags behind',
-      { status: { injections: 0 }, records: [record(0, 'healed')] },
+      { status: { injections: 0 }, records: [makeRecord(0, 'healed')] },
       undefined,
       undefined,
     ],
-    ['the next one is due', { schedule: every, records: [record(0, 'healed')], nowMs: 61_000 }, 1, undefined],
+    ['the next one is due', { schedule: every, records: [makeRecord(0, 'healed')], nowMs: 61_000 }, 1, undefined],
     [
       'the next injection is not due yet',
-      { schedule: every, records: [record(0, 'healed')], nowMs: 31_000 },
+      { schedule: every, records: [makeRecord(0, 'healed')], nowMs: 31_000 },
       undefined,
       30_000,
     ],
-    ['due after a failure', { schedule: every, records: [record(0, 'failed')], nowMs: 61_000 }, 1, undefined],
+    ['due after a failure', { schedule: every, records: [makeRecord(0, 'failed')], nowMs: 61_000 }, 1, undefined],
     [
       'no injection while the previous one is active',
-      { schedule: every, records: [record(0, 'active')], nowMs: 99_000 },
+      { schedule: every, records: [makeRecord(0, 'active')], nowMs: 99_000 },
       undefined,
       undefined,
     ],
     [
       'all are done',
-      { schedule: every, records: [record(2, 'healed')], nowMs: 999_000 },
+      { schedule: every, records: [makeRecord(2, 'healed')], nowMs: 999_000 },
       undefined,
       undefined,
     ],
@@ -75,9 +75,9 @@ t.test('scheduled faults are injected when they are due, once each time', async 
 });
 
 t.test('the phase shows the result of the last injection', async (t) => {
-  t.match(plan({ records: [record(0, 'active')] }).status, { phase: 'Injected', message: 'kill leader' });
-  t.match(plan({ records: [record(0, 'healed')] }).status, { phase: 'Healed' });
-  const failedRecord = { ...record(0, 'failed'), error: 'nobody is there' };
+  t.match(plan({ records: [makeRecord(0, 'active')] }).status, { phase: 'Injected', message: 'kill leader' });
+  t.match(plan({ records: [makeRecord(0, 'healed')] }).status, { phase: 'Healed' });
+  const failedRecord = { ...makeRecord(0, 'failed'), error: 'nobody is there' };
   t.match(plan({ records: [failedRecord] }).status, { phase: 'Failed', message: 'nobody is there' });
   t.match(plan({ schedule: { ...once, startAfterMs: 90_000 } }).status, {
     phase: 'Pending',

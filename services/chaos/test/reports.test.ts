@@ -104,10 +104,10 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   readiness.set(1_700, new Map([['ReplicaSet default/web', 3]]));
   for (const atMs of [10, 1_010, 1_500]) failures.add(atMs);
 
-  const record = { id: 'f1', text: 'kill leader' };
+  const faultRecord = { id: 'f1', text: 'kill leader' };
   const desiredReplicas = new Map([['ReplicaSet default/web', 3]]);
   const span = { fromMs: 1_000, toMs: 2_000, healedMs: 1_500, judgedToMs: 2_500, desiredReplicas };
-  const { text, ...metrics } = failoverReport(record, measured, span);
+  const { text, ...metrics } = failoverReport(faultRecord, measured, span);
   t.strictSame(metrics, {
     faultId: 'f1',
     leaderlessMs: 350,
@@ -122,15 +122,15 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     text.join('\n'),
     /kill leader: observed for 1.0 s\nwithout a leader for 350 ms; leaders: a, then b\n/,
   );
-  const recorded = failoverReport(record, measured, span, killOfLeader);
+  const recorded = failoverReport(faultRecord, measured, span, killOfLeader);
   t.match(recorded, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
   t.match(recorded.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
-  const paused = { ...record, fault: { kind: 'pause', target: 'leader' } } as const;
+  const paused = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
   const withoutExit = { ...killOfLeader, steps: killOfLeader.steps.filter(({ number }) => number !== 2) };
   t.match(failoverReport(paused, measured, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
-  t.match(failoverReport(record, measured, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
+  t.match(failoverReport(faultRecord, measured, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
   const off = failoverReport(
-    record,
+    faultRecord,
     { ...measured, raft: new RaftLog() },
     { ...span, judgedToMs: undefined },
   );
@@ -138,7 +138,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.strictSame(new Set(Object.values(none)), new Set(['f1', null]), 'nothing was measured');
   t.match(lines.at(-1), /the verdict was off/);
 
-  const unjudged = failoverReport(record, measured, { ...span, judgedToMs: 1_400 });
+  const unjudged = failoverReport(faultRecord, measured, { ...span, judgedToMs: 1_400 });
   t.match(unjudged, { lostWrites: null, ambiguousWrites: null, longestSilenceMs: 800 });
   t.match(unjudged.text.join('\n'), /could not be checked/);
   t.end();

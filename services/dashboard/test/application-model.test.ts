@@ -142,11 +142,11 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
   t.strictSame(describeLinks([]), ['stalled 0', 'busy 300', 'default/app0-2: connections stalled']);
   const from = { namespace: 'default', selector: 'app=app0' };
   const fault = { kind: 'podPartition', from, to: { namespace: 'default', name: 'app0-2' } } as const;
-  const record = { id: 'f1', fault, text: '', origin: 'command', targets: [], injectedAtMs: 0 } as const;
+  const faultRecord = { id: 'f1', fault, text: '', origin: 'command', targets: [], injectedAtMs: 0 } as const;
   const cuts = activePodCuts(
     [
-      { ...record, state: 'active' },
-      { ...record, id: 'f0', state: 'healed' },
+      { ...faultRecord, state: 'active' },
+      { ...faultRecord, id: 'f0', state: 'healed' },
     ],
     objects.pods,
     labelMatcher,

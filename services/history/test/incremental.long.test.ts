@@ -24,7 +24,7 @@ function createReplay({ arrivals, surroundings }: Schedule) {
   let nowMs = 0;
   let pauses = 0;
   const tracker = new IncidentTracker({
-    records: async (sinceMs) => records.filter(({ timeMs }) => timeMs >= sinceMs),
+    readRecords: async (sinceMs) => records.filter(({ timeMs }) => timeMs >= sinceMs),
     surroundings: async (period) => surroundings(period),
     pause: async () => {
       pauses += 1;

@@ -23,7 +23,7 @@ export class DeniedPorts {
 
   /** `service` is namespace/name, possibly with `:port`. */
   report(service: string): void {
-    const { log, record, find } = this.#options;
+    const { log, recordEvent, find } = this.#options;
     const key = service.split(':')[0] ?? service;
     if (this.#reported.size === 0) log.warn({ service }, lowPortsAdvice);
     if (this.#reported.has(key)) return;
@@ -32,14 +32,14 @@ export class DeniedPorts {
     if (this.#reported.size > reportedMax) this.#reported.delete(oldest);
     const serviceObject = find(key);
     if (serviceObject !== undefined)
-      record(serviceObject, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });
+      recordEvent(serviceObject, { type: 'Warning', reason: 'PortDenied', message: lowPortsAdvice });
   }
 }
 
 interface DeniedPortsOptions {
   readonly log: Logger;
   /** Writes an event about the Service. */
-  readonly record: (service: Service, event: EventInput) => void;
+  readonly recordEvent: (service: Service, event: EventInput) => void;
   /** Returns the Service with this namespace/name. */
   readonly find: (key: string) => Service | undefined;
 }

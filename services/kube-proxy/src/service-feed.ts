@@ -41,7 +41,7 @@ export class ServiceFeed {
       const recorders = this.#recorders.splice(0);
       return () => {
         this.#snapshot = snapshot;
-        for (const record of recorders) record();
+        for (const traceChange of recorders) traceChange();
         options.changed();
       };
     });
@@ -84,14 +84,14 @@ export class ServiceFeed {
     return { services: this.services.list(), slices: this.slices.list() };
   }
 
-  /** `record` traces the change when it takes effect. */
-  #changed(record?: () => void): void {
+  /** `traceChange` traces the change when it takes effect. */
+  #changed(traceChange?: () => void): void {
     if (this.#pacer === undefined || this.#snapshot === undefined) {
-      record?.();
+      traceChange?.();
       this.#options.changed();
       return;
     }
-    if (record !== undefined && this.#recorders.length < tracedChangesMax) this.#recorders.push(record);
+    if (traceChange !== undefined && this.#recorders.length < tracedChangesMax) this.#recorders.push(traceChange);
     this.#pacer.changed();
   }
 

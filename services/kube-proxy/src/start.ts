@@ -173,7 +173,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
   const deniedPorts = new DeniedPorts({
     log: telemetry.log,
     find: (key) => dependencies.services.get(key),
-    record: (service, event) => {
+    recordEvent: (service, event) => {
       if (plane.reportsShared) dependencies.events.record(service, event);
     },
   });

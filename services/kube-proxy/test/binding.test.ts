@@ -60,7 +60,7 @@ t.test(
     const metadata = { name: 'web', namespace: 'default' };
     const ports = new DeniedPorts({
       log,
-      record: ({ metadata: { name } }, { message }) => events.push(`${name}: ${message}`),
+      recordEvent: ({ metadata: { name } }, { message }) => events.push(`${name}: ${message}`),
       find: (key) => (key === 'default/web' ? { apiVersion: 'v1', kind: 'Service', metadata } : undefined),
     });
     const listen = async () => {
@@ -82,7 +82,7 @@ t.test('at most 4,096 Services with denied ports are remembered', async (t) => {
   const reported: string[] = [];
   const ports = new DeniedPorts({
     log,
-    record: ({ metadata }) => reported.push(metadata.name),
+    recordEvent: ({ metadata }) => reported.push(metadata.name),
     find: (name) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name } }),
   });
   for (let index = 0; index <= 4_096; index += 1) ports.report(`web-${index}`);

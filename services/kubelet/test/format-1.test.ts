@@ -11,13 +11,13 @@ import { Inventory } from '../src/runtime/inventory.js';
 /** The data folder of a kubelet of the first release: see e2e/test/format-1.test.ts. */
 const fixtureDirectory = fileURLToPath(new URL('../../../../e2e/fixtures/format-1/node-1', import.meta.url));
 const uid = '1ceb7e25-aa32-4631-9c34-77ef89c41aae';
-const records = [`pods/${uid}/sandbox.json`, `pods/${uid}/containers/main_0/container.json`];
+const recordPaths = [`pods/${uid}/sandbox.json`, `pods/${uid}/containers/main_0/container.json`];
 const world = createRealWorld({ host: 'format-1-test' });
 
 /** Copies the folder and adjusts the paths in its records. */
 function copyTo(dataDirectory: string, editRecord = (text: string) => text): void {
   cpSync(fixtureDirectory, dataDirectory, { recursive: true });
-  for (const file of records) {
+  for (const file of recordPaths) {
     const text = readFileSync(`${fixtureDirectory}/${file}`, 'utf8');
     const moved = text.replaceAll('/tmp/kubelab-format-1/kubelab-wtoIVW/node-1', dataDirectory);
     writeFileSync(`${dataDirectory}/${file}`, editRecord(moved));

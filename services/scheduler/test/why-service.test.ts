@@ -8,7 +8,7 @@ import { whyService } from '../src/record/why-service.js';
 import { makePod } from './support.js';
 
 const whatIfCalls: string[] = [];
-const record = (podKey: string): DecisionRecord => ({
+const makeDecision = (podKey: string): DecisionRecord => ({
   pod: podKey,
   timeMs: 0,
   tookMs: 0,
@@ -28,11 +28,11 @@ const serviceOf = (leads: boolean) =>
   whyService({
     leads,
     synced: true,
-    decisions: (podKey) => [record(podKey)],
+    decisions: (podKey) => [makeDecision(podKey)],
     findPod: (podKey) => (podKey === 'default/p' ? makePod('p', { on: 'a' }) : undefined),
     whatIf: ({ metadata, spec }) => {
       whatIfCalls.push(`${metadata.name} by ${spec?.schedulerName ?? 'nobody'}`);
-      return record(metadata.name);
+      return makeDecision(metadata.name);
     },
   });
 const context = {

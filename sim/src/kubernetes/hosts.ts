@@ -116,7 +116,7 @@ export class SimulatedCluster {
     host.runningComponent = undefined;
     this.#simulation.crash(name);
     if (wholeNode) this.machines.get(name)?.powerOff();
-    this.record();
+    this.recordStatus();
   }
 
   restart(name: string): void {
@@ -143,7 +143,7 @@ export class SimulatedCluster {
   }
 
   /** Records the status of each host. */
-  record(): void {
+  recordStatus(): void {
     const { recorder } = this.#options;
     if (recorder === undefined) return;
     for (const [name, { runningComponent }] of this.#hosts) {

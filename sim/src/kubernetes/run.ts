@@ -256,7 +256,7 @@ class ClusterRun {
         untilMs: Math.min(endMs, simulation.nowMs + pollMs),
         until: () => simulation.events > eventLimit || this.#violation !== undefined,
       });
-      this.#cluster.record();
+      this.#cluster.recordStatus();
       const { violation } = this.#cluster.store;
       if (violation !== undefined) this.#fail(violation);
       if (simulation.events > eventLimit)

@@ -5,7 +5,7 @@ import type { ActiveRun } from './routes.js';
 
 /** Returns the methods that the dashboard can call on the Web Worker, once the simulated cluster is ready. */
 export function callsOf({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
-  const record = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
+  const applyInput = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
   return {
     pause: () => player.set({ paused: true }),
     resume: () => player.set({ paused: false }),
@@ -22,12 +22,12 @@ export function callsOf({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, '
         await run.apply({ type: 'drop', message });
       }),
     run: (line) => player.inTurn(() => run.apply({ type: 'command', line })),
-    interrupt: (id) => record({ type: 'cancel', of: id }),
-    type: (id, text) => record({ type: 'typed', of: id, text }),
-    finishEdit: (id, text) => record({ type: 'edited', of: id, text }),
+    interrupt: (id) => applyInput({ type: 'cancel', of: id }),
+    type: (id, text) => applyInput({ type: 'typed', of: id, text }),
+    finishEdit: (id, text) => applyInput({ type: 'edited', of: id, text }),
     complete: (line) => run.shell.complete(line, viewer.api),
     files: async () => [...run.cluster.user.files].map(([name, text]) => ({ name, text })),
-    saveFile: (name, text) => record({ type: 'file', name, text }),
+    saveFile: (name, text) => applyInput({ type: 'file', name, text }),
     openStreams: async () => run.user.unattachedStreams(),
     moment: (atMs) =>
       player.inTurn(() =>

@@ -67,7 +67,7 @@ export async function serveSocket(playing: ActiveRun, url: string, exchange: Exc
   else if (readsOnly(method)) connect(live.relay(component, method), exchange);
   else
     exchange.receive = (head) =>
-      recordStream(playing, { component, method, head: propertiesOf(head) }, exchange);
+      serveRecordedStream(playing, { component, method, head: propertiesOf(head) }, exchange);
 }
 
 function connect(handler: SocketHandler, exchange: Exchange): void {
@@ -80,7 +80,7 @@ function connect(handler: SocketHandler, exchange: Exchange): void {
   handler.opened(send, () => exchange.reply({ type: 'end' }));
 }
 
-async function recordStream(
+async function serveRecordedStream(
   { run, player }: ActiveRun,
   stream: OpenStream,
   { reply, signal }: Exchange,

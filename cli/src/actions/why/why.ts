@@ -30,9 +30,9 @@ export async function whyScheduled(
   // Volumes are always shown, because they can block a pod both before and after it is scheduled.
   const volumes = options.output === 'json' ? [] : await explainVolumes(session.client, pod);
   try {
-    const records = await recordedDecisions(terminal, session, pod, options);
-    printDecisions(terminal, session, records, { ...options, isWhatIf: false });
-    return records[0]?.outcome === 'scheduled' ? 0 : 1;
+    const decisions = await recordedDecisions(terminal, session, pod, options);
+    printDecisions(terminal, session, decisions, { ...options, isWhatIf: false });
+    return decisions[0]?.outcome === 'scheduled' ? 0 : 1;
   } finally {
     if (volumes.length > 0) for (const line of ['', ...volumes]) terminal.print(line);
   }
@@ -53,19 +53,19 @@ export async function predictScheduling(
 function printDecisions(
   terminal: Terminal,
   { evidence: { lastKnown } }: WhySession,
-  records: readonly DecisionRecord[],
+  decisions: readonly DecisionRecord[],
   { output, isWhatIf }: WhyOptions & { readonly isWhatIf: boolean },
 ): void {
   const lines =
     output === 'json'
       ? [
           JSON.stringify(
-            records.map((record) => ({ ...record, lastKnown })),
+            decisions.map((record) => ({ ...record, lastKnown })),
             null,
             2,
           ),
         ]
-      : records
+      : decisions
           .flatMap((record) => ['', ...whyLines(terminal, record, isWhatIf, lastKnown && 'last known state')])
           .slice(1);
   for (const line of lines) terminal.print(line);

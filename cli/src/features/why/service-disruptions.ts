@@ -173,12 +173,12 @@ function pathDisruptions(
 
 export function dnsDisruption(evidence: LiveEvidence, { metadata }: Service): Finding | undefined {
   const host = `${metadata.name}.${metadata.namespace}.svc.cluster.local.`;
-  const record = evidence.faults.find(
+  const dnsFault = evidence.faults.find(
     ({ fault }) =>
       fault.kind === 'dns' &&
       fault.answer !== undefined &&
       (!fault.names?.length || fault.names.some((name) => host.startsWith(`${name}.`))),
   );
-  const isTotal = instancesOf(evidence, 'dns').every((name) => record?.targets.includes(name));
-  return kindFailure(evidence, 'dns') ?? (record && faultFinding(record, isTotal ? 'broken' : 'doubtful'));
+  const isTotal = instancesOf(evidence, 'dns').every((name) => dnsFault?.targets.includes(name));
+  return kindFailure(evidence, 'dns') ?? (dnsFault && faultFinding(dnsFault, isTotal ? 'broken' : 'doubtful'));
 }

@@ -12,19 +12,19 @@ export const gatedControllerScenarios: readonly Scenario[] = [
     name: 'terminating-replicas',
     covers: ['deployment', 'replicaset'],
     async run(session) {
-      const record = async () => {
+      const recordReplicaCounts = async () => {
         await session.settle();
         await session.kubectl(
           'get deploy,rs -o custom-columns=A:.status.replicas,B:.status.terminatingReplicas',
         );
       };
       await session.kubectl('create deployment web --image=web --replicas=3');
-      await record();
+      await recordReplicaCounts();
       await session.kubelet.holdTermination(true);
       await session.kubectl('scale deployment web --replicas=1');
-      await record();
+      await recordReplicaCounts();
       await session.kubelet.holdTermination(false);
-      await record();
+      await recordReplicaCounts();
     },
   },
   {

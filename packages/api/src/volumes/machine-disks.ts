@@ -27,7 +27,7 @@ export function diskPaths(root: string, id: string) {
   return {
     data: `${root}/${id}`,
     state,
-    record: `${state}/disk.json`,
+    recordFile: `${state}/disk.json`,
     attached: `${state}/attached`,
     attachment: (node: string) => `${state}/attached/${node}`,
     device: (node: string) => `${state}/attached/${node}/device`,

@@ -254,7 +254,7 @@ export class HopTrace {
       stall,
       ...this.#header,
     };
-    const record = (client: HopClient) =>
+    const writeRecord = (client: HopClient) =>
       messages.record({
         timeMs: messages.nowMs(),
         direction: 'send',
@@ -266,8 +266,8 @@ export class HopTrace {
         trace: undefined,
         hop: Object.assign(hop, client),
       });
-    if (this.#client instanceof Promise) void this.#client.then(record);
-    else record(this.#client);
+    if (this.#client instanceof Promise) void this.#client.then(writeRecord);
+    else writeRecord(this.#client);
   }
 }
 

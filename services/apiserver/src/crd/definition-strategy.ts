@@ -17,11 +17,11 @@ import { cleanupFinalizer } from './custom-resources.js';
  * deleted CRD until its objects are deleted (crd/custom-resources.ts removes it).
  */
 export const definitionStrategy: Strategy = {
-  prepareCreate: (object) => recordStorage(object),
+  prepareCreate: (object) => addStoredVersion(object),
   prepareUpdate: (object, _old, subresource) => {
     // An empty status.storedVersions gets the storage version as its default.
     if (subresource === '' || !(object as CustomResourceDefinition).status?.storedVersions?.length)
-      recordStorage(object);
+      addStoredVersion(object);
   },
   validate: (object, old) =>
     // An unchanged spec is not checked again, so accepted rules stay, even if newer checks would reject them.
@@ -56,7 +56,7 @@ function ruleErrors({ spec }: CustomResourceDefinition): FieldError[] {
   });
 }
 
-function recordStorage(object: KubeObject): void {
+function addStoredVersion(object: KubeObject): void {
   const { spec } = object as CustomResourceDefinition;
   const stored = spec?.versions?.find(({ storage }) => storage)?.name;
   const status = isObject(object.status) ? object.status : {};

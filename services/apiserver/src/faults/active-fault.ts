@@ -58,7 +58,7 @@ export class ActiveFault {
       if (matchNumber === undefined || this.#isHealed) return false;
       this.#matches = Math.max(this.#matches, matchNumber);
       const isHit = matchNumber > skip && (count === undefined || matchNumber <= skip + count);
-      if (isHit) this.#record(call, request);
+      if (isHit) this.#recordHit(call, request);
       return isHit;
     };
     // After `skip` plus `count` matches, every further match has the same outcome, so the shared counter is
@@ -85,7 +85,7 @@ export class ActiveFault {
     this.#listeners.clear();
   }
 
-  #record({ user, path, trace }: ApiCall, { verb }: ObservedRequest): void {
+  #recordHit({ user, path, trace }: ApiCall, { verb }: ObservedRequest): void {
     this.#hits += 1;
     const { log, tracer } = this.#telemetry;
     const { effect } = this.fault;

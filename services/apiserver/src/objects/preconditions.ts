@@ -92,17 +92,17 @@ export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
 export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, options: DeleteOptions): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { uid: actualUid = '', resourceVersion: actual = '' } = old.metadata;
-  const conflictError = (fieldName: string, expected: string, record: string, likelyCause: string) =>
+  const conflictError = (fieldName: string, expected: string, storedValue: string, likelyCause: string) =>
     ref.kind === namespaceKind || ref.kind === crdKind
       ? statusErrors.conflict(
           ref.kind,
           ref.name,
-          `Precondition failed: ${fieldName} in precondition: ${expected}, ${fieldName} in object meta: ${record}`,
+          `Precondition failed: ${fieldName} in precondition: ${expected}, ${fieldName} in object meta: ${storedValue}`,
         )
       : statusErrors.conflict(
           { group: ref.kind.group, resource: ref.kind.kind },
           ref.name,
-          `the ${fieldName} in the precondition (${expected}) does not match the ${fieldName} in record (${record}). The object might have been ${likelyCause}`,
+          `the ${fieldName} in the precondition (${expected}) does not match the ${fieldName} in record (${storedValue}). The object might have been ${likelyCause}`,
         );
   if (uid !== undefined && uid !== actualUid)
     throw conflictError('UID', uid, actualUid, 'deleted and then recreated');

@@ -28,14 +28,14 @@ export async function provision(
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName;
   const storageClass = context.informer<StorageClass>(storageClassKind).get(className ?? '');
   if (storageClass === undefined) return retry;
-  const record = recorderFor(context, claim, callContext);
-  record('Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${keyOf(claim)}"`);
+  const recordEvent = recorderFor(context, claim, callContext);
+  recordEvent('Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${keyOf(claim)}"`);
   let volumeHandle: string;
   try {
     volumeHandle = await createDisk(context, { name, claim, storageClass });
   } catch (error) {
     const message = `failed to provision volume with StorageClass "${className}": ${failureMessageOf(error)}`;
-    record('Warning', 'ProvisioningFailed', message);
+    recordEvent('Warning', 'ProvisioningFailed', message);
     return retry;
   }
   const { reclaimPolicy = 'Delete' } = storageClass;
@@ -58,7 +58,7 @@ export async function provision(
     },
   };
   await context.client.for<PersistentVolume>(volumeKind).create(volume, callContext);
-  record('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
+  recordEvent('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
   return undefined;
 }
 

@@ -21,23 +21,23 @@ export async function resize(
   const requestedSize = claim.spec?.resources?.requests?.storage ?? '0';
   const isBound = claim.status?.phase === 'Bound' && volume.spec?.claimRef?.uid === claim.metadata.uid;
   if (!isBound || compareQuantities(requestedSize, claim.status?.capacity?.storage ?? requestedSize) <= 0) return undefined;
-  const record = recorderFor(context, claim, callContext);
+  const recordEvent = recorderFor(context, claim, callContext);
   const { name } = volume.metadata;
   const currentSize = volume.spec?.capacity?.storage ?? '0';
   const capacity = { storage: compareQuantities(requestedSize, currentSize) > 0 ? requestedSize : currentSize };
-  record('Normal', 'Resizing', `External resizer is resizing volume ${name}`);
+  recordEvent('Normal', 'Resizing', `External resizer is resizing volume ${name}`);
   try {
     const capacityRange = { requiredBytes: Math.ceil(quantityValue(capacity.storage)) };
     await csi.controllerExpandVolume({ volumeId: volume.spec?.csi?.volumeHandle, capacityRange });
   } catch (error) {
     const message = `resize volume "${name}" by resizer "${context.driver}" failed: ${failureMessageOf(error)}`;
-    record('Warning', 'VolumeResizeFailed', message);
+    recordEvent('Warning', 'VolumeResizeFailed', message);
     return retry;
   }
   await client.for(volumeKind).patch({ name }, 'merge', { spec: { capacity } }, callContext);
   const target = { ...claim.metadata, subresource: 'status' };
   const patch = { metadata: { uid: claim.metadata.uid }, status: { capacity } };
   await client.for(claimKind).patch(target, 'merge', patch, callContext);
-  record('Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
+  recordEvent('Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   return undefined;
 }

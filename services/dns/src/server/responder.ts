@@ -82,8 +82,8 @@ export class Responder {
       faults.length === 0
         ? this.#answer(query, transport)
         : this.#answerWithFault(query, transport, faultEffectOf(faults, query.question.labels.join('.')));
-    if (!(answer instanceof Promise)) return this.#record(query, answer, source);
-    return answer.then((bytes) => this.#record(query, bytes, source));
+    if (!(answer instanceof Promise)) return this.#recordResponse(query, answer, source);
+    return answer.then((bytes) => this.#recordResponse(query, bytes, source));
   }
 
   /** Returns the response that an injected fault prescribes, or undefined to drop the query. */
@@ -168,7 +168,7 @@ export class Responder {
     return { answers: [...answers, ...upstreamRecords], isTruncated: answer.isTruncated };
   }
 
-  #record(query: Query, answer: Buffer | undefined, source: string): Buffer | undefined {
+  #recordResponse(query: Query, answer: Buffer | undefined, source: string): Buffer | undefined {
     const { messages, name } = this.#options;
     const rcode =
       answer === undefined ? 'no answer' : (rcodeNames.get(answer.readUInt16BE(2) & 15) ?? 'other');

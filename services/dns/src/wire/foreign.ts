@@ -38,7 +38,7 @@ export function readUpstreamResponse(
   let offset = questionEnd;
   // These header offsets hold the numbers of answer, authority and additional records.
   const recordCount = [6, 8, 10].reduce((sum, position) => sum + message.readUInt16BE(position), 0);
-  for (let record = 0; record < recordCount; record += 1) {
+  for (let recordIndex = 0; recordIndex < recordCount; recordIndex += 1) {
     // Ten fixed bytes follow a record's name: type (2), class (2), TTL (4) and data length (2).
     const fields = endOfName(message, offset);
     if (fields === undefined || fields + 10 > message.length) return undefined;

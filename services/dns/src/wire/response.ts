@@ -118,11 +118,11 @@ class Writer {
 
   /** Returns the number of records that there was room for. */
   write(records: readonly ResourceRecord[]): number {
-    for (const [index, record] of records.entries()) if (!this.#record(record)) return index;
+    for (const [index, record] of records.entries()) if (!this.#writeRecord(record)) return index;
     return records.length;
   }
 
-  #record(record: ResourceRecord): boolean {
+  #writeRecord(record: ResourceRecord): boolean {
     const owner = this.#owner(record.name);
     const recordBody = recordBytes(record).subarray(1);
     if (this.#bytesWritten + owner.length + recordBody.length > this.#bytesMax) return false;

@@ -80,7 +80,7 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
   if (targetRecords.kind !== 'records') return answerAlias({ name, type, alias }, query);
   const hosts = type === 'SRV' ? query('A') : noData;
   return hosts.kind === 'records'
-    ? records(targetRecords.answers, [...targetRecords.additionals, ...hosts.answers])
+    ? recordsAnswer(targetRecords.answers, [...targetRecords.additionals, ...hosts.answers])
     : targetRecords;
 }
 
@@ -93,7 +93,7 @@ function answerAlias(
   query: (type: string) => Answer,
 ): Answer {
   const cname: ResourceRecord = { type: 'CNAME', name, ttl: ttlSeconds, data: alias };
-  if (type === 'CNAME') return records([cname]);
+  if (type === 'CNAME') return recordsAnswer([cname]);
   const targetAnswer = ['A', 'AAAA', 'TXT'].includes(type) ? query(type) : noData;
   if (targetAnswer.kind === 'outside') return { kind: 'alias', answers: [cname], target: alias };
   return 'answers' in targetAnswer ? { ...targetAnswer, answers: [cname, ...targetAnswer.answers] } : noData;
@@ -108,7 +108,7 @@ function labelsBelow(labels: readonly string[], zone: string): readonly string[]
     : undefined;
 }
 
-function records(answers: readonly ResourceRecord[], additionals: readonly ResourceRecord[] = []): Answer {
+function recordsAnswer(answers: readonly ResourceRecord[], additionals: readonly ResourceRecord[] = []): Answer {
   return answers.length === 0 ? noData : { kind: 'records', answers, additionals };
 }
 
@@ -118,7 +118,7 @@ function answerTargets(
 ): Answer {
   if (type === 'A' || type === 'AAAA') {
     const addresses = new Set(targets.map(({ address }) => address));
-    return records([...addresses].flatMap((address) => addressRecord(name, address, type)));
+    return recordsAnswer([...addresses].flatMap((address) => addressRecord(name, address, type)));
   }
   if (type !== 'SRV') return noData;
   const weight = Math.max(1, Math.floor(100 / targets.length));
@@ -131,7 +131,7 @@ function answerTargets(
     srvRecords.set(`${target} ${port}`, { type: 'SRV', name, ttl: ttlSeconds, data });
     for (const host of addressRecord(target, address)) hosts.set(`${target} ${address}`, host);
   }
-  return records([...srvRecords.values()], [...hosts.values()]);
+  return recordsAnswer([...srvRecords.values()], [...hosts.values()]);
 }
 
 /**
@@ -151,7 +151,7 @@ function answerPtr(objects: ClusterObjects, zone: string, labels: readonly strin
   const names = address === undefined ? [] : reverseNames(objects, address);
   if (names.length === 0) return { kind: 'outside' };
   const name = labels.join('.');
-  return records(
+  return recordsAnswer(
     names.map((serviceLabels) => ({
       type: 'PTR',
       name,
@@ -170,18 +170,18 @@ function answerPod(objects: ClusterObjects, remainingLabels: readonly string[], 
   if (!objects.hasNamespace(namespace) || extraLabels.length > 0) return noName;
   if (host === undefined) return noData;
   const address = queriedAddress(host.replaceAll('-', '.')) ?? queriedAddress(host.replaceAll('-', ':'));
-  return address === undefined ? noName : records(addressRecord(labels.join('.'), address, type));
+  return address === undefined ? noName : recordsAnswer(addressRecord(labels.join('.'), address, type));
 }
 
 function answerVersion(name: string): Answer {
-  return records([{ type: 'TXT', name, ttl: versionTtlSeconds, data: specification }]);
+  return recordsAnswer([{ type: 'TXT', name, ttl: versionTtlSeconds, data: specification }]);
 }
 
 function answerZone(objects: ClusterObjects, zone: string, type: string): Answer {
-  if (type === 'SOA') return records([authority(zone)]);
+  if (type === 'SOA') return recordsAnswer([authority(zone)]);
   if (type !== 'NS') return noData;
   const name = `ns.dns.${zone}`;
-  return records(
+  return recordsAnswer(
     [{ type: 'NS', name: zone, ttl: ttlSeconds, data: name }],
     serverAddresses(objects).flatMap((address) => addressRecord(name, address)),
   );
@@ -196,7 +196,7 @@ function answerNameServer(
   if (remainingLabels.length === 0) return noData;
   if (remainingLabels.length > 1 || remainingLabels[0] !== 'ns') return noName;
   const name = labels.join('.');
-  return records(serverAddresses(objects).flatMap((address) => addressRecord(name, address, type)));
+  return recordsAnswer(serverAddresses(objects).flatMap((address) => addressRecord(name, address, type)));
 }
 
 function serverAddresses(objects: ClusterObjects): readonly string[] {

@@ -67,10 +67,10 @@ export function openSoloServer(
   world: World,
   telemetry: Telemetry,
 ): { readonly server: EtcdServer; readonly snapshots: SoloSnapshots; close(): Promise<void> } {
-  const record = newCluster({ name: 'solo', initialCluster: { solo: { host: world.host, port: 1 } } });
-  const { state, header, follow } = openState(world, record, new MemoryBackend());
-  const node = new SoloNode(record.id, state);
-  const bootstrap = bootstrapOf(record);
+  const memberRecord = newCluster({ name: 'solo', initialCluster: { solo: { host: world.host, port: 1 } } });
+  const { state, header, follow } = openState(world, memberRecord, new MemoryBackend());
+  const node = new SoloNode(memberRecord.id, state);
+  const bootstrap = bootstrapOf(memberRecord);
   if (bootstrap !== undefined) node.begin(bootstrap.configuration, bootstrap.context);
   follow(node);
   const links = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
@@ -82,9 +82,9 @@ export function openSoloServer(
     links,
     header,
     electionTimeoutMs,
-    name: record.name,
-    memberId: record.id,
-    clusterId: record.clusterId,
+    name: memberRecord.name,
+    memberId: memberRecord.id,
+    clusterId: memberRecord.clusterId,
     clientUrls: [],
     ...serverDefaults,
     hasher: createCheapPasswordHasher(),

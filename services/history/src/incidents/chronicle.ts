@@ -72,7 +72,7 @@ export class Chronicle {
     this.#dependencies = dependencies;
     this.#store = new StepStore(steps, folder);
     this.#tracker = new IncidentTracker({
-      records: (sinceMs) => this.#store.read(sinceMs, { cache: true }),
+      readRecords: (sinceMs) => this.#store.read(sinceMs, { cache: true }),
       surroundings,
       pause: () => world.timers.sleep(0),
     });

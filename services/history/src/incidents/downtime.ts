@@ -15,7 +15,7 @@ export type RecordStep = (instance: string, step: Step) => Promise<void>;
 export class Downtime {
   readonly #context: RecorderContext;
   readonly #lastRun: LastRun;
-  readonly #record: RecordStep;
+  readonly #recordStep: RecordStep;
   /**
    * The exits of components that have restarted. These exits are not recorded if the restart was a normal
    * `kubelab down` and `kubelab up`.
@@ -25,17 +25,17 @@ export class Downtime {
   /** Whether the cluster kept running while history-0 was down. */
   hasClusterKeptRunning = false;
 
-  constructor(context: RecorderContext, lastRun: LastRun, record: RecordStep) {
+  constructor(context: RecorderContext, lastRun: LastRun, recordStep: RecordStep) {
     this.#context = context;
     this.#lastRun = lastRun;
-    this.#record = record;
+    this.#recordStep = recordStep;
   }
 
   async recordOwnExit(): Promise<void> {
     if (this.#lastRun.isOrderly) return;
     const { instance } = this.#context.telemetry;
     const text = 'goes down; the components buffer their records until it is back';
-    await this.#record(instance, { ...this.unobservedExit(instance), text, timeMs: this.#exitMs() });
+    await this.#recordStep(instance, { ...this.unobservedExit(instance), text, timeMs: this.#exitMs() });
   }
 
   /** Returns an inferred exit step for a component that is known to have exited before `detectedAtMs`. */
@@ -61,7 +61,7 @@ export class Downtime {
     const { aliveMs, isWithoutDown } = this.#lastRun;
     if (startedAtMs === earlierRun || startedAtMs < (aliveMs ?? 0)) {
       const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' } as const;
-      if (!this.hasClusterKeptRunning) void this.#record(telemetry.instance, { kind: 'history.resumed', ...step });
+      if (!this.hasClusterKeptRunning) void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
       this.hasClusterKeptRunning = true;
     } else if (earlierRun !== undefined && aliveMs !== undefined && componentKindOf(name) !== undefined)
       this.#exits.set(name, this.unobservedExit(name, Math.min(startedAtMs, telemetry.journal.run)));
@@ -70,14 +70,14 @@ export class Downtime {
       if (!isWithoutDown || this.#exits.size <= sources.list().length / 2) return;
       this.#recordClusterCrash();
     }
-    for (const [instance, exit] of this.#exits) void this.#record(instance, exit);
+    for (const [instance, exit] of this.#exits) void this.#recordStep(instance, exit);
     this.#exits.clear();
   }
 
   #recordClusterCrash(): void {
     this.#hasClusterStopped = true;
     const { isOrderly } = this.#lastRun;
-    void this.#record('the cluster', {
+    void this.#recordStep('the cluster', {
       kind: 'cluster.ended',
       subject: 'cluster/all',
       text: isOrderly

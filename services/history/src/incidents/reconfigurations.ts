@@ -12,7 +12,7 @@ import { longestTimeoutMs } from './model/tolerances.js';
  */
 export async function recordReconfigurations(
   { world: { disk }, folder, sources }: RecorderContext,
-  record: RecordStep,
+  recordStep: RecordStep,
   openSubjects: readonly string[],
 ): Promise<(name: string, change: 'added' | 'removed') => Promise<void>> {
   const path = `${folder.path}/components`;
@@ -25,9 +25,9 @@ export async function recordReconfigurations(
     : [...componentNames];
   const failedComponents = openSubjects.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
   for (const name of new Set([...earlier, ...failedComponents]))
-    if (!componentNames.has(name)) await record(name, removal(name));
+    if (!componentNames.has(name)) await recordStep(name, removal(name));
   for (const name of componentNames)
-    if (!earlier.includes(name)) await record(name, { ...addition(name), inferred: true });
+    if (!earlier.includes(name)) await recordStep(name, { ...addition(name), inferred: true });
   const serialize = createSerialQueue();
   const save = () => serialize(() => folder.attempt(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
   await save();
@@ -35,7 +35,7 @@ export async function recordReconfigurations(
     if (componentNames.has(name) === (change === 'added')) return;
     if (change === 'added') componentNames.add(name);
     else componentNames.delete(name);
-    await record(name, change === 'added' ? addition(name) : removal(name));
+    await recordStep(name, change === 'added' ? addition(name) : removal(name));
     await save();
   };
 }

@@ -8,12 +8,12 @@ import { guess } from './model/guesses.js';
  */
 export class SelfIsolation {
   readonly #self: string;
-  readonly #record: RecordStep;
+  readonly #recordStep: RecordStep;
   #isRecorded = false;
 
-  constructor(self: string, record: RecordStep) {
+  constructor(self: string, recordStep: RecordStep) {
     this.#self = self;
-    this.#record = record;
+    this.#recordStep = recordStep;
   }
 
   /** `lostMs` is the time of the first ping that got no response. */
@@ -21,7 +21,7 @@ export class SelfIsolation {
     if (this.#isRecorded) return;
     this.#isRecorded = true;
     const subject = `component/${this.#self}` as const;
-    void this.#record(this.#self, {
+    void this.#recordStep(this.#self, {
       kind: 'component.silent',
       subject,
       text: 'cannot reach any other component, so it is probably disconnected from the network',
@@ -37,7 +37,7 @@ export class SelfIsolation {
     if (!this.#isRecorded) return;
     this.#isRecorded = false;
     const subject = `component/${this.#self}` as const;
-    void this.#record(this.#self, {
+    void this.#recordStep(this.#self, {
       kind: 'component.answering',
       subject,
       text: 'reaches other components again',

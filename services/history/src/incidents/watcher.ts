@@ -109,7 +109,7 @@ export async function watchSources(
 class SourceWatch {
   readonly #context: RecorderContext;
   readonly #source: Source;
-  readonly #record: (step: StepWithout<'subject', ComponentStep>) => void;
+  readonly #recordStep: (step: StepWithout<'subject', ComponentStep>) => void;
   readonly #isolation: SelfIsolation;
   readonly #subject: Subject<'component'>;
   #state: 'unknown' | 'connected' | 'cut' | 'leaving' | 'silent' | 'ended' = 'unknown';
@@ -132,7 +132,7 @@ class SourceWatch {
     this.#isolation = isolation;
     this.#source = source;
     this.#subject = `component/${source.name}`;
-    this.#record = (step) => void record(source.name, { ...step, subject: this.#subject });
+    this.#recordStep = (step) => void record(source.name, { ...step, subject: this.#subject });
     if (source.client.connected) this.#onOpened();
     const unfollow = source.follow((event, machine) => {
       if (event === 'opened') this.#onOpened();
@@ -155,7 +155,7 @@ class SourceWatch {
 
   recordUnobservedExit(step: ExitStep): void {
     this.#state = 'ended';
-    this.#record({ ...step, machine: this.#deadMachine });
+    this.#recordStep({ ...step, machine: this.#deadMachine });
   }
 
   /**
@@ -175,7 +175,7 @@ class SourceWatch {
     const text = 'is unreachable: history-0 has not connected to it since history-0 started';
     const causes = [guess('failure', this.#subject)];
     const timeMs = this.#context.telemetry.journal.run;
-    this.#record({ kind: 'component.silent', text, causes, timeMs, inferred: true });
+    this.#recordStep({ kind: 'component.silent', text, causes, timeMs, inferred: true });
   }
 
   #onOpened(): void {
@@ -183,13 +183,13 @@ class SourceWatch {
     this.#isolation.end();
     // An earlier run of history-0 may have recorded the component as unresponsive.
     if (this.#state === 'unknown')
-      this.#record({ kind: 'component.answering', text: 'responds to history-0' });
+      this.#recordStep({ kind: 'component.answering', text: 'responds to history-0' });
     else if (this.#isUnresponsiveRecorded) {
       const causes = [
         guess('command.mended', this.#subject, 10_000),
         guess('component.silent', this.#subject),
       ];
-      this.#record({ kind: 'component.answering', text: 'responds to history-0 again', causes });
+      this.#recordStep({ kind: 'component.answering', text: 'responds to history-0 again', causes });
     }
     this.#isUnresponsiveRecorded = false;
     this.#state = 'connected';
@@ -216,7 +216,7 @@ class SourceWatch {
       return;
     }
     this.#isUnresponsiveRecorded = true;
-    this.#record({
+    this.#recordStep({
       kind: 'component.silent',
       text: 'stops responding, and does not close its connections',
       causes: signalsTo(this.name),
@@ -251,6 +251,6 @@ class SourceWatch {
       (kind): StepCause => ({ kind, subject: this.#subject, otherwise: true }),
     );
     const causes = [...selfReported, ...signalsTo(this.name)];
-    this.#record({ kind: 'component.ended', text, causes, timeMs, machine: this.#deadMachine });
+    this.#recordStep({ kind: 'component.ended', text, causes, timeMs, machine: this.#deadMachine });
   }
 }

@@ -82,7 +82,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       owners: new SocketOwners(world.clock),
       datagrams: new LateDatagrams(world),
       waiters: new Set(),
-      hit: (active, connection) => this.#record(active, connection),
+      hit: (active, connection) => this.#recordHit(active, connection),
     };
     // The first sync also removes the rules of a kube-proxy that was killed.
     nodes.handle({
@@ -261,7 +261,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     return [...warnings];
   }
 
-  #record(active: ActivePodFault, { client, backend, protocol }: ProxiedConnection): void {
+  #recordHit(active: ActivePodFault, { client, backend, protocol }: ProxiedConnection): void {
     const { messages } = this.#options.telemetry;
     const verb = active.isBlocking ? 'blocked' : 'delayed';
     active.hits += 1;

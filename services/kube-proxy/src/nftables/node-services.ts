@@ -42,7 +42,7 @@ export class NodeServices {
     this.#tablesByNodeIp = new Map(
       addressesOf(options).map((address) => {
         const table = tableOf(options, address);
-        const changed = (listener: DesiredListener) => this.#record(listener);
+        const changed = (listener: DesiredListener) => this.#recordRuleChange(listener);
         return [address, new KernelServices({ world, log: telemetry.log, table, watch, changed })];
       }),
     );
@@ -106,7 +106,7 @@ export class NodeServices {
   /**
    * Records the new backends for `kubelab trace --follow`, because this process does not see the connections.
    */
-  #record({ host, port, service, backends }: DesiredListener): void {
+  #recordRuleChange({ host, port, service, backends }: DesiredListener): void {
     const { world, telemetry } = this.#options;
     const backendNames = backends.slice(0, namesMax).map(({ name }) => name);
     const omittedCount = backends.length - backendNames.length;

@@ -187,11 +187,11 @@ function withPinnedHandshakes(table: NftTable, { ip }: Family): NftTable {
     elements: new Map(),
   });
   const translated = `ct state new ct status dnat ${ip} saddr @own-pods meta mark and ${masqueradeMark} == 0`;
-  const record = `add @syn-hosts { ${syn} : ${ip} daddr } add @syn-ports { ${syn} : tcp dport }`;
+  const recordSynRule = `add @syn-hosts { ${syn} : ${ip} daddr } add @syn-ports { ${syn} : tcp dport }`;
   const repeat = `meta l4proto tcp dnat to ${syn} map @syn-hosts : ${syn} map @syn-ports`;
   return {
     sets: new Map([...table.sets, ['syn-hosts', mapTo(`${ip} daddr`)], ['syn-ports', mapTo('tcp dport')]]),
-    chains: new Map([...table.chains, ['repeat-syn', [repeat]], ['record-syn', [`${translated} ${record}`]]]),
+    chains: new Map([...table.chains, ['repeat-syn', [repeat]], ['record-syn', [`${translated} ${recordSynRule}`]]]),
     hooks: new Map([
       ...table.hooks,
       ['repeat-syn', 'type nat hook prerouting priority -101; policy accept;'],

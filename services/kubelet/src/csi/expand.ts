@@ -28,7 +28,7 @@ export async function expandIfDue(
   const { claim, volume } = request.bound;
   const { csi, capacity: { storage = '0' } = {} } = volume.spec ?? {};
   if (compareQuantities(storage, claim.status?.capacity?.storage ?? storage) <= 0) return;
-  const record = (type: 'Normal' | 'Warning', reason: string, message: string) => {
+  const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) => {
     for (const object of [request.pod, claim]) events.record(object, { type, reason, message });
   };
   try {
@@ -43,7 +43,7 @@ export async function expandIfDue(
     if (!(error instanceof GrpcError || error instanceof ConfigError)) throw error;
     const why = error instanceof GrpcError ? grpcErrorText(error) : error.message;
     const message = `MountVolume.NodeExpandVolume failed for volume "${volume.metadata.name}" : ${why}`;
-    return record('Warning', 'VolumeResizeFailed', message);
+    return recordEvent('Warning', 'VolumeResizeFailed', message);
   }
   // Remove all resize conditions, such as Resizing and FileSystemResizePending.
   const conditions = claim.status?.conditions?.filter(({ type }) => !type.includes('Resiz')) ?? [];
@@ -53,5 +53,5 @@ export async function expandIfDue(
     .for<PersistentVolumeClaim>(claimKind)
     .patch({ namespace, name, subresource: 'status' }, 'merge', { metadata: { resourceVersion }, status });
   const message = `MountVolume.NodeExpandVolume succeeded for volume "${volume.metadata.name}" ${nodeName}`;
-  record('Normal', 'FileSystemResizeSuccessful', message);
+  recordEvent('Normal', 'FileSystemResizeSuccessful', message);
 }

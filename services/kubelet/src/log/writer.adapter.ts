@@ -72,11 +72,11 @@ class RotatingLog {
 
 /** Deletes the oldest file of a log after counting its lines, like removePart in parts.ts. */
 function removePart(folder: string, part: number): void {
-  const [path, record] = [`${folder}/${part}`, removedPartsPath(folder)];
+  const [path, recordPath] = [`${folder}/${part}`, removedPartsPath(folder)];
   if (!existsSync(path)) return;
   const fd = openSync(path, O_RDONLY);
   try {
-    let { lines } = decodeRemovedParts(existsSync(record) ? readFileSync(record, 'utf8') : '');
+    let { lines } = decodeRemovedParts(existsSync(recordPath) ? readFileSync(recordPath, 'utf8') : '');
     const chunk = new Uint8Array(countChunkBytes);
     for (let offset = 0; ; ) {
       const counted = countLines(chunk.subarray(0, readSync(fd, chunk, 0, chunk.length, offset)));
@@ -84,8 +84,8 @@ function removePart(folder: string, part: number): void {
       lines += counted.lines;
       offset += counted.bytes;
     }
-    writeFileSync(`${record}.tmp`, encodeRemovedParts({ part: part + 1, lines }), { mode: 0o600 });
-    renameSync(`${record}.tmp`, record);
+    writeFileSync(`${recordPath}.tmp`, encodeRemovedParts({ part: part + 1, lines }), { mode: 0o600 });
+    renameSync(`${recordPath}.tmp`, recordPath);
   } finally {
     // Delete the file even if the disk is too full to write the count.
     closeSync(fd);

@@ -88,8 +88,8 @@ async function startServer(t: { teardown(after: () => void): void }, knownName: 
     headerAndQuestion.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
     headerAndQuestion.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);
     headerAndQuestion.writeUInt32BE(0, 8);
-    const record = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, 77]);
-    socket.send(isFound ? Buffer.concat([headerAndQuestion, record]) : headerAndQuestion, port, address);
+    const answerRecord = Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, 77]);
+    socket.send(isFound ? Buffer.concat([headerAndQuestion, answerRecord]) : headerAndQuestion, port, address);
   });
   await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
   t.teardown(() => socket.close());

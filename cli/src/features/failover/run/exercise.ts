@@ -65,7 +65,7 @@ export class FaultPhase {
       this.#faultedNodes = period.node === undefined ? [] : [period.node];
       // Record whether the fault affected the client. If not, another replica may be serving the client or be
       // the leader.
-      targets.record(
+      targets.markTested(
         period.pods ?? [],
         period.healedMs !== undefined && this.#wasDisturbedSince(period.fromMs),
       );

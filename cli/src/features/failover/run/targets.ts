@@ -92,7 +92,7 @@ export class Targets {
    * Marks pods as tested. With `isRepresentative`, the result also applies to the other replicas, unless they
    * belong to a StatefulSet.
    */
-  record(podKeys: readonly string[], isRepresentative: boolean): void {
+  markTested(podKeys: readonly string[], isRepresentative: boolean): void {
     const isHit = ({ metadata }: Pod): boolean => podKeys.includes(podKey(metadata));
     for (const coverage of this.#coverage.values()) {
       const hitCount = untestedPods(coverage).filter(isHit).length;

@@ -30,7 +30,7 @@ import {
   type ResultType,
 } from './expressions.js';
 import { mutationExpressions, policyExpressions } from './policy-expressions.js';
-import { record, requestType } from './request-type.js';
+import { celStruct, requestType } from './request-type.js';
 import { type WebhookConfiguration, webhookExpressions } from './webhooks.js';
 
 const checks: ReadonlyMap<KindInfo, (object: KubeObject) => FieldError[]> = new Map([
@@ -71,7 +71,7 @@ function policyDeclarations(spec: PolicySpec, variables?: readonly Variable[]): 
     ...(spec?.paramKind && { params: types.dyn }),
     ...(fields &&
       (spec?.variables ?? []).length > 0 && {
-        variables: record('kubernetes.variables', Object.fromEntries(fields)),
+        variables: celStruct('kubernetes.variables', Object.fromEntries(fields)),
       }),
   };
 }

@@ -1,15 +1,15 @@
 import { listOf, mapOf, structOf, type Type, types } from '@kubelab/api/cel';
 
-export const record = (name: string, fields: Readonly<Record<string, Type>>): Type =>
+export const celStruct = (name: string, fields: Readonly<Record<string, Type>>): Type =>
   structOf(name, new Map(Object.entries(fields).map(([property, type]) => [property, { type, property }])));
 const stringType = types.string;
-const kindType = record('kubernetes.GroupVersionKind', { group: stringType, version: stringType, kind: stringType });
-const resourceType = record('kubernetes.GroupVersionResource', {
+const kindType = celStruct('kubernetes.GroupVersionKind', { group: stringType, version: stringType, kind: stringType });
+const resourceType = celStruct('kubernetes.GroupVersionResource', {
   group: stringType,
   version: stringType,
   resource: stringType,
 });
-const userType = record('kubernetes.UserInfo', {
+const userType = celStruct('kubernetes.UserInfo', {
   username: stringType,
   uid: stringType,
   groups: listOf(stringType),
@@ -17,7 +17,7 @@ const userType = record('kubernetes.UserInfo', {
 });
 
 /** The CEL type of the `request` variable in admission policies and webhook matchConditions. */
-export const requestType = record('kubernetes.AdmissionRequest', {
+export const requestType = celStruct('kubernetes.AdmissionRequest', {
   kind: kindType,
   resource: resourceType,
   subResource: stringType,

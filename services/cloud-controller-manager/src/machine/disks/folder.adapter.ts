@@ -39,16 +39,16 @@ export class DiskFolder {
 
   async find(id: string): Promise<DiskRecord | undefined> {
     const { disk } = this.#world;
-    const { data, record } = diskPaths(this.#root, id);
+    const { data, recordFile } = diskPaths(this.#root, id);
     if (!isDiskName(id) || !(await disk.exists(data))) return undefined;
-    if (!(await disk.exists(record))) return { capacityBytes: 0 };
-    return JSON.parse(new TextDecoder().decode(await disk.readFile(record)));
+    if (!(await disk.exists(recordFile))) return { capacityBytes: 0 };
+    return JSON.parse(new TextDecoder().decode(await disk.readFile(recordFile)));
   }
 
   async save(id: string, content: DiskRecord): Promise<void> {
-    const { state, record } = diskPaths(this.#root, id);
+    const { state, recordFile } = diskPaths(this.#root, id);
     await this.#world.disk.makeDirectory(state);
-    await this.#world.disk.writeFileAtomic(record, JSON.stringify(content));
+    await this.#world.disk.writeFileAtomic(recordFile, JSON.stringify(content));
   }
 
   /** Creates the disk atomically. A new empty disk is world-writable, so that a pod can run with any UID. */

@@ -156,21 +156,21 @@ export class SliceWriter {
   async remove(key: string, slices: readonly EndpointSlice[], callContext: CallContext): Promise<void> {
     const client = this.#context.client.for(endpointSliceKind);
     for (const { metadata, endpoints } of slices) {
-      const record = prepareSteps(this.#context, key, callContext, metadata);
+      const recordChanges = prepareSteps(this.#context, key, callContext, metadata);
       // The preconditions protect a slice that was orphaned after the informer saw it.
       const { uid, resourceVersion } = metadata;
       await ignoringNotFound(client.delete(metadata, { preconditions: { uid, resourceVersion } }, callContext));
-      record(endpoints ?? [], []);
+      recordChanges(endpoints ?? [], []);
     }
   }
 
   async #save(key: string, oldSlice: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
-    const record = prepareSteps(this.#context, key, callContext, slice.metadata);
+    const recordChanges = prepareSteps(this.#context, key, callContext, slice.metadata);
     const { metadata } = await (oldSlice === undefined ? client.create(slice, callContext) : client.update(slice, callContext));
     const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
     this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
-    record(oldSlice?.endpoints ?? [], slice.endpoints ?? []);
+    recordChanges(oldSlice?.endpoints ?? [], slice.endpoints ?? []);
   }
 }
 

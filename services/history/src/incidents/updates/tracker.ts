@@ -13,7 +13,7 @@ const slice = { records: 500, minMs: 60_000, maxMs: 1_800_000 };
 
 export interface EvidenceSource {
   /** Returns the records since a time, in the order of their arrival. */
-  records(sinceMs: number): Promise<readonly StepRecord[]>;
+  readRecords(sinceMs: number): Promise<readonly StepRecord[]>;
   /** Returns the evidence other than steps: Service traffic, components and gaps. */
   surroundings(period: {
     readonly sinceMs: number;
@@ -80,7 +80,7 @@ export class IncidentTracker {
     const startCheckpoint = this.startingPoint(change);
     this.#checkpoints = this.#checkpoints.slice(0, this.#checkpoints.indexOf(startCheckpoint) + 1);
     const incidents: ExplainedIncident[] = [];
-    let records = await this.#source.records(startCheckpoint.evidenceFromMs);
+    let records = await this.#source.readRecords(startCheckpoint.evidenceFromMs);
     const recordTimes = records.map(({ timeMs }) => timeMs).sort((a, b) => a - b);
     let recordCount = 0;
     for (let checkpoint = startCheckpoint; ; await this.#source.pause()) {

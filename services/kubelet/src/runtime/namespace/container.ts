@@ -93,7 +93,7 @@ export async function prepareContainer(
   const volumes = await volumesOf({ ...target, config: { ...config, mounts } }, image);
   const bundle = await bundleOf(node, target, { image, volumes: volumes.mounts, layered: rootfs.layered });
   const { spec, runtime, cgroups } = bundle;
-  const record: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
+  const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
     steps: [...rootfs.steps, ...protection.steps, ...volumes.steps],
     users: usesUserNamespace ? { namespace: userNamespacePath(pause.pid), firstId } : undefined,
@@ -101,7 +101,7 @@ export async function prepareContainer(
   const command = await runCommand(node, bundle, stage);
   await Promise.all([
     writeScratch(world, `${directory}/config.json`, JSON.stringify(spec, undefined, 2)),
-    writeRecord(world, `${directory}/runtime.json`, record),
+    writeRecord(world, `${directory}/runtime.json`, runtimeFile),
     ...rootfs.copies.map((copy) =>
       runScriptFile(world, 'copy-rootfs.sh', copy, `copying ${copy[0]}`, copyTimeoutMs),
     ),
@@ -118,11 +118,11 @@ export async function readBundle(
   world: World,
   directory: string,
 ): Promise<(Bundle & RuntimeFile) | undefined> {
-  const [spec, record] = await Promise.all([
+  const [spec, runtimeFile] = await Promise.all([
     readJson<Spec>(world, `${directory}/config.json`),
     readRecord<RuntimeFile>(world, `${directory}/runtime.json`),
   ]);
-  return spec && record && { directory, spec, ...record };
+  return spec && runtimeFile && { directory, spec, ...runtimeFile };
 }
 
 /**

@@ -206,7 +206,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const rejectionReason = findSysctlProblem(config, world) ?? findUserNamespaceProblem(config, userIdCount());
     if (rejectionReason !== undefined) throw new RuntimeError(rejectionReason);
     const directory = `${this.#inventory.podsDirectory}/${config.uid}`;
-    const record = existingSandbox ?? {
+    const baseSandbox = existingSandbox ?? {
       ...config,
       id: config.uid,
       ip: config.hostNetwork ? nodeIp : this.#inventory.freeAddress(),
@@ -214,7 +214,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       createdAtMs: world.clock.nowMs(),
       pause: undefined,
     };
-    const sandbox: SandboxFile = { ...record, additionalIps: this.#additionalIps(record) };
+    const sandbox: SandboxFile = { ...baseSandbox, additionalIps: this.#additionalIps(baseSandbox) };
     this.#inventory.hold(sandbox); // Reserve the address before the first await.
     if (existingSandbox?.pause !== undefined) {
       // The process that holds the pod's namespaces was killed. The pod's containers are stopped too, and the

@@ -13,10 +13,10 @@ const retryMs = 2_000;
 const recordsMax = 400;
 const engine = 'chaos-0';
 
-const records = signal<ReadonlyMap<string, FaultRecord>>(new Map());
+const faultsById = signal<ReadonlyMap<string, FaultRecord>>(new Map());
 /** Latest first. */
 export const faults = computed(() =>
-  [...records.value.values()].sort((a, b) => b.injectedAtMs - a.injectedAtMs),
+  [...faultsById.value.values()].sort((a, b) => b.injectedAtMs - a.injectedAtMs),
 );
 export const activeFaults = computed(() =>
   faults.value.filter(({ state }) => state === 'active' || state === 'injecting'),
@@ -44,11 +44,11 @@ function followFaults(): void {
     {
       message: (record) => {
         chaosError.value = '';
-        const updatedRecords = new Map(records.value);
+        const updatedRecords = new Map(faultsById.value);
         updatedRecords.set(record.id, record);
         const oldest = updatedRecords.keys().next();
         if (updatedRecords.size > recordsMax && oldest.done !== true) updatedRecords.delete(oldest.value);
-        records.value = updatedRecords;
+        faultsById.value = updatedRecords;
       },
       closed: (error) => {
         chaosError.value = error ?? '';
@@ -122,7 +122,7 @@ async function showingErrors<T>(work: () => Promise<T>): Promise<T | undefined> 
 }
 
 onRewind(() => {
-  records.value = new Map();
+  faultsById.value = new Map();
   verdict.value = undefined;
   chaosError.value = '';
   chaosMessage.value = '';

@@ -121,10 +121,10 @@ export class UnpackedImages {
     }
     const below = lower && (await this.#ensureTree(trees, depth + 1, options));
     await this.#createTree(folder, async (partial) => {
-      const record = await this.#unpack(partial, { below, layers: layers.slice(lower?.length), ...options });
+      const treeRecord = await this.#unpack(partial, { below, layers: layers.slice(lower?.length), ...options });
       if (cache !== undefined && depth < cachedTreesPerImage)
-        await saveTree(world, { cache, layers, folder: partial }, record);
-      return record;
+        await saveTree(world, { cache, layers, folder: partial }, treeRecord);
+      return treeRecord;
     });
     return folder;
   }
@@ -142,9 +142,9 @@ export class UnpackedImages {
       await disk.makeDirectory(`${partial}/rootfs`);
       await disk.makeDirectory(`${partial}/users`);
       try {
-        const record = await fill(partial);
-        if (record === undefined) return;
-        await writeRecord(this.#world, `${partial}/image.json`, record);
+        const treeRecord = await fill(partial);
+        if (treeRecord === undefined) return;
+        await writeRecord(this.#world, `${partial}/image.json`, treeRecord);
         await disk.rename(partial, folder);
       } finally {
         await disk.remove(partial);

@@ -21,7 +21,7 @@ import type { Session } from '../src/features/failover/session.js';
 import { simulatedHost } from './simulated-host.js';
 
 export const labels = { app: 'shop' };
-export const ready = { conditions: [{ type: 'Ready', status: 'True' }] };
+export const readyStatus = { conditions: [{ type: 'Ready', status: 'True' }] };
 
 /** `id` and `owner` are KIND/NAME. */
 export function makeObject(id: string, fields: object = {}, owner?: string): KubeObject {
@@ -40,14 +40,14 @@ export function makeObject(id: string, fields: object = {}, owner?: string): Kub
 }
 
 export const makePod = (name: string, owner: string): KubeObject =>
-  makeObject(`Pod/${name}`, { spec: { nodeName: 'node-1' }, status: ready }, `ReplicaSet/${owner}-abc`);
+  makeObject(`Pod/${name}`, { spec: { nodeName: 'node-1' }, status: readyStatus }, `ReplicaSet/${owner}-abc`);
 
 /**
  * A node with two workloads, `web` and `mailer`. Their pods have the same labels, so web's selector also
  * matches mailer's pod.
  */
 export const shop = (readyReplicas = 1): KubeObject[] => [
-  makeObject('Node/node-1', { status: ready }),
+  makeObject('Node/node-1', { status: readyStatus }),
   makeObject('Deployment/web', {
     spec: { replicas: 1, selector: { matchLabels: labels } },
     status: { readyReplicas, updatedReplicas: 1 },

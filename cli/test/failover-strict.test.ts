@@ -2,7 +2,7 @@
 // fault.
 import t from 'tap';
 import { cellsOf } from '../src/features/failover/report/summary.js';
-import { type Injection, inSession, labels, makeObject, ready, runCase } from './failover-session.js';
+import { type Injection, inSession, labels, makeObject, readyStatus, runCase } from './failover-session.js';
 
 /** The latest fault, at one moment. Times are in seconds. */
 interface FaultState {
@@ -52,13 +52,13 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
         ({ target, isActive, age }) => target === `node-${index}` && isActive && age > 50,
         tick,
       );
-      return makeObject(`Node/node-${index}`, { status: isLost ? {} : ready });
+      return makeObject(`Node/node-${index}`, { status: isLost ? {} : readyStatus });
     }),
     ...[0, 1, 2].map((index) => {
       const hasCrashed = fault === 'crash' && injections.some(({ target }) => target.endsWith(`db-${index}`));
       const containerStatuses = [{ restartCount: Number(hasCrashed) + Number(holds(restartsAgain, tick)) }];
       const spec = { nodeName: `node-${index}`, containers: [container] };
-      return makeObject(`Pod/db-${index}`, { spec, status: { ...ready, containerStatuses } }, `${kind}/db`);
+      return makeObject(`Pod/db-${index}`, { spec, status: { ...readyStatus, containerStatuses } }, `${kind}/db`);
     }),
   ];
   const fields = {

@@ -78,13 +78,13 @@ t.test('a random value must be present, equal its copies, and not change', async
 });
 
 t.test('list order is not a difference, and ignore rules exclude only matching fields', async (t) => {
-  const [ready, full] = [
+  const [readyCondition, full] = [
     { type: 'Ready', status: 'True' },
     { type: 'Full', status: 'False' },
   ];
-  const scenario = () => [change(1, a, { conditions: [ready, full] })];
-  t.strictSame(differences(scenario, [change(1, a, { conditions: [full, ready] })]), []);
-  const actual = [change(1, a, { conditions: [full, { ...ready, status: 'False' }] })];
+  const scenario = () => [change(1, a, { conditions: [readyCondition, full] })];
+  t.strictSame(differences(scenario, [change(1, a, { conditions: [full, readyCondition] })]), []);
+  const actual = [change(1, a, { conditions: [full, { ...readyCondition, status: 'False' }] })];
   t.strictSame(differences(scenario, actual), ['a .conditions[Ready].status is "False" instead of "True"']);
   for (const [ignore, count] of Object.entries({
     '*:.conditions': 0,

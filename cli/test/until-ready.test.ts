@@ -6,14 +6,14 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { untilReady } from '../src/actions/lifecycle/until-ready.js';
 
-const ready = (name: string) => ({
+const makeReady = (name: string) => ({
   name,
   kind: name.replace(/-\d$/, ''),
   ready: true,
   role: '',
   restarts: 0,
 });
-const broken = (name: string) => ({ ...ready(name), ready: false, restarts: 3, lastError: 'no disk' });
+const broken = (name: string) => ({ ...makeReady(name), ready: false, restarts: 3, lastError: 'no disk' });
 
 const outcome = (...components: object[]) => outcomeWith([], components);
 
@@ -34,26 +34,26 @@ async function outcomeWith(faults: string[], components: object[]): Promise<stri
 }
 
 t.test('`up` continues if a minority of etcd members cannot start, but fails for a majority', async (t) => {
-  const [first, second, third] = [ready('etcd-raft-0'), ready('etcd-raft-1'), broken('etcd-raft-2')];
+  const [first, second, third] = [makeReady('etcd-raft-0'), makeReady('etcd-raft-1'), broken('etcd-raft-2')];
   t.match(await outcome(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
   t.equal(await outcome(first, broken('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
 
 t.test('`up` only warns if a user-supplied component cannot start or a node is still joining', async (t) => {
-  const api = ready('apiserver-0');
+  const api = makeReady('apiserver-0');
   t.match(
     await outcome(api, { ...broken('scheduler-2'), program: '/mine' }),
     /^warning: .*remove scheduler-2/,
   );
   t.match(
-    await outcome(api, { ...ready('node-3'), change: { phase: 'joining' } }),
+    await outcome(api, { ...makeReady('node-3'), change: { phase: 'joining' } }),
     /node-3 is still joining/,
   );
   t.equal(await outcome(api, broken('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
 });
 
 t.test('`up` leaves the cluster running if an active fault keeps a node down', async (t) => {
-  const components = [ready('chaos-0'), { ...ready('node-2'), ready: false, state: 'stopped' }];
+  const components = [makeReady('chaos-0'), { ...makeReady('node-2'), ready: false, state: 'stopped' }];
   t.match(await outcomeWith(['f1: power off node-2'], components), /^warning: .*f1: power off.*chaos heal/);
   t.match(await outcome(...components), /^error: not ready/);
 });
@@ -68,7 +68,7 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
   const progress = async () => {
     const elapsedSteps = (world.clock.monotonicMs() - startedMs) / stepMs;
     const components: readonly object[] = [1, 2, 3].map((step) => ({
-      ...ready(`dns-${step}`),
+      ...makeReady(`dns-${step}`),
       ready: step <= elapsedSteps,
     }));
     return { ready: elapsedSteps >= 3, components } as ClusterStatus;

@@ -280,9 +280,9 @@ export class Lab {
 
   /** Pods are refused until their namespace has its default service account. */
   #untilServiceAccount(namespace: string): Promise<unknown> {
-    const ready = () => this.until('serviceaccounts', 'default', {}, waitLimitMs, { namespace });
-    if (namespace !== this.id) return ready();
-    this.#account ??= ready();
+    const waitForAccount = () => this.until('serviceaccounts', 'default', {}, waitLimitMs, { namespace });
+    if (namespace !== this.id) return waitForAccount();
+    this.#account ??= waitForAccount();
     return this.#account;
   }
 }

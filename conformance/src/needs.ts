@@ -21,17 +21,17 @@ export async function detectClusterFacts(
       `${connection.server.href} returned ${version.code} for /version: ${version.text.slice(0, 200)}`,
     );
   const nodes = fieldAt((await connection.call('GET', '/api/v1/nodes')).body, 'items');
-  const ready = (Array.isArray(nodes) ? nodes : []).filter(
+  const readyNodes = (Array.isArray(nodes) ? nodes : []).filter(
     (node) =>
       including({ type: 'Ready', status: 'True' })(fieldAt(node, 'status.conditions')) &&
       fieldAt(node, 'spec.unschedulable') !== true,
   );
-  const runtimes = ready.map((node) => String(fieldAt(node, 'status.nodeInfo.containerRuntimeVersion')));
+  const runtimes = readyNodes.map((node) => String(fieldAt(node, 'status.nodeInfo.containerRuntimeVersion')));
   const dns = await connection.call('GET', '/api/v1/namespaces/kube-system/services/kube-dns');
   const unmetNeeds = new Map<Need, string>();
-  if (ready.length === 0) unmetNeeds.set('nodes', 'needs a ready node');
-  if (ready.length < 2) unmetNeeds.set('two nodes', 'needs two ready nodes');
-  if (ready.length === 0 || runtimes.some((runtime) => runtime.startsWith('process:')))
+  if (readyNodes.length === 0) unmetNeeds.set('nodes', 'needs a ready node');
+  if (readyNodes.length < 2) unmetNeeds.set('two nodes', 'needs two ready nodes');
+  if (readyNodes.length === 0 || runtimes.some((runtime) => runtime.startsWith('process:')))
     unmetNeeds.set(
       'isolated containers',
       'needs containers with their own users and files (--runtime namespace)',

@@ -5,12 +5,12 @@ import { type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
 export async function untilEchoRuns({ kubectl }: ComposeCluster): Promise<void> {
   const areReady = async () => {
     const pods = (await kubectl.json('get', 'pods', '-l', 'app=echo')).items();
-    const ready = pods.filter(
+    const readyPods = pods.filter(
       (pod) =>
         pod.at('status.containerStatuses.0.ready') === true &&
         pod.at('metadata.deletionTimestamp') === undefined,
     );
-    return ready.length === 3;
+    return readyPods.length === 3;
   };
   await until('three pods are ready', areReady, { timeoutMs: waitTimeoutMs, everyMs: 300 });
 }

@@ -149,8 +149,8 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       return until(`one ${kind} is ${role}`, holder, { timeoutMs: electionMs });
     },
     untilReady: async (timeoutMs = 60_000) => {
-      const ready = async () => (await kubelabResult('status')).code === 0;
-      await until('the cluster is ready', ready, { timeoutMs });
+      const isReady = async () => (await kubelabResult('status')).code === 0;
+      await until('the cluster is ready', isReady, { timeoutMs });
     },
     kubectl: (path = defaultKubectl()) => {
       return createKubectl(path, { kubeconfig, cacheDirectory: join(dataDirectory, 'kubectl-cache') });

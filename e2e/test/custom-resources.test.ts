@@ -269,8 +269,8 @@ t.test('custom resources with kubectl', async (t) => {
       ];
       for (const [spec, message] of cases) t.match(await applyError(database('small', spec)), message);
       t.match(await kubectl('get', 'pgc', '--field-selector=spec.mode=primary', '-o', 'name'), /small/);
-      const ready = '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}';
-      await kubectl('patch', 'pgc', 'small', '--subresource=status', '--type=merge', '-p', ready);
+      const readyPatch = '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}';
+      await kubectl('patch', 'pgc', 'small', '--subresource=status', '--type=merge', '-p', readyPatch);
       t.match(await kubectl('get', 'pgc'), /^NAME +INSTANCES +READY\nsmall +3 +True/);
     });
 

@@ -111,8 +111,8 @@ t.test('the cluster starts, and the dashboard opens', { timeout: 360_000 }, asyn
   await until(
     `${podCount} pods exist`,
     async () => {
-      const ready = await cluster.kubectl().json('get', 'deployment', 'crowd', '-n', 'crowd');
-      return ready.at('status.readyReplicas') === podCount;
+      const deployment = await cluster.kubectl().json('get', 'deployment', 'crowd', '-n', 'crowd');
+      return deployment.at('status.readyReplicas') === podCount;
     },
     { timeoutMs: 240_000 },
   );

@@ -84,10 +84,10 @@ async function actAsKubelet(client: Client): Promise<void> {
   const pods = client.for<Pod>(podKind);
   for (const { metadata, spec, status } of (await pods.list()).items) {
     const { namespace, name, deletionTimestamp } = metadata;
-    const ready = { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] } };
+    const readyPatch = { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] } };
     if (deletionTimestamp !== undefined) await pods.delete({ namespace, name }, { gracePeriodSeconds: 0 });
     else if (spec?.nodeName !== undefined && status?.phase !== 'Running')
-      await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', ready);
+      await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', readyPatch);
   }
 }
 

@@ -95,8 +95,8 @@ async function openSite(browser, hash) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' });
   await page.goto(site.url + hash);
   const isReady = () => sessionStorage.getItem(`kubelab-moment:${location.pathname}`) && performance.now();
-  const ready = await page.waitForFunction(isReady, undefined, { polling: 50, timeout: 600_000 });
-  return { page, readyMs: await ready.jsonValue() };
+  const readyHandle = await page.waitForFunction(isReady, undefined, { polling: 50, timeout: 600_000 });
+  return { page, readyMs: await readyHandle.jsonValue() };
 }
 
 async function cpuTimesMs(system) {

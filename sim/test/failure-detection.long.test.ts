@@ -42,7 +42,7 @@ class Scene {
 
   /** Waits until all components and nodes are ready and every lease has been renewed. */
   async calm(): Promise<void> {
-    await this.secondsUntil('the cluster is ready', () => this.cluster.ready());
+    await this.secondsUntil('the cluster is ready', () => this.cluster.isReady());
     await this.secondsUntil('all nodes are Ready', async () => (await this.lost()).length === 0);
     await this.advanceSeconds(15);
   }
@@ -146,7 +146,7 @@ t.test('no node becomes NotReady after an etcd outage', async (t) => {
   scene.cluster.crash('etcd-raft-0');
   await scene.advanceSeconds(100);
   scene.cluster.restart('etcd-raft-0');
-  await scene.secondsUntil('the cluster is ready again', () => scene.cluster.ready());
+  await scene.secondsUntil('the cluster is ready again', () => scene.cluster.isReady());
   await scene.loseNobody(t, 50);
 });
 

@@ -89,9 +89,9 @@ async function runPod(api: Client, container: Record<'name' | 'image', string>):
 
 async function readyTransition(api: Client): Promise<string> {
   const { status } = await api.for<Node>(nodeKind).get(undefined, 'node-1');
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
-  if (ready?.status !== 'True' || !ready.lastTransitionTime) throw new Error('the node is not Ready');
-  return ready.lastTransitionTime;
+  const readyCondition = status?.conditions?.find(({ type }) => type === 'Ready');
+  if (readyCondition?.status !== 'True' || !readyCondition.lastTransitionTime) throw new Error('the node is not Ready');
+  return readyCondition.lastTransitionTime;
 }
 
 async function kubeletPeakMiB(dataDirectory: string): Promise<number> {

@@ -126,8 +126,8 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
   children.push(spawn('nsenter', [`--net=/proc/${server}/ns/net`, ...nginx], { stdio: 'ignore' }));
   children.push(spawn('nsenter', [...onNode, ...haproxy], { stdio: 'ignore' }));
   await applyRules(onNode);
-  const ready = `until wget -q -O /dev/null http://${haproxyAddress}/; do sleep 0.1; done`;
-  await run('nsenter', [`--net=/proc/${client}/ns/net`, 'timeout', '10', 'sh', '-c', ready]);
+  const waitScript = `until wget -q -O /dev/null http://${haproxyAddress}/; do sleep 0.1; done`;
+  await run('nsenter', [`--net=/proc/${client}/ns/net`, 'timeout', '10', 'sh', '-c', waitScript]);
   return client;
 }
 

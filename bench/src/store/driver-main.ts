@@ -129,7 +129,7 @@ class Driver {
     const { clock, timers } = this.#world;
     let received = 0;
     const prefix = toBytes('watched/');
-    const ready = Array.from({ length: clients }, (_, n) => {
+    const watchStarts = Array.from({ length: clients }, (_, n) => {
       const watch = this.#store(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
       return new Promise<void>((resolve) => {
         const follow = async () => {
@@ -141,7 +141,7 @@ class Driver {
         void follow();
       });
     });
-    await Promise.all(ready);
+    await Promise.all(watchStarts);
     const fromMs = clock.monotonicMs() + warmUpSeconds * 1_000;
     const untilMs = fromMs + seconds * 1_000;
     let warmUpEvents: number | undefined;

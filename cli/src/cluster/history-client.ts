@@ -54,8 +54,8 @@ export async function withHistory<T>(
           : new NoHistoryError(await explainNoResponse(host, knownCluster, result));
       throw Object.assign(failure, { cause: error });
     };
-    const ready = request('debug.ready', {}, responseDeadlineMs);
-    await (options.busyTimeoutMs === undefined ? ready : withWaitNotice(host, spec.name, ready));
+    const readyCheck = request('debug.ready', {}, responseDeadlineMs);
+    await (options.busyTimeoutMs === undefined ? readyCheck : withWaitNotice(host, spec.name, readyCheck));
     return work({
       query: async (method, fields = {}, deadlineMs = responseDeadlineMs) => {
         // The round trip through JSON drops undefined fields.

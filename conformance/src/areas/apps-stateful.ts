@@ -14,7 +14,7 @@ const area = areaOf('apps');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
 
 /** Pods are ready while the file /lab/ready exists. */
-const readyOnFile = {
+const fileReadinessSpec = {
   containers: [
     {
       name: 'main',
@@ -91,13 +91,13 @@ const sets: readonly Behaviour[] = [
     expect(changes, [...podNames.map((name) => `ADDED ${name}`), ...deletions]);
   }),
   check('a StatefulSet waits for a pod that is not ready', async (lab) => {
-    await createStatefulSet(lab, { replicas: 2 }, readyOnFile);
+    await createStatefulSet(lab, { replicas: 2 }, fileReadinessSpec);
     await lab.until('pods', 'web-0', { status: { phase: 'Running' } });
     await lab.sleep(1_500);
     expect((await lab.list('pods')).items, [{ metadata: { name: 'web-0' } }]);
   }),
   check('a parallel StatefulSet does not wait', async (lab) => {
-    await createStatefulSet(lab, { replicas: 2, podManagementPolicy: 'Parallel' }, readyOnFile);
+    await createStatefulSet(lab, { replicas: 2, podManagementPolicy: 'Parallel' }, fileReadinessSpec);
     const runningPod = { status: { phase: 'Running' } };
     await lab.untilList('pods', undefined, [runningPod, runningPod]);
     await lab.patch('statefulsets', 'web', { spec: { replicas: 4 } }, { sub: 'scale' });

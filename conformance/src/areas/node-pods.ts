@@ -282,8 +282,8 @@ const probes: readonly Behaviour[] = [
     const pod = await untilRunning(lab);
     const started = Date.parse(String(fieldAt(pod, 'status.containerStatuses.0.state.running.startedAt')));
     const conditions = fieldAt(pod, 'status.conditions') as { type: string; lastTransitionTime: string }[];
-    const ready = Date.parse(conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
-    expect(ready - started, (ms: number) => ms >= (initialDelaySeconds - 1) * 1_000, 'the delay');
+    const readyAtMs = Date.parse(conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
+    expect(readyAtMs - started, (ms: number) => ms >= (initialDelaySeconds - 1) * 1_000, 'the delay');
   }),
   checkOnNodes('a failing readiness probe restarts nothing', async (lab) => {
     const readinessProbe = { ...fastProbe, exec: { command: ['false'] } };

@@ -23,9 +23,9 @@ async function createTestNode(lab: Lab, amounts: Record<string, string> = {}): P
   });
   const now = `${new Date().toISOString().slice(0, 19)}Z`;
   const times = { lastHeartbeatTime: now, lastTransitionTime: now };
-  const ready = { type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'ready', ...times };
+  const readyCondition = { type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'ready', ...times };
   const allocatable = { cpu: '4', memory: '8Gi', pods: '20', ...amounts };
-  const status = { capacity: allocatable, allocatable, conditions: [ready] };
+  const status = { capacity: allocatable, allocatable, conditions: [readyCondition] };
   await lab.patch('nodes', lab.id, { status }, { sub: 'status', type: 'strategic' });
   const hasOnlyTestTaint = (taints: unknown) => Array.isArray(taints) && taints.length === 1;
   await lab.until('nodes', lab.id, { spec: { taints: hasOnlyTestTaint } });

@@ -147,7 +147,7 @@ export async function checkRow(
 
 async function probesMatch(kubectl: Kubectl, row: ContractRow): Promise<boolean> {
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', row.name, '-o', 'json'));
-  const readiness = new Map(status?.containerStatuses?.map(({ name, ready }) => [name, ready]));
+  const readiness = new Map(status?.containerStatuses?.map(({ name, ready: readyCondition }) => [name, readyCondition]));
   return sidecarProbes.every(({ name, type }) => readiness.get(name) === !row.probes?.includes(type));
 }
 
@@ -156,9 +156,9 @@ async function apiView(
   { node, pod, injectedAtMs }: { node: string; pod: string; injectedAtMs: number },
 ): Promise<ContractRow['api']> {
   const nodeObject: Node = JSON.parse(await kubectl('get', 'node', node, '-o', 'json'));
-  const ready = nodeObject.status?.conditions?.find(({ type }) => type === 'Ready');
-  const noticedMs = Date.parse(ready?.lastTransitionTime ?? '') - injectedAtMs;
-  if (ready?.status !== 'True') return noticedMs > heartbeatTimeoutMsMin ? 'nodeLost' : 'nodeDown';
+  const readyCondition = nodeObject.status?.conditions?.find(({ type }) => type === 'Ready');
+  const noticedMs = Date.parse(readyCondition?.lastTransitionTime ?? '') - injectedAtMs;
+  if (readyCondition?.status !== 'True') return noticedMs > heartbeatTimeoutMsMin ? 'nodeLost' : 'nodeDown';
   const { status }: Pod = JSON.parse(await kubectl('get', 'pod', pod, '-o', 'json'));
   const [container] = status?.containerStatuses ?? [];
   if (container?.restartCount === 1 && container.lastState?.terminated?.exitCode === 137) return 'restarted';

@@ -74,10 +74,10 @@ export async function describeService(
 function endpointsText(slices: readonly EndpointSlice[], portName: string): string {
   const readyAddresses = slices.flatMap(({ ports, endpoints, addressType }) => {
     const port = ports?.find(({ name = '' }) => name === portName)?.port;
-    const ready = (endpoints ?? []).filter(
+    const readyEndpoints = (endpoints ?? []).filter(
       ({ conditions }) => port !== undefined && conditions?.ready !== false,
     );
-    return ready.map(({ addresses: [host] }) =>
+    return readyEndpoints.map(({ addresses: [host] }) =>
       addressType === 'IPv6' ? `[${host}]:${port}` : `${host}:${port}`,
     );
   });

@@ -75,14 +75,14 @@ function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stag
 function statefulSetProgress({ spec, status }: StatefulSet, stage: RolloutStage): string {
   requireRolling(spec?.updateStrategy?.type);
   const {
-    readyReplicas: ready = 0,
+    readyReplicas: readyCount = 0,
     updatedReplicas: updated = 0,
     currentReplicas = 0,
     currentRevision,
     updateRevision,
   } = status ?? {};
   const desired = spec?.replicas ?? 1;
-  if (stage === 'unavailable') return `Waiting for ${desired - ready} pods to be ready...`;
+  if (stage === 'unavailable') return `Waiting for ${desired - readyCount} pods to be ready...`;
   const partition = spec?.updateStrategy?.rollingUpdate?.partition;
   if (partition !== undefined)
     return stage === 'updating'

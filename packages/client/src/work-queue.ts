@@ -24,7 +24,7 @@ export interface Cause {
  */
 export class WorkQueue {
   readonly #world: World;
-  #ready: string[] = [];
+  #readyKeys: string[] = [];
   readonly #dirty = new Set<string>();
   readonly #processing = new Set<string>();
   readonly #failures = new Map<string, number>();
@@ -40,7 +40,7 @@ export class WorkQueue {
   }
 
   get length(): number {
-    return this.#ready.length;
+    return this.#readyKeys.length;
   }
 
   add(key: string, trace?: Traceparent): void {
@@ -81,7 +81,7 @@ export class WorkQueue {
   /** Returns the next key, for which the caller must call done(). Undefined once the queue is stopped. */
   take(): Promise<string | undefined> {
     if (this.#stopped) return Promise.resolve(undefined);
-    const key = this.#ready.shift();
+    const key = this.#readyKeys.shift();
     if (key === undefined) return new Promise((resolve) => this.#waiters.push(resolve));
     return Promise.resolve(this.#begin(key));
   }
@@ -125,7 +125,7 @@ export class WorkQueue {
 
   #enqueue(key: string): void {
     const waiter = this.#waiters.shift();
-    if (waiter === undefined) this.#ready.push(key);
+    if (waiter === undefined) this.#readyKeys.push(key);
     else waiter(this.#begin(key));
   }
 }

@@ -15,14 +15,14 @@ interface PagesOptions {
 /** The HTTP endpoints for health checks and Prometheus. */
 export function debugPages(options: PagesOptions): WireService['pages'] {
   const { metrics } = options.telemetry;
-  const ready = metrics.gauge(
+  const readyGauge = metrics.gauge(
     'kubelab_component_ready',
     '1 if the component is ready. A standby is ready, too.',
   );
   const role = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', ['role']);
   metrics.collect(() => {
     const component = options.running();
-    ready.set({}, component?.ready() === true ? 1 : 0);
+    readyGauge.set({}, component?.ready() === true ? 1 : 0);
     role.clear();
     role.set({ role: component?.role() ?? '' }, 1);
   });

@@ -36,12 +36,12 @@ export function keepHealthFiles({ directory, name, running, log }: HealthOptions
   let timer: NodeJS.Timeout | undefined;
   let wasReady = false;
   const updateFiles = () => {
-    const ready = running.ready();
-    wasReady ||= ready;
+    const isReady = running.ready();
+    wasReady ||= isReady;
     timer = setTimeout(updateFiles, wasReady ? everyMs : startingEveryMs).unref();
     try {
       writeFileSync(paths.running, '');
-      if (ready) writeFileSync(paths.ready, '');
+      if (isReady) writeFileSync(paths.ready, '');
       else rmSync(paths.ready, { force: true });
     } catch (error) {
       // Health checks then fail, and the log says why. The component continues.

@@ -33,14 +33,14 @@ async function waitUntil(condition: () => boolean): Promise<void> {
 t.test('a component reports that it runs, and whether it is ready', async (t) => {
   const directory = t.testdir();
   const has = (state: string) => existsSync(join(directory, `tiny-0.${state}`));
-  let ready = false;
-  const health = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => ready }, log });
+  let isReady = false;
+  const health = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => isReady }, log });
   t.teardown(() => health.stop());
   t.strictSame([has('running'), has('ready')], [true, false]);
   const pendingCheck = check(directory);
-  ready = true;
+  isReady = true;
   t.match(await pendingCheck, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
-  ready = false;
+  isReady = false;
   await waitUntil(() => !has('ready'));
   t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
   t.match(await check(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });

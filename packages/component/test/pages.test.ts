@@ -60,14 +60,14 @@ t.test('any component may read health; only monitoring and operators may read me
   await ensurePki(world, directory, certificateRequests);
   const telemetry = silentTelemetry(world, 'scheduler', 'scheduler-0');
   telemetry.metrics.counter('work_total', 'Work.').add({}, 3);
-  let ready = false;
+  let isReady = false;
   const debug = debugService({
     world,
     name: 'scheduler-0',
     component: 'scheduler',
     telemetry,
     links: createLinks(),
-    running: () => ({ role: () => 'standby', ready: () => ready }),
+    running: () => ({ role: () => 'standby', ready: () => isReady }),
     processInfo: () => ({ pid: 1, memoryBytes: 1 }),
   });
   const server = await serveWire(
@@ -79,7 +79,7 @@ t.test('any component may read health; only monitoring and operators may read me
 
   t.match(await get(port, '/healthz', 'scheduler-0'), { code: 200, text: 'ok\n' });
   t.match(await get(port, '/readyz', 'scheduler-0'), { code: 503, text: 'scheduler-0 is not ready\n' });
-  ready = true;
+  isReady = true;
   t.match(await get(port, '/readyz', 'node-1'), { code: 200 });
   for (const reader of ['prometheus', 'admin']) {
     const { code, text } = await get(port, '/metrics', reader);

@@ -17,12 +17,12 @@ const seccompFlags: Readonly<Record<string, number>> = {
 /**
  * Appends the last steps of a container's start, in runc's order: they apply the OCI `process` settings
  * (user, capabilities and seccomp) and execute the program. Just before execve, the plan writes one byte to
- * `ready`. Later errors go to the process's own stderr.
+ * `readyFd`. Later errors go to the process's own stderr.
  */
 export function becomeProcess(
   plan: Plan,
   process: Process,
-  { seccomp, ready }: { readonly seccomp: SeccompProfile | undefined; readonly ready: Variable },
+  { seccomp, readyFd }: { readonly seccomp: SeccompProfile | undefined; readonly readyFd: Variable },
 ): void {
   const { user, capabilities, noNewPrivileges, apparmorProfile, cwd, args, env } = process;
   if (apparmorProfile !== undefined) throw new UnsupportedFeatureError('AppArmor profiles');
@@ -49,7 +49,7 @@ export function becomeProcess(
     plan.call(`chdir to cwd ("${cwd}") set in config.json failed`, 'chdir', cwd),
   );
   const program = findProgram(plan, process);
-  plan.print(ready, '+');
+  plan.print(readyFd, '+');
   plan.set(plan.errorOutput, 2);
   plan.set(plan.failureCode, 1);
   if (seccomp !== undefined && noNewPrivileges) setSeccompFilter(plan, seccomp);

@@ -90,7 +90,7 @@ function startProcess(
       plan.call(`enter the ${type} namespace`, 'setns', file, NEW[type]);
     if (file === undefined && type === 'pid') plan.call('make a pid namespace', 'unshare', NEW.pid);
   }
-  const ready = pipe(plan);
+  const readyPipe = pipe(plan);
   const child = fork(plan, () => {
     plan.attempt('close', pidFile);
     plan.call('setsid', 'setsid');
@@ -103,11 +103,11 @@ function startProcess(
       plan.attempt('mount', '/proc/self/fd/0', '/dev/console', 0, MS.BIND);
     const userNamespace = opened.find(({ type }) => type === 'user');
     if (userNamespace !== undefined) enterUserNamespace(plan, userNamespace.file, linux);
-    becomeProcess(plan, process, { seccomp: linux.seccomp, ready: ready.writer });
+    becomeProcess(plan, process, { seccomp: linux.seccomp, readyFd: readyPipe.writer });
   });
-  plan.attempt('close', ready.writer);
+  plan.attempt('close', readyPipe.writer);
   // If the pipe closes without a byte, the child has failed before execve.
-  plan.when(plan.attempt('read', ready.reader, plan.allocateWords(0), 1), 'zero', () => {
+  plan.when(plan.attempt('read', readyPipe.reader, plan.allocateWords(0), 1), 'zero', () => {
     plan.attempt('wait4', child);
     plan.exit(1);
   });

@@ -52,9 +52,9 @@ function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
 }
 
 async function* unzstdInJs(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const ready: Buffer[] = [];
+  const decodedChunks: Buffer[] = [];
   const decoder = new Decompress(({ buffer, byteOffset, length }) => {
-    ready.push(Buffer.from(buffer, byteOffset, length));
+    decodedChunks.push(Buffer.from(buffer, byteOffset, length));
   });
   const decode = (block: Uint8Array, isEnd: boolean) => {
     try {
@@ -62,7 +62,7 @@ async function* unzstdInJs(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
     } catch (error) {
       throw new TarError(`zstd: ${error instanceof Error ? error.message : error}`, { cause: error });
     }
-    return ready.splice(0);
+    return decodedChunks.splice(0);
   };
   for await (const block of frame) yield* decode(block, false);
   yield* decode(new Uint8Array(), true);

@@ -111,7 +111,7 @@ class StoreClient implements Store {
     const watch: ResumingWatch = new ResumingWatch(this.#context.world, request, {
       open: async (resumed) => {
         member =
-          this.#members.readyForWatch() ??
+          this.#members.pickForWatch() ??
           (await this.#members.reach({
             untilMs: Number.POSITIVE_INFINITY,
             forWatch: true,
@@ -209,7 +209,7 @@ class StoreClient implements Store {
     let tryMs = firstAttemptTimeoutMs;
     for (;;) {
       const member =
-        this.#members.ready(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, gone }));
+        this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, gone }));
       try {
         const response = await this.#sendRequest(member, method, message, { untilMs, tryMs, ...options });
         if (method !== 'store.status') this.#members.answered(member, response.head);

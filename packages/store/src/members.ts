@@ -169,7 +169,7 @@ export class Members {
    * The member for a request: the leader if it is known. Undefined if there is no
    * connection yet; then call reach().
    */
-  ready(nowMs: number): Member | undefined {
+  pickForRequest(nowMs: number): Member | undefined {
     const leader = this.#leader;
     if (leader === undefined) return this.#usableHome();
     const leaderMember = this.#members.find((member) => member.is(leader) === true);
@@ -183,7 +183,7 @@ export class Members {
    * The member for a watch. It is the home member: any member can serve watches, and the leader is the
    * busiest.
    */
-  readyForWatch(): Member | undefined {
+  pickForWatch(): Member | undefined {
     return this.#usableHome();
   }
 

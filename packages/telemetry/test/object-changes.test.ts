@@ -37,8 +37,8 @@ t.test(
       'status.podIP = 127.64.1.2',
       'condition Ready = False',
     ]);
-    const ready = { ...newObject, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
-    t.strictSame(changesOf(newObject, ready), ['status.podIP removed', 'condition Ready False -> True']);
+    const readyObject = { ...newObject, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+    t.strictSame(changesOf(newObject, readyObject), ['status.podIP removed', 'condition Ready False -> True']);
     t.strictSame(changesOf(newObject, newObject), []);
   },
 );

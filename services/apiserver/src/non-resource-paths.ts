@@ -66,13 +66,13 @@ export async function nonResource(
 }
 
 /** The paths that `kubectl get --raw /` shows. */
-function rootPaths({ health: { live, ready }, about, context }: HandlerDependencies): string[] {
+function rootPaths({ health: { live, readiness }, about, context }: HandlerDependencies): string[] {
   const groupPaths = groupVersions(context.world).flatMap(({ group, version }) =>
     group === '' ? ['/api', `/api/${version}`] : ['/apis', `/apis/${group}`, `/apis/${group}/${version}`],
   );
   const checks = [
     ...live.flatMap(({ name }) => [`/healthz/${name}`, `/livez/${name}`]),
-    ...ready.map(({ name }) => `/readyz/${name}`),
+    ...readiness.map(({ name }) => `/readyz/${name}`),
   ];
   const otherPaths = [
     '/.well-known/openid-configuration',

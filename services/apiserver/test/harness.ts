@@ -204,7 +204,7 @@ export async function readyServer(
 }
 
 /** The default is the newest version, which has all kinds. */
-export function readyServerWithVersion(
+export function startServerWithVersion(
   kubernetesVersion = newestVersion,
   store?: FaultyStore,
 ): Promise<TestServer> {

@@ -17,7 +17,7 @@ const replicaSet = (available: number): ReplicaSet => ({
   spec: { replicas: 1, selector: {} },
   status: { replicas: 1, availableReplicas: available, observedGeneration: 2 },
 });
-const makePod = (ready: boolean): Pod => ({
+const makePod = (isReady: boolean): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: {
@@ -31,7 +31,7 @@ const makePod = (ready: boolean): Pod => ({
   status: {
     phase: 'Running',
     podIP: '127.64.1.9',
-    conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
+    conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }],
   },
 });
 const slice = (addresses: string[], addressType = 'IPv4') => ({

@@ -112,13 +112,13 @@ t.test('a scale-down deletes unscheduled pods first, then unready pods, then the
     ...overrides,
     metadata: { name, creationTimestamp: created },
   });
-  const ready = {
+  const readyStatus = {
     phase: 'Running',
     conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],
   };
   const pods = [
-    makePod('old', { spec: { containers: [], nodeName: 'n' }, status: ready }),
-    makePod('young', { spec: { containers: [], nodeName: 'n' }, status: ready }, '2026-01-02T00:00:00Z'),
+    makePod('old', { spec: { containers: [], nodeName: 'n' }, status: readyStatus }),
+    makePod('young', { spec: { containers: [], nodeName: 'n' }, status: readyStatus }, '2026-01-02T00:00:00Z'),
     makePod('unready', { spec: { containers: [], nodeName: 'n' }, status: { phase: 'Running' } }),
     makePod('unscheduled', { status: { phase: 'Pending' } }),
   ];

@@ -220,10 +220,10 @@ class FakeKubelet {
     if (currentPod?.status?.phase !== 'Pending') return;
     const now = this.#now();
     this.#address += 1;
-    const ready = { type: 'Ready', status: 'True', lastTransitionTime: now };
+    const readyCondition = { type: 'Ready', status: 'True', lastTransitionTime: now };
     const podIP = `10.244.1.${this.#address}`;
     const podIPs = [{ ip: podIP }, { ip: `fd00:244:1::${this.#address}` }];
-    const status = { phase: 'Running', startTime: now, conditions: [ready], podIP, podIPs };
+    const status = { phase: 'Running', startTime: now, conditions: [readyCondition], podIP, podIPs };
     await this.#patchStatus(currentPod, status);
   }
 
@@ -244,8 +244,8 @@ class FakeKubelet {
         restartCount: 0,
         state: { terminated },
       }));
-      const ready = { type: 'Ready', status: 'False', reason: 'PodCompleted', lastTransitionTime: now };
-      await this.#patchStatus(currentPod, { ...currentPod.status, phase, conditions: [ready], containerStatuses });
+      const readyCondition = { type: 'Ready', status: 'False', reason: 'PodCompleted', lastTransitionTime: now };
+      await this.#patchStatus(currentPod, { ...currentPod.status, phase, conditions: [readyCondition], containerStatuses });
     }
     if (!isDeleting) return;
     const { namespace, name, uid } = pod.metadata;

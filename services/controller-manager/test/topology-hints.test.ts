@@ -83,9 +83,9 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
     metadata: { name: 'web', namespace: 'default' },
     spec: { trafficDistribution },
   });
-  const [ready, zoneBEndpoint] = endpoints('a', 'b');
+  const [zoneAEndpoint, zoneBEndpoint] = endpoints('a', 'b');
   const unready: Endpoint = { ...endpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
-  const allEndpoints = [ready, zoneBEndpoint, unready].flatMap((endpoint) => endpoint ?? []);
+  const allEndpoints = [zoneAEndpoint, zoneBEndpoint, unready].flatMap((endpoint) => endpoint ?? []);
   t.strictSame(zoneHints(withHints(makeService('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
   t.strictSame(withHints(makeService('PreferSameNode'), allEndpoints, []).endpoints[1]?.hints, {
     forNodes: [{ name: 'node-b' }],

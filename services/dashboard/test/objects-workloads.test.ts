@@ -22,9 +22,9 @@ const buildPod = (overrides: { metadata?: object; spec?: Partial<Pod['spec']>; s
 });
 
 t.test('the colour of a pod shows its most important problem', async (t) => {
-  const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  const readyStatus = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   const cases: [Pod, string, string][] = [
-    [buildPod({ status: ready }), 'Running', 'ready'],
+    [buildPod({ status: readyStatus }), 'Running', 'ready'],
     [buildPod({ status: { phase: 'Running' } }), 'Running', 'starting'],
     [buildPod({ spec: { nodeName: '' } }), 'Pending', 'pending'],
     [buildPod({ status: { phase: 'Pending' } }), 'ContainerCreating', 'starting'],
@@ -32,7 +32,7 @@ t.test('the colour of a pod shows its most important problem', async (t) => {
     [buildPod({ status: { phase: 'Pending' } }), 'ErrImagePull', 'failed'],
     [buildPod({ status: { phase: 'Failed' } }), 'Evicted', 'failed'],
     [buildPod({ status: { phase: 'Succeeded' } }), 'Completed', 'done'],
-    [buildPod({ status: ready, metadata: { deletionTimestamp: 'now' } }), 'Terminating', 'deleting'],
+    [buildPod({ status: readyStatus, metadata: { deletionTimestamp: 'now' } }), 'Terminating', 'deleting'],
   ];
   for (const [object, status, tone] of cases) t.equal(podTone(object, status), tone, status);
 });

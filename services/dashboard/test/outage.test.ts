@@ -106,14 +106,14 @@ t.test(
       return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
     };
     const names = ['etcd-raft-0', 'apiserver-0', 'apiserver-1', 'history-0'];
-    const ready = new Set(names);
+    const readyComponents = new Set(names);
     for (const name of names) {
       const context = contextOf(name);
       const debug = debugService({
         ...context,
         name,
         component: name.slice(0, -2),
-        running: () => ({ role: () => '', ready: () => ready.has(name) }),
+        running: () => ({ role: () => '', ready: () => readyComponents.has(name) }),
         processInfo: () => ({ pid: 1, memoryBytes: 0 }),
       });
       void serveWire(context, { address: { host: name, port: 1 }, tls, services: [debug] });
@@ -130,7 +130,7 @@ t.test(
     await advanceTime(3_000);
     const frames: ApiHealth[] = [];
     live.joinApiHealth().opened((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
-    ready.delete('apiserver-1');
+    readyComponents.delete('apiserver-1');
     await advanceTime(3_000);
     t.strictSame(avoided, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
     const lostMs = context.world.clock.nowMs();

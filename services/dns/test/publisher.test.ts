@@ -57,7 +57,7 @@ class FakeApi {
   }
 
   /** Returns the servers that are ready endpoints. */
-  ready(): string[] {
+  readyServers(): string[] {
     return [...this.slicesByName.values()]
       .flatMap(({ endpoints = [] }) => endpoints)
       .flatMap(({ hostname = '', conditions }) => (conditions?.ready === true ? hostname : []))
@@ -118,9 +118,9 @@ async function startBoth(api = new FakeApi()) {
 t.test('DNS servers create their Service and add themselves to it', async (t) => {
   const { api, servers } = await startBoth();
   t.match(api.service, { metadata: { name: 'kube-dns' }, spec: { clusterIP: '10.96.0.10' } });
-  t.strictSame(api.ready(), ['dns-0', 'dns-1']);
+  t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
   await servers[0].stop();
-  t.strictSame(api.ready(), ['dns-1'], 'a server removes itself when it stops');
+  t.strictSame(api.readyServers(), ['dns-1'], 'a server removes itself when it stops');
 });
 
 t.test('a running server that is wrongly reported as exited ends up ready again', async (t) => {
@@ -130,9 +130,9 @@ t.test('a running server that is wrongly reported as exited ends up ready again'
   await advance(0);
   // The exit report was false: dns-0 still runs, and marks itself ready again when its informer shows the
   // change.
-  t.ok(api.ready().includes('dns-1'));
+  t.ok(api.readyServers().includes('dns-1'));
   await advance(10);
-  t.strictSame(api.ready(), ['dns-0', 'dns-1']);
+  t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
   t.equal(api.slicesByName.get('kube-dns-dns-1'), originalSlice, 'the slice of dns-1 is unchanged');
 });
 
@@ -142,7 +142,7 @@ t.test('an unresponsive server is removed, but is not removed again after it add
   api.slices.handle({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
   silent.add('dns-1');
   await advance(60_000);
-  t.strictSame(api.ready(), ['dns-0', 'dns-1']);
+  t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
   t.strictSame(written, [false, true], 'dns-1 was removed, and added itself again');
 
   silent.clear();
@@ -153,9 +153,9 @@ t.test('an unresponsive server is removed, but is not removed again after it add
   if (slice !== undefined) api.writeSlice(slice);
   silent.add('dns-1');
   await advance(3_000);
-  t.strictSame(api.ready(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
+  t.strictSame(api.readyServers(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
   await advance(4_000);
-  t.strictSame(api.ready(), ['dns-0']);
+  t.strictSame(api.readyServers(), ['dns-0']);
 });
 
 t.test('a removed peer is taken out of the endpoints, and a new peer is watched', async (t) => {
@@ -166,7 +166,7 @@ t.test('a removed peer is taken out of the endpoints, and a new peer is watched'
   await advance(10);
   peersOfDns0.set({ 'dns-2': { host: 'dns-2', port: 1 } });
   await advance(10);
-  t.strictSame(api.ready(), ['dns-0']);
+  t.strictSame(api.readyServers(), ['dns-0']);
   t.ok(exitCallbacks.has('dns-2'));
 });
 
@@ -180,5 +180,5 @@ t.test('publishing continues after one attempt to create the Service fails', asy
     fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
   ]);
   await startBoth(taken);
-  t.strictSame(taken.ready(), ['dns-0', 'dns-1'], 'the servers keep running');
+  t.strictSame(taken.readyServers(), ['dns-0', 'dns-1'], 'the servers keep running');
 });

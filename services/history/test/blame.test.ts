@@ -8,16 +8,16 @@ import { evidenceOf } from './diagnosis-evidence.js';
 const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
 
 /**
- * Returns a spec edit of the Deployment or, if `ready` is given, a status update with that many ready
+ * Returns a spec edit of the Deployment or, if `readyReplicas` is given, a status update with that many ready
  * replicas. Revisions are a minute apart.
  */
-function createChange(revision: number, args: string, ready?: number): ChangeRecord {
+function createChange(revision: number, args: string, readyReplicas?: number): ChangeRecord {
   const object = {
     apiVersion: 'apps/v1',
     kind: web.kind,
     metadata: web,
     spec: { args },
-    status: { readyReplicas: ready, updatedReplicas: 1 },
+    status: { readyReplicas: readyReplicas, updatedReplicas: 1 },
   };
   return {
     ...web,
@@ -31,7 +31,7 @@ function createChange(revision: number, args: string, ready?: number): ChangeRec
     user: 'ann',
     manager: '',
     verb: 'patch',
-    subresource: ready === undefined ? '' : 'status',
+    subresource: readyReplicas === undefined ? '' : 'status',
     instance: 'apiserver-0',
     object,
   };

@@ -77,7 +77,7 @@ export class IncidentScene {
   /** Returns a cluster with six ready pods behind a Service, which has been idle for a while. */
   static async start(seed: number): Promise<IncidentScene> {
     const scene = new IncidentScene(seed);
-    await scene.runUntil(() => scene.cluster.ready());
+    await scene.runUntil(() => scene.cluster.isReady());
     const spec = { selector: { app: 'web' }, ports: [{ port: 80 }] };
     const service = {
       apiVersion: 'v1',

@@ -47,7 +47,7 @@ export class Trial {
     });
     const trial = new Trial(scene, caller, history);
     const { client } = trial.#admin;
-    await scene.runUntil(() => scene.cluster.ready());
+    await scene.runUntil(() => scene.cluster.isReady());
     await scene.advanceSeconds(2);
     for (const name of ['web', ...patchedServices]) {
       await scene.settle(client.for<KubeObject>(deploymentKind).create(workload(name)));
@@ -123,7 +123,7 @@ export class Trial {
     const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => scene.active(kind) !== '');
     if (
       !hasLeaders ||
-      !scene.cluster.ready() ||
+      !scene.cluster.isReady() ||
       (this.#caller.failures.at(-1)?.timeMs ?? 0) > scene.nowMs - 3_000
     )
       return false;

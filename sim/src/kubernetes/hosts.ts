@@ -153,7 +153,7 @@ export class SimulatedCluster {
   }
 
   /** Whether all components serve and are ready. */
-  ready(): boolean {
+  isReady(): boolean {
     return [...this.#hosts.values()].every(({ runningComponent }) => runningComponent?.ready() === true);
   }
 

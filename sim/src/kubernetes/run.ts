@@ -162,7 +162,7 @@ class ClusterRun {
     });
     const observer = cluster.store.client('judge');
     void this.#history.follow(observer.world, observer.store);
-    if (!(await this.#runUntil(readyTimeoutMs, () => cluster.ready())))
+    if (!(await this.#runUntil(readyTimeoutMs, () => cluster.isReady())))
       return this.#failTimedOut('ready', readyTimeoutMs, [`not ready: ${cluster.describeUnready()}`]);
     const user = new SimulatedUser({ ...cluster.person('person'), note: (line) => this.#note(line) });
     this.#watchers = watcherHosts.map(
@@ -224,7 +224,7 @@ class ClusterRun {
         : [`the Lease kube-${name} is held by '${holder}', and [${active}] lead`];
     });
     return [
-      ...(cluster.ready() ? [] : [`not ready: ${cluster.describeUnready()}`]),
+      ...(cluster.isReady() ? [] : [`not ready: ${cluster.describeUnready()}`]),
       ...leaseProblems,
       ...convergenceProblems(this.#history, cluster.machines),
       ...this.#watchers.flatMap((watcher) => watcher.complaints(this.#history)),

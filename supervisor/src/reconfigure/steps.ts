@@ -25,8 +25,8 @@ export async function refuseChange(
   const otherApiservers = components(dependencies.cluster()).filter(
     (spec) => spec.kind === kind && spec.name !== name,
   );
-  const ready = await Promise.all(otherApiservers.map((spec) => machinery.isReady(spec.name)));
-  return ready.includes(true) ? undefined : `${name} is the only working apiserver; start another one first`;
+  const readyStates = await Promise.all(otherApiservers.map((spec) => machinery.isReady(spec.name)));
+  return readyStates.includes(true) ? undefined : `${name} is the only working apiserver; start another one first`;
 }
 
 /** Returns the steps that add (`joining`), remove (`leaving`) or replace an instance, in order. */

@@ -47,14 +47,14 @@ async function followStart(
   const printedNames = new Set<string>();
   const elapsed = () => world.clock.monotonicMs() - startedMs;
   const deadline = new LoadAwareDeadline(world, progressDeadlineMs);
-  let ready = 0;
+  let readyCount = 0;
   let lastBlockedAtMs = 0;
   let lastReadyAtMs = Number.POSITIVE_INFINITY;
   for (;;) {
-    const status = await progress(ready);
+    const status = await progress(readyCount);
     const components = status?.components ?? [];
-    const previousReadyCount = ready;
-    ready = components.filter((component) => component.ready).length;
+    const previousReadyCount = readyCount;
+    readyCount = components.filter((component) => component.ready).length;
     for (const component of components.filter(({ name, ready }) => ready && !printedNames.has(name))) {
       printedNames.add(component.name);
       deadline.renew();
@@ -79,7 +79,7 @@ async function followStart(
     const faults = isStuck ? await activeFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(unreadyComponents, faults));
     if (await deadline.hasPassed()) throw notReadyError(status, elapsed());
-    if (status === undefined || ready === previousReadyCount) await world.timers.sleep(pollMs);
+    if (status === undefined || readyCount === previousReadyCount) await world.timers.sleep(pollMs);
   }
 }
 

@@ -91,7 +91,7 @@ export async function up(
     const faults = () => storedFaults(world, cluster.dataDirectory);
     await Promise.race([
       exited,
-      untilReady(world, terminal, (ready) => runningCluster.progress(ready), startedMs, faults),
+      untilReady(world, terminal, (readyCount) => runningCluster.progress(readyCount), startedMs, faults),
     ]);
   } catch (error) {
     await runningCluster.shutdown();
@@ -219,9 +219,9 @@ export async function upDetached(
   const context = host.wireContext('kubelab');
   const client = connectSupervisor(context, cluster, tls);
   try {
-    const progress = async (ready: number) => {
+    const progress = async (readyCount: number) => {
       try {
-        return await client.progress(ready);
+        return await client.progress(readyCount);
       } catch {
         return undefined; // The supervisor is not ready yet. `exited` reports if it has failed.
       }

@@ -114,10 +114,10 @@ export class TraceMerger {
     const settled = flushesAll
       ? Number.POSITIVE_INFINITY
       : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : settleMs);
-    const ready = sortByTime(this.#pending.filter((record) => record.timeMs <= settled));
+    const dueRecords = sortByTime(this.#pending.filter((record) => record.timeMs <= settled));
     this.#pending = this.#pending.filter((record) => record.timeMs > settled);
-    const visibleRecords = ready.filter((record) => this.#isVisible(record));
-    this.#hidden ||= visibleRecords.length < ready.length;
+    const visibleRecords = dueRecords.filter((record) => this.#isVisible(record));
+    this.#hidden ||= visibleRecords.length < dueRecords.length;
     for (const record of visibleRecords) {
       if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
       const { terminal } = this.#host;

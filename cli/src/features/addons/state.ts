@@ -50,15 +50,15 @@ function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
     return [`${title} is waiting for the controller-manager`];
   const { desired, updated, old, ready: totalReady } = rolloutProgress(workload);
   // During a rollout, the ready count can include pods of the old revision, so those are subtracted.
-  const ready = Math.max(0, totalReady - old);
-  if (desired > 0 && updated >= desired && ready >= desired) return [];
+  const updatedReady = Math.max(0, totalReady - old);
+  if (desired > 0 && updated >= desired && updatedReady >= desired) return [];
   const problems = pods
     .filter((pod) => pod.metadata.labels?.app === spec?.selector.matchLabels?.app)
     .flatMap((pod) => problemOf(pod) ?? []);
   const replicaFailure = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
   // Reports only the first problem, because the pods of a DaemonSet often all fail for the same reason.
   const problem = replicaFailure ?? problems[0];
-  const summary = `${title} has ${Math.min(ready, updated)} of ${desired} pods ready`;
+  const summary = `${title} has ${Math.min(updatedReady, updated)} of ${desired} pods ready`;
   return [problem === undefined ? summary : `${summary}: ${problem}`];
 }
 

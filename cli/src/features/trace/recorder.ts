@@ -116,9 +116,9 @@ export class Recorder {
   flush(isFinal: boolean): void {
     const { host, startedAtMs, writer, stop } = this.#options;
     const settled = isFinal ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - settleMs;
-    const ready = this.#pending.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
+    const dueEntries = this.#pending.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
     this.#pending = this.#pending.filter(({ t }) => t > settled);
-    for (const entry of ready) {
+    for (const entry of dueEntries) {
       if (!writer.add(entry)) continue;
       for (const kind of ['message', 'span', 'status', 'raft', 'fault', 'note'] as const)
         if (kind in entry) this.#counts[kind] += 1;

@@ -11,9 +11,9 @@ const onExit = (code: number, action: string) => ({
   onExitCodes: { operator: 'In', values: [code] },
 });
 
-async function startJob(session: Session, ready: number, spec: object = {}): Promise<void> {
+async function startJob(session: Session, readyCount: number, spec: object = {}): Promise<void> {
   await session.create(job(spec));
-  await reach(session, web, { ready });
+  await reach(session, web, { ready: readyCount });
 }
 
 export const jobScenarios: readonly Scenario[] = [

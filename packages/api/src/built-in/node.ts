@@ -11,8 +11,8 @@ function nodeAddress(object: Node, type: string): string {
 }
 
 function nodeStatus(object: Node): string {
-  const ready = object.status?.conditions?.find((condition) => condition.type === 'Ready');
-  const state = ready === undefined ? 'Unknown' : ready.status === 'True' ? 'Ready' : 'NotReady';
+  const readyCondition = object.status?.conditions?.find((condition) => condition.type === 'Ready');
+  const state = readyCondition === undefined ? 'Unknown' : readyCondition.status === 'True' ? 'Ready' : 'NotReady';
   return object.spec?.unschedulable === true ? `${state},SchedulingDisabled` : state;
 }
 

@@ -34,8 +34,8 @@ function countedStatuses(pod: Pod): { init: ContainerStatus[]; main: readonly Co
 export function readyText(pod: Pod): string {
   const { init, main } = countedStatuses(pod);
   const sidecars = init.filter((status) => status.started === true && isSidecar(pod, status));
-  const ready = [...sidecars, ...main].filter(({ ready, state }) => ready && state?.running !== undefined);
-  return `${ready.length}/${(pod.spec?.containers ?? []).length + sidecarsOf(pod).length}`;
+  const readyContainers = [...sidecars, ...main].filter(({ ready, state }) => ready && state?.running !== undefined);
+  return `${readyContainers.length}/${(pod.spec?.containers ?? []).length + sidecarsOf(pod).length}`;
 }
 
 export function readinessGatesText(pod: Pod): string {

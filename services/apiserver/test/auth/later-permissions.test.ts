@@ -3,7 +3,7 @@ import { timestamp } from '@kubelab/api';
 import { createAuthority, signRequest } from '@kubelab/pki';
 import t from 'tap';
 import { parseRule } from '../../src/auth/roles/rules.js';
-import { readyServerWithVersion } from '../harness.js';
+import { startServerWithVersion } from '../harness.js';
 import { commonName, createCsr } from './certificate-requests.js';
 
 const core = '/api/v1/namespaces/default';
@@ -12,7 +12,7 @@ const signerName = 'example.com/pods';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
-  const server = await readyServerWithVersion();
+  const server = await startServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
   const nowMs = server.world.clock.nowMs();

@@ -14,7 +14,7 @@ import { createInProcessTransport } from '../../src/index.js';
 import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeMessage, encodeProtobuf } from '../../src/protobuf/encode.js';
 import { rawFields } from '../../src/protobuf/raw-fields.js';
-import { admin, eventually, pick, readyServerWithVersion } from '../harness.js';
+import { admin, eventually, pick, startServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
 
 const type = 'application/vnd.kubernetes.protobuf';
@@ -191,7 +191,7 @@ function asBytes(value: unknown): Uint8Array {
 }
 
 t.test('a server responds in protobuf', async (t) => {
-  const server = await readyServerWithVersion();
+  const server = await startServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';

@@ -9,7 +9,7 @@ import {
   admin,
   eventually,
   pick,
-  readyServerWithVersion,
+  startServerWithVersion,
   type TestServer,
 } from '../harness.js';
 import { samples } from '../samples.js';
@@ -61,7 +61,7 @@ async function watchUntilDeleted(server: TestServer, path: string, resourceVersi
 }
 
 t.test('every kind', async (t) => {
-  const server = await readyServerWithVersion();
+  const server = await startServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
 

@@ -4,7 +4,7 @@ import {
   type ApiResult,
   type CallOptions,
   eventually,
-  readyServerWithVersion,
+  startServerWithVersion,
   startServer,
 } from '../harness.js';
 import { samples } from '../samples.js';
@@ -15,7 +15,7 @@ const containers = [{ name: 'c', image: 'i' }];
 
 t.test('apiservers behave like the Kubernetes version that they are configured with', async (t) => {
   const servers = await Promise.all(
-    ['1.34', '1.36', '1.37-lenient'].map((text) => readyServerWithVersion(parseVersion(text))),
+    ['1.34', '1.36', '1.37-lenient'].map((text) => startServerWithVersion(parseVersion(text))),
   );
   t.teardown(() => Promise.all(servers.map((server) => server.stop())));
   /**
@@ -140,11 +140,11 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 });
 
 t.test('a store can be upgraded to a newer Kubernetes version, but not downgraded', async (t) => {
-  const oldServer = await readyServerWithVersion(parseVersion('1.34'));
+  const oldServer = await startServerWithVersion(parseVersion('1.34'));
   const made = await oldServer.call('POST', `${core}/pods`, {
     body: { metadata: { name: 'a' }, spec: { containers } },
   });
-  const upgraded = await readyServerWithVersion(parseVersion('1.37'), oldServer.store);
+  const upgraded = await startServerWithVersion(parseVersion('1.37'), oldServer.store);
   const lower = await startServer(oldServer.store);
   t.teardown(() => Promise.all([oldServer, upgraded, lower].map((server) => server.stop())));
   t.strictSame((await upgraded.call('PUT', `${core}/pods/a`, { body: made.json })).json, made.json);

@@ -9,12 +9,12 @@ import t from 'tap';
 import { stringify } from 'yaml';
 import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeProtobuf } from '../../src/protobuf/encode.js';
-import { readyServerWithVersion } from '../harness.js';
+import { startServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
 import { checkProperty, send } from './fuzz-support.js';
 
 const runCount = 200;
-const server = await readyServerWithVersion();
+const server = await startServerWithVersion();
 t.teardown(() => server.stop());
 
 const encoder = new TextEncoder();

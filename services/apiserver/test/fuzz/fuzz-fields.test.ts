@@ -13,13 +13,13 @@ import fc from 'fast-check';
 import t from 'tap';
 import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeProtobuf } from '../../src/protobuf/encode.js';
-import { readyServerWithVersion } from '../harness.js';
+import { startServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
 import { checkProperty, send } from './fuzz-support.js';
 import { randomObject } from './random-objects.js';
 
 const runCount = 12;
-const server = await readyServerWithVersion();
+const server = await startServerWithVersion();
 t.teardown(() => server.stop());
 
 /** Fields that the server sets itself or converts. */

@@ -1,14 +1,14 @@
 import { groupVersionOf, type KindInfo, kinds, objectPath, viewKinds } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
-import { readyServerWithVersion } from '../harness.js';
+import { startServerWithVersion } from '../harness.js';
 import { randomObject } from './random-objects.js';
 
 const runsPerKind = 40;
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
 t.test('a random object is rejected, or can be written back, shown as a Table and deleted', async (t) => {
-  const server = await readyServerWithVersion();
+  const server = await startServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;
   let acceptedCount = 0;

@@ -4,7 +4,7 @@ const changesMax = 5_000;
 interface ReadinessChange {
   readonly atMs: number;
   readonly owner: string;
-  readonly ready: number;
+  readonly readyCount: number;
 }
 
 /** How many ready pods an owner (a ReplicaSet, a StatefulSet, ...) lost, and when it had recovered. */
@@ -28,10 +28,10 @@ export class ReadinessLog {
   /** Sets the current counts of all owners. Owners that are missing from the map have no ready pods. */
   set(atMs: number, counts: ReadonlyMap<string, number>): void {
     for (const owner of new Set([...this.#readyByOwner.keys(), ...counts.keys()])) {
-      const ready = counts.get(owner) ?? 0;
-      if (this.#readyByOwner.get(owner) === ready) continue;
-      this.#changes.push({ atMs, owner, ready });
-      this.#readyByOwner.set(owner, ready);
+      const readyCount = counts.get(owner) ?? 0;
+      if (this.#readyByOwner.get(owner) === readyCount) continue;
+      this.#changes.push({ atMs, owner, readyCount });
+      this.#readyByOwner.set(owner, readyCount);
     }
     for (const [owner, ready] of this.#readyByOwner)
       if (ready === 0 && !counts.has(owner)) this.#readyByOwner.delete(owner);
@@ -45,15 +45,15 @@ export class ReadinessLog {
    */
   losses(fromMs: number, desiredReplicas: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): Loss[] {
     const initialCounts = new Map<string, number>();
-    for (const { owner, atMs, ready } of this.#changes) if (atMs <= fromMs) initialCounts.set(owner, ready);
+    for (const { owner, atMs, readyCount } of this.#changes) if (atMs <= fromMs) initialCounts.set(owner, readyCount);
     return [...initialCounts].flatMap(([owner, readyBefore]) => {
       const goal = Math.min(readyBefore, desiredReplicas.get(owner) ?? 0);
       const later = this.#changes.filter(
         (change) => change.owner === owner && change.atMs > fromMs && change.atMs <= toMs,
       );
-      const least = Math.min(readyBefore, ...later.map(({ ready }) => ready));
+      const least = Math.min(readyBefore, ...later.map(({ readyCount }) => readyCount));
       if (goal === 0 || least >= goal) return [];
-      const lastShort = later.findLastIndex(({ ready }) => ready < goal);
+      const lastShort = later.findLastIndex(({ readyCount }) => readyCount < goal);
       const wholeAtMs = later[lastShort + 1]?.atMs ?? Number.POSITIVE_INFINITY;
       return [{ owner, readyBefore: goal, least, wholeAtMs }];
     });

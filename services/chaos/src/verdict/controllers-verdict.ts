@@ -113,13 +113,13 @@ export class ControllersVerdict {
    * nodes may be about to be removed, so they are used only if no other is Ready.
    */
   readyNodeAddresses(nodeNames: readonly string[]): string[] {
-    const ready = nodeNames
+    const readyNodes = nodeNames
       .flatMap((name) => this.#informers.nodes.get(name) ?? [])
       .filter(({ status }) =>
         status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
       );
-    const schedulable = ready.filter(({ spec }) => spec?.unschedulable !== true);
-    return (schedulable.length > 0 ? schedulable : ready).flatMap(
+    const schedulable = readyNodes.filter(({ spec }) => spec?.unschedulable !== true);
+    return (schedulable.length > 0 ? schedulable : readyNodes).flatMap(
       ({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [],
     );
   }

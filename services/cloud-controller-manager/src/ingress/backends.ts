@@ -50,9 +50,9 @@ export function backendsOf(
       ? []
       : (slice.endpoints ?? []).map((endpoint) => ({ endpoint: endpoint, number: portNumber }));
   });
-  const ready = endpoints.filter(({ endpoint }) => endpoint.conditions?.ready !== false);
+  const readyEndpoints = endpoints.filter(({ endpoint }) => endpoint.conditions?.ready !== false);
   const usableEndpoints =
-    ready.length > 0 ? ready : endpoints.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
+    readyEndpoints.length > 0 ? readyEndpoints : endpoints.filter(({ endpoint }) => isServingWhileTerminating(endpoint));
   return usableEndpoints.flatMap(({ endpoint, number: portNumber }) => {
     const [host] = endpoint.addresses;
     const { nodeName, targetRef } = endpoint;

@@ -94,7 +94,7 @@ export class NetworkExchange implements Exchange {
           tunnel(
             socket,
             { server, transport },
-            { ready: send, onData: (data) => received.add(data), onError: fail },
+            { onReady: send, onData: (data) => received.add(data), onError: fail },
           );
       });
     });
@@ -107,7 +107,7 @@ export class NetworkExchange implements Exchange {
 }
 
 interface TunnelHandlers {
-  ready(): void;
+  onReady(): void;
   onData(data: Buffer): void;
   onError(error: Error): void;
 }
@@ -138,7 +138,7 @@ function tunnel(
     }
     socket.off('data', readHeaders);
     socket.on('data', handlers.onData);
-    handlers.ready();
+    handlers.onReady();
     if (head.length > headersEnd + 4) handlers.onData(head.subarray(headersEnd + 4));
   };
   socket.on('data', readHeaders);

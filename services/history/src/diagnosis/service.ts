@@ -36,12 +36,12 @@ export async function diagnoseService(
   const ref = refOf(service);
   const { type, selector = {}, ports = [] } = service.spec ?? {};
   if (type === 'ExternalName') return [await diagnoseAlias(evidence, service)];
-  const ready = readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
+  const readyEndpointCount = readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
   const withoutPod = (cause: Finding): Finding => ({
     ...because(ref, 'has no ready pod', cause),
     symptom: 'noPod',
   });
-  if (ready === 0 && Object.keys(selector).length === 0) {
+  if (readyEndpointCount === 0 && Object.keys(selector).length === 0) {
     const changes = await blame(evidence, { ...ref, fields: /^spec.selector/ });
     const text = 'has no selector, and its EndpointSlices list no ready endpoint';
     return [withoutPod(finding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
@@ -50,10 +50,10 @@ export async function diagnoseService(
     (pod) => selects(service, pod) && !isFinished(pod),
   );
   const traffic = await relevantTraffic(evidence, fullService, usedPort);
-  const serviceCase = { evidence, service, pods: pods.filter(isReady), traffic: ready === 0 ? {} : traffic };
+  const serviceCase = { evidence, service, pods: pods.filter(isReady), traffic: readyEndpointCount === 0 ? {} : traffic };
   const portFindings = await Promise.all(ports.map((port) => diagnoseTargetPort(serviceCase, port)));
   const policy = await diagnosePolicies(evidence, service, pods, traffic);
-  if (ready === 0) {
+  if (readyEndpointCount === 0) {
     const wrongPort = portFindings.find((portFinding) => portFinding?.state === 'broken');
     const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
     return [...causes.map(withoutPod), ...(policy ? [await withConnectionSymptom(serviceCase, policy)] : [])];
@@ -87,7 +87,7 @@ export async function diagnoseService(
     if (!isStale || (traffic.succeededMs ?? 0) < toMs)
       return [await withConnectionSymptom(serviceCase, { ...cause, symptom: 'unexplained' })];
   }
-  return [finding('works', ref, `has ${counted(ready, 'ready endpoint')}`)];
+  return [finding('works', ref, `has ${counted(readyEndpointCount, 'ready endpoint')}`)];
 }
 
 /** Returns the edit of a manually maintained endpoint port with which the failures began. */

@@ -43,7 +43,7 @@ export class BackendSeries {
     const { name, namespace } = slice.metadata;
     const service = serviceOf(slice);
     const { slices, points } = this.#entry(service);
-    const ready = (slice.endpoints ?? [])
+    const readyEndpoints = (slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false)
       .slice(0, namesMax + 1)
       .map(({ targetRef, nodeName }) => ({
@@ -51,7 +51,7 @@ export class BackendSeries {
         node: nodeName,
       }));
     if (isDeleted) slices.delete(name);
-    else slices.set(name, ready);
+    else slices.set(name, readyEndpoints);
     const allEndpoints = [...slices.values()].flat();
     const pods = namesIfComplete(allEndpoints.map(({ pod }) => pod));
     const nodes = pods.length === 0 ? [] : namesIfComplete(allEndpoints.map(({ node }) => node));

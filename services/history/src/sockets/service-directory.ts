@@ -13,7 +13,7 @@ interface Slice {
   readonly service: string;
   readonly ports: Ports;
   /** The time since which each address is ready. */
-  readonly ready: ReadonlyMap<string, number>;
+  readonly readySinceByAddress: ReadonlyMap<string, number>;
 }
 
 export interface ServiceTarget {
@@ -58,18 +58,18 @@ export class ServiceDirectory {
   }
 
   #noteSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
-    const previousReadyTimes = this.#slices.get(keyOf(slice))?.ready;
+    const previousReadyTimes = this.#slices.get(keyOf(slice))?.readySinceByAddress;
     this.#index = undefined;
     this.#slices.delete(keyOf(slice));
     if (isDeleted || this.#slices.size >= objectsMax) return;
     const { namespace, labels } = slice.metadata;
-    const ready = (slice.endpoints ?? [])
+    const readyAddresses = (slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false)
       .flatMap(({ addresses }) => addresses);
     this.#slices.set(keyOf(slice), {
       service: `${namespace}/${labels?.['kubernetes.io/service-name']}`,
       ports: slice.ports ?? [],
-      ready: new Map(ready.map((address) => [address, previousReadyTimes?.get(address) ?? timeMs])),
+      readySinceByAddress: new Map(readyAddresses.map((address) => [address, previousReadyTimes?.get(address) ?? timeMs])),
     });
   }
 
@@ -83,9 +83,9 @@ export class ServiceDirectory {
       }
     };
     const newestMs = new Map<string, number>();
-    for (const { service, ports, ready } of this.#slices.values()) {
+    for (const { service, ports, readySinceByAddress } of this.#slices.values()) {
       const isHeadless = this.#services.get(service)?.clusterIps[0] === 'None';
-      for (const [address, readySinceMs] of ready) {
+      for (const [address, readySinceMs] of readySinceByAddress) {
         newestMs.set(service, Math.max(readySinceMs, newestMs.get(service) ?? 0));
         if (isHeadless) add(address, ports, { service, readySinceMs, isHeadless });
       }

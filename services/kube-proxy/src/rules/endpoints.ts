@@ -61,16 +61,16 @@ export function portEndpoints(
         ? []
         : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, port: target }));
     });
-  const readyOrTerminating = (
+  const selectBackends = (
     subset: readonly Candidate[],
-    applyHints = (ready: readonly Candidate[]) => ready,
+    applyHints = (readyCandidates: readonly Candidate[]) => readyCandidates,
   ) => {
     const ready = applyHints(subset.filter(isReady));
     return backendsOf(ready.length > 0 ? ready : subset.filter(isServingWhileTerminating));
   };
   return {
-    cluster: readyOrTerminating(candidates, (ready) => filterByHints(ready, node)),
-    local: readyOrTerminating(candidates.filter(({ endpoint }) => endpoint.nodeName === node.nodeName)),
+    cluster: selectBackends(candidates, (readyCandidates) => filterByHints(readyCandidates, node)),
+    local: selectBackends(candidates.filter(({ endpoint }) => endpoint.nodeName === node.nodeName)),
     serving: backendsOf(
       candidates.filter((candidate) => isReady(candidate) || isServingWhileTerminating(candidate)),
     ),
@@ -98,15 +98,15 @@ function backendsOf(candidates: readonly Candidate[]): Backend[] {
  * only if all endpoints have them, because partial hints mean that an update is in progress. If none is meant
  * for this node or zone, returns all.
  */
-function filterByHints(ready: readonly Candidate[], { nodeName, zone }: NodeTopology): readonly Candidate[] {
+function filterByHints(readyCandidates: readonly Candidate[], { nodeName, zone }: NodeTopology): readonly Candidate[] {
   const hintedFor = (kind: 'forNodes' | 'forZones', name: string | undefined) => {
-    if (name === undefined || ready.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0))
+    if (name === undefined || readyCandidates.some(({ endpoint }) => (endpoint.hints?.[kind] ?? []).length === 0))
       return [];
-    return ready.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((hint) => hint.name === name));
+    return readyCandidates.filter(({ endpoint }) => endpoint.hints?.[kind]?.some((hint) => hint.name === name));
   };
   const onNode = hintedFor('forNodes', nodeName);
   const inZone = onNode.length > 0 ? onNode : hintedFor('forZones', zone);
-  return inZone.length > 0 ? inZone : ready;
+  return inZone.length > 0 ? inZone : readyCandidates;
 }
 
 export function isReady({ endpoint }: { readonly endpoint: Endpoint }): boolean {

@@ -100,8 +100,8 @@ export class Heartbeat {
   }
 
   #hasExpectedReadiness(node: Node): boolean {
-    const ready = node.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
-    return ready !== this.#shuttingDown;
+    const isReady = node.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
+    return isReady !== this.#shuttingDown;
   }
 
   async #run(): Promise<void> {

@@ -164,9 +164,9 @@ t.test('a job with a sidecar is complete when its container has exited', async (
 t.test('probes honor their thresholds and the probe-level termination grace period', async (t) => {
   const kubelet = virtualKubelet();
   let live = true;
-  let ready = false;
+  let isReady = false;
   kubelet.runtime.commands.set('live', () => (live ? { ...failedExec, exitCode: 0 } : failedExec));
-  kubelet.runtime.commands.set('ready', () => (ready ? { ...failedExec, exitCode: 0 } : failedExec));
+  kubelet.runtime.commands.set('ready', () => (isReady ? { ...failedExec, exitCode: 0 } : failedExec));
   const livenessProbe = {
     ...exec('live'),
     periodSeconds: 5,
@@ -177,7 +177,7 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
   kubelet.addPod('web', { containers: [createContainer({ livenessProbe, readinessProbe })] });
   await kubelet.advanceTime(10_000);
   t.match(conditionOf(kubelet.pod('web'), 'Ready'), { status: 'False', reason: 'ContainersNotReady' });
-  ready = true;
+  isReady = true;
   await kubelet.advanceTime(6_000);
   t.equal(conditionOf(kubelet.pod('web'), 'Ready')?.status, 'True');
   live = false;

@@ -227,7 +227,7 @@ export class TestPod {
     }
   }
 
-  ready(): Promise<true> {
+  untilReady(): Promise<true> {
     return this.until('ready', () => {
       const statuses = this.pod?.status?.containerStatuses ?? [];
       return statuses.length > 0 && statuses.every(({ ready }) => ready === true);

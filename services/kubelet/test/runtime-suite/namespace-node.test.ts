@@ -298,8 +298,8 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
           }),
         ],
       });
-      await runningPod.ready();
-      await exitingPod.ready();
+      await runningPod.untilReady();
+      await exitingPod.untilReady();
       const containersBefore = await node.kubelet.runtime.ListContainers('uid-lives');
       const startedAt = runningPod.status()?.state?.running?.startedAt;
       await node.kubelet.stop();
@@ -321,7 +321,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
 
   await t.test('a container that an earlier kubelet did not record is killed, not duplicated', async (t) => {
     const pod = createPod(node, 'begun', { containers: [script('exec sleep 300')] });
-    await pod.ready();
+    await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
     const init = await recordedProcess(world, `${folder}/init`);
     assert.ok(init);
@@ -346,14 +346,14 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       newProcess = await findNewProcess();
     }
     t.ok(newProcess, 'a new process runs');
-    await pod.ready();
+    await pod.untilReady();
   });
 
   await t.test(
     'a pod whose pause process was killed gets new namespaces, and keeps its address',
     async (t) => {
       const pod = createPod(node, 'paused', { containers: [script('echo up; exec sleep 300')] });
-      await pod.ready();
+      await pod.untilReady();
       const ip = pod.pod?.status?.podIP;
       const pause = await recordedProcess(world, `${node.directory}/node/pods/uid-paused/pause`);
       assert.ok(pause);
@@ -385,7 +385,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a container’s first process can be killed, although it is not a process group leader',
     async (t) => {
-      await createPod(node, 'first', { ...neverRestart, containers: [script('exec sleep 300')] }).ready();
+      await createPod(node, 'first', { ...neverRestart, containers: [script('exec sleep 300')] }).untilReady();
       const init = await recordedProcess(
         world,
         `${node.directory}/node/pods/uid-first/containers/main_0/init`,
@@ -397,7 +397,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
 
   await t.test('a container keeps running when the kubelet restarts with another OCI runtime', async (t) => {
     const pod = createPod(node, 'stays', { containers: [script('exec sleep 300')] });
-    await pod.ready();
+    await pod.untilReady();
     await node.restart((await findOciRuntimes(world))[0]?.name);
     t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
     t.equal(pod.status()?.restartCount, 0);
@@ -405,7 +405,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
 
   await t.test('a pod from an older kubelab without OCI bundles is restarted immediately', async (t) => {
     const pod = createPod(node, 'earlier', { containers: [script('exec sleep 300')] });
-    await pod.ready();
+    await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-earlier`;
     const oldProcesses = await Promise.all(
       ['pause', 'containers/main_0/init'].map((name) => recordedProcess(world, `${folder}/${name}`)),

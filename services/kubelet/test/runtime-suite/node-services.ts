@@ -87,7 +87,7 @@ export const nodeFacilities: readonly Behaviour[] = [
           }),
         ],
       });
-      await collector.ready();
+      await collector.untilReady();
       const readLogs = () => collector.exec('sh', '-c', `cat ${logFiles.join(' ')}`);
       await eventually(async () => /^(\S+ stdout F collect me\n){3}$/.test(await readLogs()));
       const visibleEntries = (await collector.exec('ls', '-A', '/host')).split('\n');

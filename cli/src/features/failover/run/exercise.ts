@@ -110,8 +110,8 @@ export class FaultPhase {
       return this.#hasFailed() || isCrashLooping(session, baselinePods);
     };
     const findObstacle = async (): Promise<string | undefined> => {
-      const ready = this.#faultedNodes.length === 0 ? [] : await readyNodes(session);
-      const notReadyNode = this.#faultedNodes.find((name) => !ready.some(({ metadata }) => metadata.name === name));
+      const healthyNodes = this.#faultedNodes.length === 0 ? [] : await readyNodes(session);
+      const notReadyNode = this.#faultedNodes.find((name) => !healthyNodes.some(({ metadata }) => metadata.name === name));
       const incomplete = notReadyNode ? `${notReadyNode} is not Ready` : await applicationObstacle(session);
       readySinceMs = incomplete === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
       const currentObstacle = readySinceMs === undefined ? incomplete : await this.#client.healthObstacle(readySinceMs);

@@ -12,7 +12,7 @@ interface HealthCheck {
 
 export interface HealthChecks {
   readonly live: readonly HealthCheck[];
-  readonly ready: readonly HealthCheck[];
+  readonly readiness: readonly HealthCheck[];
   /** The results so far, for /metrics/slis (KEP-3466). */
   readonly results: Metrics;
   /** Runs a check for an endpoint such as `livez`, and records the result. */
@@ -21,16 +21,16 @@ export interface HealthChecks {
 
 const alwaysPassing = (name: string): HealthCheck => ({ name, holds: () => true });
 
-/** `ready` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
-export function healthChecks(ready: Readonly<Record<string, () => boolean>>): HealthChecks {
-  const readinessChecks = Object.entries(ready).map(([name, holds]) => ({ name, holds }));
+/** `readinessProbes` are the checks of /readyz besides `ping`. As in Kubernetes, `etcd` also counts for /livez. */
+export function healthChecks(readinessProbes: Readonly<Record<string, () => boolean>>): HealthChecks {
+  const readinessChecks = Object.entries(readinessProbes).map(([name, holds]) => ({ name, holds }));
   const results = new Metrics();
   const labels = ['name', 'type'];
   const latest = results.gauge('kubernetes_healthcheck', '1 if the last run of a check passed.', labels);
   const runCounter = results.counter('kubernetes_healthchecks_total', 'Runs of checks.', [...labels, 'status']);
   return {
     live: [alwaysPassing('ping'), alwaysPassing('log'), ...readinessChecks.filter(({ name }) => name === 'etcd')],
-    ready: [alwaysPassing('ping'), ...readinessChecks],
+    readiness: [alwaysPassing('ping'), ...readinessChecks],
     results,
     run: ({ name, holds }, type) => {
       const passed = holds();
@@ -56,7 +56,7 @@ export function health(checks: HealthChecks, call: ApiCall, path: string): ApiRe
     });
   const [endpoint = '', ...checkPath] = path.split('/').filter((part) => part !== '');
   if (!['healthz', 'livez', 'readyz'].includes(endpoint)) return undefined;
-  const endpointChecks = endpoint === 'readyz' ? checks.ready : checks.live;
+  const endpointChecks = endpoint === 'readyz' ? checks.readiness : checks.live;
   if (checkPath.length > 0) return singleCheckReply(endpointChecks.find((check) => check.name === checkPath.join('/')));
   const excluded = call.query.exclude ?? [];
   const failedChecks: HealthCheck[] = [];

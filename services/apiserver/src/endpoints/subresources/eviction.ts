@@ -150,12 +150,12 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
     throw apiError('', text, { code: 500 });
   }
   if (budget === undefined) return undefined;
-  const ready = (pod.status?.conditions ?? []).some(
+  const isReady = (pod.status?.conditions ?? []).some(
     ({ type, status }) => type === 'Ready' && status === 'True',
   );
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
   const always = budget.spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow';
-  if (!ready && (always || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return budget;
+  if (!isReady && (always || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return budget;
   const ref = {
     kind: disruptionBudgetKind,
     namespace: pod.metadata.namespace ?? '',

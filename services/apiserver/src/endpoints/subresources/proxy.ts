@@ -133,11 +133,11 @@ export async function serviceTarget(
     )
     .flatMap((slice) => {
       const portNumber = slice.ports?.find((slicePort) => (slicePort.name ?? '') === portName)?.port;
-      const ready = (slice.endpoints ?? []).filter(
+      const readyEndpoints = (slice.endpoints ?? []).filter(
         ({ conditions, targetRef }) =>
           conditions?.ready !== false && (!podsOnly || isPodIn(namespace, targetRef)),
       );
-      return portNumber === undefined ? [] : ready.map((endpoint) => ({ endpoint, number: portNumber }));
+      return portNumber === undefined ? [] : readyEndpoints.map((endpoint) => ({ endpoint, number: portNumber }));
     });
   const choice = choices[world.random.int(Math.max(1, choices.length))];
   if (choice === undefined)

@@ -15,11 +15,11 @@ function finishedAtMs(pod: Pod): number {
   const exitTimesMs = [...containerStatuses, ...initContainerStatuses].map(({ state }) =>
     Date.parse(state?.terminated?.finishedAt ?? ''),
   );
-  const ready = readyCondition(pod);
+  const readiness = readyCondition(pod);
   const { deletionTimestamp = '', deletionGracePeriodSeconds = 0, creationTimestamp = '' } = pod.metadata;
   const candidateTimesMs = [
     Math.max(...exitTimesMs),
-    ready?.status === 'False' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN,
+    readiness?.status === 'False' ? Date.parse(readiness.lastTransitionTime ?? '') : Number.NaN,
     Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000,
   ];
   return candidateTimesMs.find(Number.isFinite) ?? Date.parse(creationTimestamp);

@@ -202,5 +202,5 @@ async function syncNode(
   const evicts = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
   if (taints.some(evicts) && !oldTaints.some(evicts))
     context.incidents.tainted(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
-  if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.incidents.ready(name, timeMs);
+  if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.incidents.recordReady(name, timeMs);
 }

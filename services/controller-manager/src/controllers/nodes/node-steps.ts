@@ -127,7 +127,7 @@ export class NodeIncidentRecorder {
     });
   }
 
-  ready(node: string, timeMs: number | undefined): void {
+  recordReady(node: string, timeMs: number | undefined): void {
     const inferredCause = {
       subject: `component/${node}`,
       withinMs: 60_000,

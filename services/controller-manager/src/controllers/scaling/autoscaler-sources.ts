@@ -183,8 +183,8 @@ function byTotal(
   const current = { value: formatMilli(total) };
   if (currentReplicas === 0) return { replicas: Math.ceil(ratio), current };
   if (isWithinTolerance(ratio, tolerance)) return { replicas: currentReplicas, current };
-  const ready = pods.filter((pod: Pod) => pod.status?.phase === 'Running' && isReady(pod));
-  return { replicas: Math.ceil(ratio * ready.length), current };
+  const readyPods = pods.filter((pod: Pod) => pod.status?.phase === 'Running' && isReady(pod));
+  return { replicas: Math.ceil(ratio * readyPods.length), current };
 }
 
 function objectPath(

@@ -11,7 +11,7 @@ const finalizer = 'networking.k8s.io/service-cidr-finalizer';
 /** Within this time, all apiservers have stopped allocating from a deleted range. */
 const deletionGraceMs = 10_000;
 
-const ready = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };
+const readyState = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };
 const terminating = {
   status: 'False',
   reason: 'Terminating',
@@ -49,7 +49,7 @@ export const serviceCidrController: Controller = {
     return async (name, callContext) => {
       await reconcileFinalizer(name, callContext);
       const range = ranges.get(name);
-      if (range !== undefined && isLive(range)) await setReadyCondition(context, range, ready, callContext);
+      if (range !== undefined && isLive(range)) await setReadyCondition(context, range, readyState, callContext);
       return undefined;
     };
   },
@@ -77,7 +77,7 @@ function contains({ spec }: ServiceCIDR, text: string): boolean {
 async function setReadyCondition(
   { client, world }: ControllerContext,
   range: ServiceCIDR,
-  state: typeof ready,
+  state: typeof readyState,
   callContext: CallContext,
 ): Promise<void> {
   const currentCondition = range.status?.conditions?.find(({ type }) => type === 'Ready');

@@ -61,15 +61,15 @@ function withLocalityHints(endpoint: Endpoint, distribution: string): Endpoint {
 }
 
 function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]): Hinted {
-  const ready = endpoints.filter(({ conditions }) => conditions?.ready !== false);
-  const shares = sharesOf(nodes, ready.length);
+  const readyEndpoints = endpoints.filter(({ conditions }) => conditions?.ready !== false);
+  const shares = sharesOf(nodes, readyEndpoints.length);
   if (typeof shares === 'string') return { endpoints, obstacle: shares };
-  if (ready.some(({ zone }) => !zone))
+  if (readyEndpoints.some(({ zone }) => !zone))
     return { endpoints, obstacle: '1 or more Endpoints do not have a Zone specified' };
   const zones = [...shares].map(([name, share]) => ({
     name,
     share,
-    members: ready.filter(({ zone }) => zone === name),
+    members: readyEndpoints.filter(({ zone }) => zone === name),
   }));
   const surplus = (zone: (typeof zones)[number] | undefined) => (zone ? zone.members.length - zone.share : 0);
   const reassigned = new Map<Endpoint, string>();

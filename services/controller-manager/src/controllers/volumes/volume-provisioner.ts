@@ -31,10 +31,10 @@ function nodeFor(context: ControllerContext, selected: string | undefined): Node
     volumes.filter((volume) =>
       JSON.stringify(volume.spec?.nodeAffinity ?? '').includes(JSON.stringify(hostnameOf(node))),
     ).length;
-  const ready = nodes
+  const readyNodes = nodes
     .list()
     .filter((node) => isTrue(node.status?.conditions, 'Ready') && node.spec?.unschedulable !== true);
-  return ready.sort((a, b) => volumeCountOf(a) - volumeCountOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1))[0];
+  return readyNodes.sort((a, b) => volumeCountOf(a) - volumeCountOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1))[0];
 }
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;

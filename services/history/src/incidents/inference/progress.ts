@@ -78,22 +78,22 @@ function blockingConditions(graph: IncidentGraph, allGraphs: readonly IncidentGr
 }
 
 /**
- * Returns the last routing update shortly after `ready`, or else `ready` itself. Returns undefined if a
+ * Returns the last routing update shortly after `readyEvent`, or else `readyEvent` itself. Returns undefined if a
  * recurring failure crashes a container again later. A ready pod receives traffic only after the endpoints
  * and the proxies are updated.
  */
-function withRouting(graph: IncidentGraph, ready: Event | undefined): Event | undefined {
-  if (ready === undefined) return undefined;
+function withRouting(graph: IncidentGraph, readyEvent: Event | undefined): Event | undefined {
+  if (readyEvent === undefined) return undefined;
   if (
     graph.root.group !== undefined &&
-    graph.events('container.crashed').some(({ timeMs }) => timeMs > ready.timeMs)
+    graph.events('container.crashed').some(({ timeMs }) => timeMs > readyEvent.timeMs)
   ) {
     return undefined;
   }
   const routes = graph
     .events('endpoint.added', 'proxy.added')
-    .filter(({ timeMs }) => ready.timeMs <= timeMs && timeMs < ready.timeMs + lateReportMs);
-  return routes.sort((a, b) => a.timeMs - b.timeMs).at(-1) ?? ready;
+    .filter(({ timeMs }) => readyEvent.timeMs <= timeMs && timeMs < readyEvent.timeMs + lateReportMs);
+  return routes.sort((a, b) => a.timeMs - b.timeMs).at(-1) ?? readyEvent;
 }
 
 /** Whether the incident is a fault that acts on requests or pods, and on no component. */

@@ -248,8 +248,8 @@ export class HollowRuntime implements SimulatedRuntime {
   /** Treats every command as the readiness probe, which succeeds once `ready-delay` is over. */
   async ExecSync(containerId: string): Promise<ExecResult> {
     const { startedMs, life } = this.#requireContainer(containerId);
-    const ready = this.#options.world.clock.monotonicMs() - startedMs >= life.readyMs;
-    return { exitCode: ready ? 0 : 1, output: ready ? '' : 'not ready yet', timedOut: false };
+    const isReady = this.#options.world.clock.monotonicMs() - startedMs >= life.readyMs;
+    return { exitCode: isReady ? 0 : 1, output: isReady ? '' : 'not ready yet', timedOut: false };
   }
 
   async Exec(): Promise<CommandStreams> {

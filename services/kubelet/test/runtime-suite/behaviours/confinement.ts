@@ -74,7 +74,7 @@ export const confinement: readonly Behaviour[] = [
       const execPod = createPod(node, 'served', {
         containers: [script('exec sleep 300', withSeccomp('RuntimeDefault', []))],
       });
-      await execPod.ready();
+      await execPod.untilReady();
       assert.match(await execPod.exec('grep', '-w', 'Seccomp', '/proc/self/status'), /Seccomp:\s+2/);
       assert.match(unconfined, /Seccomp:\s+0[\s\S]*unshared/);
     },

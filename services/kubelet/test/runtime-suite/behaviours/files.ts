@@ -293,7 +293,7 @@ export const fileBehaviours: readonly Behaviour[] = [
           }),
         ],
       });
-      await pod.ready();
+      await pod.untilReady();
       const session = await pod.talk([
         'sh',
         '-c',
@@ -313,7 +313,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     name: 'exec at a terminal',
     run: async (node) => {
       const pod = createPod(node, 'exec-tty', { containers: [script('exec sleep 60')] });
-      await pod.ready();
+      await pod.untilReady();
       const session = await pod.talk(
         [
           'sh',
@@ -345,7 +345,7 @@ export const fileBehaviours: readonly Behaviour[] = [
           script('while read line; do echo "<$line>"; done; echo end', { stdin: true, stdinOnce: true }),
         ],
       });
-      await pod.ready();
+      await pod.untilReady();
       const streams = await node.kubelet.runtime.Attach(await pod.containerId());
       const output = textOf(streams.stdout);
       await streams.write(new TextEncoder().encode('one\ntwo\n'));

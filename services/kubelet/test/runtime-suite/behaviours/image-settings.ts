@@ -105,7 +105,7 @@ export const imageSettings: readonly Behaviour[] = [
       const scriptText = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
       const pod = createAppPod(node, 'stop-signal', script(scriptText));
       await pod.untilLogged('up');
-      await pod.ready();
+      await pod.untilReady();
       assert.equal((await pod.delete(30))[0]?.state?.terminated?.exitCode, 3);
     },
   },
@@ -179,7 +179,7 @@ export const imageSettings: readonly Behaviour[] = [
       );
       const terminal = createAppPod(node, 'streams-tty', script('echo $(tty) >/dev/stderr', { tty: true }));
       await pod.untilLogged('up');
-      await pod.ready();
+      await pod.untilReady();
       const piped = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
       await piped.write(new TextEncoder().encode('through'));
       piped.endInput();

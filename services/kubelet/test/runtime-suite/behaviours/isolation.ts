@@ -50,7 +50,7 @@ export const isolation: readonly Behaviour[] = [
         }),
       );
       for (const [index, pod] of pods.entries()) {
-        await pod.ready();
+        await pod.untilReady();
         assert.equal(await httpGetWithRetry(pod.pod?.status?.podIP ?? ''), ['first', 'second'][index]);
       }
     },
@@ -61,7 +61,7 @@ export const isolation: readonly Behaviour[] = [
       const server = createPod(node, 'server', {
         containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('hello')] }],
       });
-      await server.ready();
+      await server.untilReady();
       const clientScript = `const go = () => require('node:http').get('http://${server.pod?.status?.podIP}:8080', (r) => r.pipe(process.stdout)).on('error', () => setTimeout(go, 50)); go()`;
       const client = createPod(node, 'client', {
         ...neverRestart,
@@ -92,7 +92,7 @@ export const isolation: readonly Behaviour[] = [
       const pod = createPod(node, 'forward', {
         containers: [{ name: 'main', image: 'node', args: ['-e', serverScript('forwarded')] }],
       });
-      await pod.ready();
+      await pod.untilReady();
       await httpGetWithRetry(pod.pod?.status?.podIP ?? '');
       assert.match(await getViaPortForward(node, 'uid-forward'), /forwarded$/);
     },
@@ -125,7 +125,7 @@ export const isolation: readonly Behaviour[] = [
         hostNetwork: true,
         containers: [script('ls /sys/class/net; echo .; exec sleep 60')],
       });
-      await pod.ready();
+      await pod.untilReady();
       assert.equal(pod.pod?.status?.podIP, node.nodeIp);
       if (node.runtimeName === 'namespace') assert.match(await pod.untilLogged('.'), /kl-[0-9a-f]{8}/);
     },
@@ -372,7 +372,7 @@ export const isolation: readonly Behaviour[] = [
         containers: [script('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60')],
       });
       await pod.untilLogged('done');
-      await pod.ready();
+      await pod.untilReady();
       const [stats] = (await node.kubelet.runtime.ListContainerStats()).filter(
         ({ podSandboxId }) => podSandboxId === 'uid-usage',
       );

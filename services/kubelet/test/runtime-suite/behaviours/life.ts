@@ -20,7 +20,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'a pod runs, is ready, and has an address of its node’s range',
     run: async (node) => {
       const pod = createTestPod(node, 'runs', { containers: [script('exec sleep 60')] });
-      await pod.ready();
+      await pod.untilReady();
       assert.equal(pod.pod?.status?.phase, 'Running');
       assert.match(
         pod.pod?.status?.podIP ?? '',
@@ -172,7 +172,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       await pod.until('started', () => pod.status()?.started === true);
       assert.equal(pod.status()?.ready, false);
       await pod.exec('touch', 'ready');
-      await pod.ready();
+      await pod.untilReady();
       await pod.exec('touch', 'dead');
       await pod.until('restarted', () => (pod.status()?.restartCount ?? 0) >= 1);
       assert.ok(pod.events().some((event) => event.startsWith('Unhealthy Liveness probe failed')));
@@ -198,7 +198,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
           },
         ],
       });
-      await pod.ready();
+      await pod.untilReady();
     },
   },
   {
@@ -213,7 +213,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
           }),
         ],
       });
-      await pod.ready();
+      await pod.untilReady();
       assert.equal(await pod.exec('cat', 'hooks'), 'post\n');
       const [finalStatus] = await pod.delete(10);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 5);
@@ -226,7 +226,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [script('trap "exit 42" TERM; echo up; while :; do sleep 0.05; done')],
       });
       await pod.untilLogged('up');
-      await pod.ready();
+      await pod.untilReady();
       const [finalStatus] = await pod.delete(10);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 42);
     },
@@ -238,7 +238,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [script('trap "" TERM; sleep 300 & echo up; while :; do sleep 0.05; done')],
       });
       await pod.untilLogged('up');
-      await pod.ready();
+      await pod.untilReady();
       const startedMs = world.clock.monotonicMs();
       const [finalStatus] = await pod.delete(1);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 137);
@@ -250,7 +250,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     not: { process: 'a container is an ordinary host process' },
     run: async (node) => {
       const pod = createTestPod(node, 'pid-1', { containers: [{ name: 'main', command: ['sleep', '60'] }] });
-      await pod.ready();
+      await pod.untilReady();
       const [finalStatus] = await pod.delete(1);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 137, 'sleep(1) ignores the signal');
     },

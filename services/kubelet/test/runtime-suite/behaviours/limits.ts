@@ -76,7 +76,7 @@ export const limits: readonly Behaviour[] = [
         containers: [script('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
         terminationGracePeriodSeconds: 0,
       });
-      await pod.ready();
+      await pod.untilReady();
       const cpuUsedNs = async () =>
         (await node.kubelet.runtime.ListContainerStats()).find(
           ({ podSandboxId }) => podSandboxId === 'uid-cpu',
@@ -104,7 +104,7 @@ export const limits: readonly Behaviour[] = [
     not: { process: noCgroups, cri: 'the runtime’s own configuration applies' },
     run: async (node) => {
       const pod = createPod(node, 'pid-limit', { containers: [script('exec sleep 60')] });
-      await pod.ready();
+      await pod.untilReady();
       assert.equal(await readPodPidsMax(`${node.directory}/node`, 'uid-pid-limit'), '4096');
     },
   },

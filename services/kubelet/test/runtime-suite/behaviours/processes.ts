@@ -34,7 +34,7 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const env = [{ name: 'LD_PRELOAD', value: '/no/library.so' }];
       const pod = createPod(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
-      await pod.ready();
+      await pod.untilReady();
       const lines = (await pod.exec('echo', 'hi')).trim().split('\n');
       // Only `echo` itself may warn about the missing library, which it does if it is dynamically linked.
       assert.deepEqual(
@@ -53,7 +53,7 @@ export const processes: readonly Behaviour[] = [
       const expected = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
       const pod = createPod(node, 'start-state', { containers: [script(`${inspection}; exec sleep 60`)] });
       assert.match(await pod.untilLogged('SigIgn'), expected);
-      await pod.ready();
+      await pod.untilReady();
       assert.match(await pod.exec('sh', '-c', inspection), expected);
     },
   },
@@ -62,7 +62,7 @@ export const processes: readonly Behaviour[] = [
     not: { process: 'all processes of a command are killed when it exits' },
     run: async (node) => {
       const pod = createPod(node, 'background', { containers: [script('exec sleep 60')] });
-      await pod.ready();
+      await pod.untilReady();
       const session = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
       assert.equal(await session.exited, 0);
       session.close();
@@ -104,7 +104,7 @@ export const processes: readonly Behaviour[] = [
         containers: [script('echo own; exec sleep 60')],
       });
       await pod.untilLogged('own');
-      await pod.ready();
+      await pod.untilReady();
       await node.kubelet.runtime.StopContainer(await pod.containerId(), 0);
       assert.equal((await pod.terminated()).exitCode, 137);
       assert.equal(await pod.log(), 'own\n');

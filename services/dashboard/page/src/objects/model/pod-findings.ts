@@ -107,11 +107,11 @@ function summaryOf(pod: Pod, events: readonly PodEvent[]): Finding {
   if (pod.metadata.deletionTimestamp !== undefined)
     return { tone: 'warn', title: 'Terminating', text: 'The pod was deleted and is shutting down.' };
   if (node === '') return { tone: 'warn', title: 'Pending', text: 'No scheduler has chosen a node yet.' };
-  const ready = conditionOf(pod, 'Ready');
-  if (ready?.status === 'True') return { tone: 'good', title: 'Ready', text: `The pod runs on ${node}.` };
+  const readyCondition = conditionOf(pod, 'Ready');
+  if (readyCondition?.status === 'True') return { tone: 'good', title: 'Ready', text: `The pod runs on ${node}.` };
   // A volume that cannot be mounted, or a lost node, only shows in an Event.
   const [latest] = events;
   if (latest !== undefined && /^Failed|^NodeNotReady$/.test(latest.reason))
     return { tone: 'bad', title: latest.reason, text: latest.message };
-  return { tone: 'warn', title: 'Not ready', text: ready?.message ?? `The pod is not ready on ${node}.` };
+  return { tone: 'warn', title: 'Not ready', text: readyCondition?.message ?? `The pod is not ready on ${node}.` };
 }

@@ -33,7 +33,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
   if (services.isLoading || slices.isLoading) return <p aria-busy="true" />;
   if (service === undefined) return <p class="muted">There is no such Service.</p>;
   const rows = slices.items.flatMap((slice) => slice.rows);
-  const [ready, notReadyRows] = [
+  const [readyRows, notReadyRows] = [
     rows.filter(({ state }) => state === 'ready'),
     rows.filter(({ state }) => state !== 'ready'),
   ];
@@ -43,7 +43,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
   return (
     <div class="endpoints">
       <p>{service.facts.join(' ')}</p>
-      {ready.length > 0 || service.isAlias ? null : (
+      {readyRows.length > 0 || service.isAlias ? null : (
         <p class="endpoints-none">
           No endpoint is ready, so connections are refused. For the cause:{' '}
           <code>
@@ -52,7 +52,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
         </p>
       )}
       <ul aria-label="Endpoints">
-        {[...notReadyRows, ...ready]
+        {[...notReadyRows, ...readyRows]
           .slice(0, rowsMax)
           .map(({ address, name: target = address, isPod, node, state }) => (
             <li key={`${target} ${address}`}>

@@ -7,7 +7,7 @@ import { pollUntil } from '../src/features/addons/api.js';
 import { readAddonObjects } from '../src/features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../src/features/addons/contract.js';
 import { downloadCrd, gatewayCrdNames, selectCrds } from '../src/features/addons/gateway-api.js';
-import { belongsTo, isWorkload, stateOf, whyNoImages } from '../src/features/addons/state.js';
+import { belongsTo, isWorkload, stateOf, explainNoImageSupport } from '../src/features/addons/state.js';
 
 const world = createRealWorld({ host: 'test' });
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -74,10 +74,10 @@ t.test('the state says why an add-on is not ready', async (t) => {
 t.test('if a cluster cannot run images, the error says what to do', async (t) => {
   const makeNodes = (...runtimes: readonly string[]) =>
     runtimes.map((name) => ({ status: { nodeInfo: { containerRuntimeVersion: `${name}://1` } } }) as Node);
-  t.equal(whyNoImages(makeNodes('hollow', 'namespace'), false), undefined);
-  t.match(whyNoImages(makeNodes('process', 'hollow'), false), 'up --runtime namespace');
-  t.match(whyNoImages(makeNodes('process'), true), 'KUBELAB_RUNTIME=namespace');
-  t.match(whyNoImages(makeNodes('hollow'), false), 'need a node that runs pods');
+  t.equal(explainNoImageSupport(makeNodes('hollow', 'namespace'), false), undefined);
+  t.match(explainNoImageSupport(makeNodes('process', 'hollow'), false), 'up --runtime namespace');
+  t.match(explainNoImageSupport(makeNodes('process'), true), 'KUBELAB_RUNTIME=namespace');
+  t.match(explainNoImageSupport(makeNodes('hollow'), false), 'need a node that runs pods');
 });
 
 t.test('unreachable, altered or incomplete CRD downloads are rejected with a suggested fix', async (t) => {

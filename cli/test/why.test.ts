@@ -2,7 +2,7 @@
 
 import type { DecisionRecord } from '@kubelab/scheduler';
 import t from 'tap';
-import { whyLines } from '../src/actions/why/why.js';
+import { formatDecision } from '../src/actions/why/why.js';
 import { etcdProblem } from '../src/features/why/api-outage.js';
 import { noDecisionMessage, podOf } from '../src/features/why/decisions.js';
 
@@ -49,7 +49,7 @@ const scheduledDecision: DecisionRecord = {
 };
 
 t.test('a decision shows which plugin rejected which node, and all scores', async (t) => {
-  t.strictSame(whyLines(terminal, scheduledDecision, false), [
+  t.strictSame(formatDecision(terminal, scheduledDecision, false), [
     'default/web was scheduled to node-2 (attempt 2, 2026-01-01T00:00:00.000Z, profile default-scheduler, 0.50 ms)',
     '2 of 3 checked nodes were feasible; the cluster has 3',
     '',
@@ -72,7 +72,7 @@ t.test('an unschedulable pod is reported with the number of rejected nodes', asy
     refused: [{ plugin: 'NodeResourcesFit', reasons: ['Insufficient cpu'], nodes: ['n1'], more: 4_999 }],
     scores: [],
   };
-  const output = whyLines(terminal, unschedulable, true).join('\n');
+  const output = formatDecision(terminal, unschedulable, true).join('\n');
   t.match(output, /^default\/web would not fit on any node \(now, /);
   t.match(output, /0\/5000 nodes are available: 5000 Insufficient cpu\./);
   t.match(output, /NodeResourcesFit +Insufficient cpu +n1 and 4999 more/);

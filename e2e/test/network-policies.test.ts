@@ -53,7 +53,7 @@ t.test('a policy decides which pods reach a Service, and `kubelab why` names the
     until(`the answer is ${expected}`, async () => (await sendRequest()) === expected, {
       timeoutMs: waitTimeoutMs,
     });
-  const why = () => cluster.kubelabResult('why', 'client', '--to', 'service/echo:80');
+  const runWhy = () => cluster.kubelabResult('why', 'client', '--to', 'service/echo:80');
 
   await waitForResult('200');
   await apply(policyAllowing('other'));
@@ -64,12 +64,12 @@ t.test('a policy decides which pods reach a Service, and `kubelab why` names the
     await sendRequest('--unset=NODE_OPTIONS', `ECHO_SERVICE_PORT=${await clusterIpHttpPort()}`),
     'ECONNRESET',
   );
-  const blocked = await why();
+  const blocked = await runWhy();
   t.equal(blocked.code, 1);
   t.match(blocked.stdout, /blocked by NetworkPolicy default\/echo/);
   await apply(policyAllowing('client'));
   await waitForResult('200');
-  const allowed = await why();
+  const allowed = await runWhy();
   t.equal(allowed.code, 0);
   t.match(allowed.stdout, /allowed by rule 1 of NetworkPolicy default\/echo/);
 });

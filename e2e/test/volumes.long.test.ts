@@ -64,9 +64,9 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   };
   await until('the first pod writes', async () => writers().length === 1, waitOptions);
   await createObject(writer('node-1'));
-  const why = async () => (await cluster.kubelabResult('why', 'node-1')).stdout;
-  await until('the second pod waits', async () => /Multi-Attach/.test(await why()), waitOptions);
-  t.match(await why(), /data +disk +still attached to node-2/);
+  const explainSecondPod = async () => (await cluster.kubelabResult('why', 'node-1')).stdout;
+  await until('the second pod waits', async () => /Multi-Attach/.test(await explainSecondPod()), waitOptions);
+  t.match(await explainSecondPod(), /data +disk +still attached to node-2/);
 
   await cluster.kubelab('pause', 'node-2');
   await kubectl('taint', 'node', 'node-2', 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute');

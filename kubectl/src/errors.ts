@@ -39,9 +39,9 @@ export function toKubectlError(error: unknown, context = ''): KubectlError {
   if (error.reason !== 'Invalid') return plain;
   const { kind, name = '', causes = [] } = error.status.details ?? {};
   const causeLines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];
-  const why = causeLines.length > 1 ? causeLines.map((line) => `\n* ${line}`).join('') : (causeLines[0] ?? error.message);
+  const causeText = causeLines.length > 1 ? causeLines.map((line) => `\n* ${line}`).join('') : (causeLines[0] ?? error.message);
   const prefix = `The ${kind ? `${kind} "${name}"` : 'request'} is invalid: `;
-  return new KubectlError(why, { prefix, amongOthers: plain.text });
+  return new KubectlError(causeText, { prefix, amongOthers: plain.text });
 }
 
 /** Returns a handler for `catch` that adds `error when ACTION "FILE"` to the server's message. */

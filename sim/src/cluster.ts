@@ -352,8 +352,8 @@ export class SimulatedStore {
       });
       return;
     }
-    const why = messageOf(error);
-    this.fail(new Violation('recovery', `${name} does not start again: ${why}`));
+    const reason = messageOf(error);
+    this.fail(new Violation('recovery', `${name} does not start again: ${reason}`));
   }
 }
 

@@ -40,14 +40,14 @@ t.test(
     for (const [name, { change }] of cases) await sh(change, name);
     await advanceTime(run, cases.length > sample.length ? 18_000 : 7_000);
     for (const [name, { tells, ask = 'service/web' }] of cases) {
-      const why = await sh(`kubelab why ${ask} -n ${name}`);
+      const whyOutput = await sh(`kubelab why ${ask} -n ${name}`);
       const report = await reportsIn(name);
       // The case `two` makes two breaking changes, so its incident count is not checked.
       if (name !== 'two')
         t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
-      for (const text of tells) for (const output of [why, report]) t.match(output, text, `${name}: ${text}`);
+      for (const text of tells) for (const output of [whyOutput, report]) t.match(output, text, `${name}: ${text}`);
       t.notMatch(
-        why + report,
+        whyOutput + report,
         /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,
         `${name}: the output has no secret values or unrelated changes`,
       );

@@ -65,10 +65,10 @@ function detailsOf(resource: Resource, name: string): Details {
 export const statusErrors = {
   badRequest: (message: string) => apiError('BadRequest', message),
   unauthorized: () => apiError('Unauthorized', 'Unauthorized'),
-  forbidden: (resource: Resource, name: string, why: string, causes?: StatusCause[]) =>
+  forbidden: (resource: Resource, name: string, detail: string, causes?: StatusCause[]) =>
     apiError(
       'Forbidden',
-      `${qualifiedResource(resource)}${name === '' ? '' : ` "${name}"`} is forbidden: ${why}`,
+      `${qualifiedResource(resource)}${name === '' ? '' : ` "${name}"`} is forbidden: ${detail}`,
       {
         details: { ...detailsOf(resource, name), ...(causes === undefined ? {} : { causes }) },
       },
@@ -81,10 +81,10 @@ export const statusErrors = {
     apiError('AlreadyExists', `${qualifiedResource(resource)} "${name}" already exists`, {
       details: detailsOf(resource, name),
     }),
-  conflict: (resource: Resource, name: string, why: string) =>
+  conflict: (resource: Resource, name: string, detail: string) =>
     apiError(
       'Conflict',
-      `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${why}`,
+      `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${detail}`,
       { details: detailsOf(resource, name) },
     ),
   modified: (resource: Resource, name: string) =>

@@ -287,9 +287,9 @@ function startHelper(options: SelfControlOptions): Promise<void> {
     detached: true,
   });
   return new Promise((resolve, reject) => {
-    const fail = (why: string) => {
+    const fail = (reason: string) => {
       child.kill('SIGKILL');
-      reject(new WireError('internal', `${name} could not be paused: ${why}`));
+      reject(new WireError('internal', `${name} could not be paused: ${reason}`));
     };
     const startTimer = setTimeout(() => fail('its helper does not start'), helperStartMs);
     child.once('error', (error) => fail(error.message));

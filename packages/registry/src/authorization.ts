@@ -79,10 +79,10 @@ async function fetchToken(
     // Without credentials, a refused token usually means that the image is private or does not exist.
     if (isDenied && credentials === undefined) throw await statusFailure(response, url.host);
     response.discard();
-    const why = isDenied ? 'wrong user name or password' : `status ${response.status}`;
+    const reason = isDenied ? 'wrong user name or password' : `status ${response.status}`;
     throw new RegistryError(
       isDenied ? 'denied' : 'unavailable',
-      `failed to fetch a token from ${url.host}: ${why}`,
+      `failed to fetch a token from ${url.host}: ${reason}`,
     );
   }
   const reply: unknown = tryParseJson(await readText(response, tokenBytesMax));

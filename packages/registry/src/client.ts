@@ -145,10 +145,10 @@ export class RegistryClient {
       } catch (error) {
         if (!(error instanceof RegistryError)) throw error;
         if (host !== this.#lastHost) {
-          const why = `${host.url.host}: ${error.message}`;
-          mirrorFailures.push(why);
+          const failure = `${host.url.host}: ${error.message}`;
+          mirrorFailures.push(failure);
           // A cause marks a connection error, as opposed to an error response.
-          if (error.cause !== undefined) this.#unreachable.set(host, why);
+          if (error.cause !== undefined) this.#unreachable.set(host, failure);
         } else if (mirrorFailures.length === 0) throw error;
         else throw new RegistryError(error.code, `${error.message} (mirrors: ${mirrorFailures.join('; ')})`);
       }

@@ -61,15 +61,15 @@ function plainHttpAdvice({ url, directory, section, namespace }: RegistryHost): 
 export async function statusFailure(response: HttpResponse, resource: string): Promise<RegistryError> {
   const { status, headers } = response;
   const message = await readErrorMessage(response);
-  const why = message === '' ? '' : `: ${message}`;
+  const detail = message === '' ? '' : `: ${message}`;
   if (status === 404) return new RegistryError('notFound', `${resource}: not found`);
   if (status === 401 || status === 403)
     return new RegistryError(
       'denied',
-      `pull access denied, repository does not exist or may require authorization${why}`,
+      `pull access denied, repository does not exist or may require authorization${detail}`,
     );
-  if (status === 429) return new RegistryError('unavailable', `${rateLimitMessage(headers)}${why}`);
-  return new RegistryError('unavailable', `unexpected status ${status} for ${resource}${why}`);
+  if (status === 429) return new RegistryError('unavailable', `${rateLimitMessage(headers)}${detail}`);
+  return new RegistryError('unavailable', `unexpected status ${status} for ${resource}${detail}`);
 }
 
 /** Docker Hub sends `ratelimit-limit: 100;w=21600`: how many pulls in how many seconds. */

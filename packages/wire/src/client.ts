@@ -254,8 +254,8 @@ class Client implements WireClient {
   /**
    * Tries all addresses one after the other without a delay, and waits only after a whole round of failures.
    */
-  #retryAfterFailure(why: string, wasRefused = false): void {
-    this.#lastFailure = why;
+  #retryAfterFailure(reason: string, wasRefused = false): void {
+    this.#lastFailure = reason;
     this.#failures += 1;
     this.#dialFailures += 1;
     this.#dialSoon(this.#failures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0);

@@ -246,8 +246,8 @@ function pack(value: unknown): Uint8Array {
   try {
     return packr.pack(value);
   } catch (error) {
-    const why = messageOf(error);
-    throw new WireError('invalidArgument', `a message that cannot be encoded: ${why}`, { cause: error });
+    const reason = messageOf(error);
+    throw new WireError('invalidArgument', `a message that cannot be encoded: ${reason}`, { cause: error });
   }
 }
 

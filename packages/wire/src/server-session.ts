@@ -293,8 +293,8 @@ export class ServerSession {
       { method: call.method, from: call.from, trace: call.trace, error: failure },
       'handler failed',
     );
-    const why = messageOf(failure);
-    return new WireError('internal', `${call.method} failed: ${why}`, { mayHaveExecuted: true });
+    const reason = messageOf(failure);
+    return new WireError('internal', `${call.method} failed: ${reason}`, { mayHaveExecuted: true });
   }
 
   #expireDeadlines(nowMs: number): number {

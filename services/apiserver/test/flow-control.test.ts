@@ -117,7 +117,7 @@ const config = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration => ({
 function levelOf(type: 'Queue' | 'Reject', limit: number) {
   const simulation = createSimulation({ seed: 1 });
   const rejectionReasons: string[] = [];
-  const observer = { rejected: (_schema: string, why: string) => rejectionReasons.push(why), waited: () => {} };
+  const observer = { rejected: (_schema: string, reason: string) => rejectionReasons.push(reason), waited: () => {} };
   const level = new PriorityLevel(simulation.world('a'), config(type), observer);
   level.limit = limit;
   const ask = (who: string, seats = 1, signal = new AbortController().signal) =>

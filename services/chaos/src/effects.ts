@@ -18,7 +18,7 @@ import {
   trafficCarriers,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
-import { areLinked, whyNotLinked } from './wire-links.js';
+import { areLinked, explainMissingLink } from './wire-links.js';
 
 /** The cluster's components, to which the names in a fault refer. */
 export interface ClusterView {
@@ -91,7 +91,7 @@ function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = fals
   if (linked.length === 0 && !mayBeEmpty)
     throw new FaultError(
       `fault.${field}`,
-      firstPair === undefined ? 'there is no link between these components' : whyNotLinked(firstPair.from, firstPair.to),
+      firstPair === undefined ? 'there is no link between these components' : explainMissingLink(firstPair.from, firstPair.to),
     );
   return linked;
 }

@@ -15,7 +15,7 @@ function isClientOf(client: string, server: string): boolean {
 }
 
 /** Explains why a link fault cannot be set between two components, and suggests an alternative. */
-export function whyNotLinked(from: string, to: string): string {
+export function explainMissingLink(from: string, to: string): string {
   const pair = `${from} and ${to}`;
   for (const component of [from, to]) {
     if (isObserver(component))

@@ -121,7 +121,7 @@ t.test('impossible faults are rejected with a suggested alternative', async (t) 
     [{ kind: 'link', from: 'scheduler-0', to: 'node-1', delay: '1s' }, /do not talk to each other/],
     [{ kind: 'partition', groups: [['chaos-0'], ['apiserver-0']] }, /needed to heal/],
   ];
-  for (const [fault, why] of rows) t.throws(() => effectsFor(fault), { message: why }, JSON.stringify(fault));
+  for (const [fault, expectedMessage] of rows) t.throws(() => effectsFor(fault), { message: expectedMessage }, JSON.stringify(fault));
   const fault: Fault = { kind: 'kill', target: 'leader' };
   t.throws(() => effectsOf(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
 });

@@ -46,7 +46,7 @@ export interface LoadBalancers {
    * Returns why this TCP port cannot be served, or undefined if the port is available. A load balancer with
    * several ports works as long as one of them is served.
    */
-  whyUnserved?(port: number): Promise<string | undefined>;
+  portUnavailableReason?(port: number): Promise<string | undefined>;
   /** Releases everything that belongs to the Service. Idempotent, also if it never had a load balancer. */
   ensureDeleted(service: Service): Promise<void>;
 }

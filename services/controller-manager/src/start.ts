@@ -46,8 +46,8 @@ export function chooseControllers(entries: readonly string[]): readonly Controll
     !entries.includes(`-${name}`) && (entries.includes('*') || entries.includes(name));
   const enabledControllers = controllers.filter((controller) => isEnabled(controller.name));
   if (unknown.length === 0 && enabledControllers.length > 0) return enabledControllers;
-  const why = unknown.length === 0 ? 'leaves none' : `has unknown names (${unknown.join(', ')})`;
-  throw new Error(`--controllers ${why}; there are: ${controllerNames.join(', ')}`);
+  const problem = unknown.length === 0 ? 'leaves none' : `has unknown names (${unknown.join(', ')})`;
+  throw new Error(`--controllers ${problem}; there are: ${controllerNames.join(', ')}`);
 }
 
 /**

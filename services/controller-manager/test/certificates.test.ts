@@ -134,10 +134,10 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
     ['kubelet-serving', { ipAddresses: ['192.0.2.1'] }, ['digital signature', 'server auth'], undefined],
     ['kubelet-serving', {}, ['digital signature', 'server auth'], 'DNS or IP subjectAltName is required'],
   ];
-  for (const [signer, requested, usages, why] of table)
+  for (const [signer, requested, usages, expectedReason] of table)
     t.equal(
       rejectionReason(`kubernetes.io/${signer}`, { ...nodeSubject, ...requested }, usages),
-      why,
+      expectedReason,
       `${signer} ${JSON.stringify(requested)}`,
     );
 });

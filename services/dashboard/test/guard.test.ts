@@ -73,9 +73,9 @@ const cases: readonly {
 
 t.test('requests from foreign origins are refused', async (t) => {
   for (const { title, facts, expectedReason } of cases) {
-    const why = rejectionReason(facts);
-    if (expectedReason === undefined) t.equal(why, undefined, title);
-    else t.match(why, expectedReason, title);
+    const reason = rejectionReason(facts);
+    if (expectedReason === undefined) t.equal(reason, undefined, title);
+    else t.match(reason, expectedReason, title);
   }
 });
 

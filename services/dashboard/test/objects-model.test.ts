@@ -28,7 +28,7 @@ import {
   rowOf,
   wordsOf,
 } from '../page/src/objects/model/table.js';
-import { whyMatrix } from '../page/src/objects/model/why-matrix.js';
+import { buildDecisionMatrix } from '../page/src/objects/model/why-matrix.js';
 
 const resource = (name: string, kind: string, overrides: object = {}) => ({
   resource: name,
@@ -359,7 +359,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
     looked: 4,
     feasible: 1,
   };
-  const matrix = whyMatrix({
+  const matrix = buildDecisionMatrix({
     ...baseDecision,
     outcome: 'scheduled',
     node: 'n1',
@@ -397,7 +397,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
   ]);
   t.strictSame(matrix.rows[1]?.cells[1], { kind: 'refused', reasons: ['Insufficient cpu'] });
   t.strictSame(matrix.unnamedRejections, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);
-  const only = whyMatrix({
+  const only = buildDecisionMatrix({
     ...baseDecision,
     outcome: 'scheduled',
     node: 'n1',

@@ -17,7 +17,7 @@ interface Case {
   readonly config?: string;
 }
 
-const noNodesMessage = (nodes: number, why: string) => `0/${nodes} nodes are available: ${why}.`;
+const noNodesMessage = (nodes: number, reasons: string) => `0/${nodes} nodes are available: ${reasons}.`;
 const tainted = (effect: string, value = 'v') => node('a', { taints: [{ key: 'k', value, effect }] });
 const tolerating = (...tolerations: Toleration[]) => makePod('p', { tolerations });
 const podWithAffinity = (

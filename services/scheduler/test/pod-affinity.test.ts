@@ -24,7 +24,7 @@ const withAntiAffinity = (...required: PodAffinityTerm[]) => ({
 const host = { topologyKey: 'kubernetes.io/hostname' };
 const db = (on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
   makePod('db', { on, labels: { app: 'db' }, ...overrides });
-const noNodesMessage = (why: string, count = 3) => `0/3 nodes are available: ${count} ${why}.`;
+const noNodesMessage = (reason: string, count = 3) => `0/3 nodes are available: ${count} ${reason}.`;
 const affinityMismatch = noNodesMessage("node(s) didn't match pod affinity rules");
 const namespaces = listerOf<Namespace>(
   ['default', 'prod', 'dev'].map((name) => ({

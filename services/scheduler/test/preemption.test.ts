@@ -22,7 +22,7 @@ const budget = (
 });
 const budgets = (...all: PodDisruptionBudget[]) => ({ listers: { disruptionBudgets: listerOf(all) } });
 const [a, b] = [node('a'), node('b')];
-const noNodesMessage = (count: number, why: string) => `0/${count} nodes are available: ${count} ${why}.`;
+const noNodesMessage = (count: number, reason: string) => `0/${count} nodes are available: ${count} ${reason}.`;
 const notHelpful = (count: number) =>
   ` no new claims to deallocate, preemption: ${noNodesMessage(count, 'Preemption is not helpful for scheduling')}`;
 

@@ -79,7 +79,7 @@ export const user = (name: string, nodeName: string, ...pvcNames: string[]): Pod
   metadata: meta(name),
   spec: { ...podWithPvcs(...pvcNames).spec, containers: [], nodeName },
 });
-export const noNodesMessage = (why: string, prefix = '0/2 nodes are available:') => `${prefix} ${why}.`;
+export const noNodesMessage = (reason: string, prefix = '0/2 nodes are available:') => `${prefix} ${reason}.`;
 export const csiNode = (name: string, volumeLimit: number): CSINode => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'CSINode',

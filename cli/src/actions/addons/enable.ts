@@ -17,7 +17,7 @@ import {
   untilReady,
   withAddonLabel,
 } from '../../features/addons/install.js';
-import { belongsTo, titleOf, whyNoImages } from '../../features/addons/state.js';
+import { belongsTo, titleOf, explainNoImageSupport } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Applies an add-on. All preconditions are checked before the first object is written. */
@@ -31,7 +31,7 @@ export async function enable(
   if (options.definitions !== undefined && !usesGatewayApi)
     throw new UsageError(`${name} needs no CRDs; omit --definitions`, 2);
   await withApi(host, dataDirectory, async (client, inContainers) => {
-    const imageProblem = whyNoImages((await client.for<Node>(nodeKind).list()).items, inContainers);
+    const imageProblem = explainNoImageSupport((await client.for<Node>(nodeKind).list()).items, inContainers);
     if (imageProblem !== undefined) throw new UsageError(imageProblem);
     const addonObjects = await readAddonObjects(host.world.disk, host.root, name);
     const conflicting = (await fetchExisting(client, addonObjects)).find((object) => !belongsTo(name, object));

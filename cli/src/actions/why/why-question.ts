@@ -9,7 +9,7 @@ import { type LiveEvidence, type WhySession, withSession } from '../../features/
 import { findServicePort, parseTarget } from '../../features/why/why-target.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
-import { type WhyOptions, predictScheduling, whyScheduled } from './why.js';
+import { type WhyOptions, predictScheduling, explainScheduling } from './why.js';
 import { formatConnectionReport, whyConnection } from './why-connection.js';
 import { formatDiagnosis, formatNotes, formatOutage } from './why-object.js';
 
@@ -89,7 +89,7 @@ async function explainObject(
   if (to !== undefined || source.kind === 'Ingress')
     return printConnection(terminal, evidence, source, { ...query, from: object });
   if (target === undefined)
-    return whyScheduled(terminal, session, `${source.namespace}/${name}`, query).finally(
+    return explainScheduling(terminal, session, `${source.namespace}/${name}`, query).finally(
       () => output === 'text' && printCause(terminal, evidence, source),
     );
   const diagnosis = await diagnoseObject(evidence, target);

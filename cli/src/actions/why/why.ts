@@ -21,7 +21,7 @@ export interface WhyOptions {
  * Explains why the pod NAMESPACE/NAME is on its node, or not scheduled: the results of each plugin for each
  * node, as the scheduler recorded them.
  */
-export async function whyScheduled(
+export async function explainScheduling(
   terminal: Terminal,
   session: WhySession,
   pod: string,
@@ -66,7 +66,7 @@ function printDecisions(
           ),
         ]
       : decisions
-          .flatMap((record) => ['', ...whyLines(terminal, record, isWhatIf, lastKnown && 'last known state')])
+          .flatMap((record) => ['', ...formatDecision(terminal, record, isWhatIf, lastKnown && 'last known state')])
           .slice(1);
   for (const line of lines) terminal.print(line);
 }
@@ -94,7 +94,7 @@ async function recordedDecisions(
  * Formats a decision as text: the result, the nodes that were filtered out,
  * grouped by reason, and the scores.
  */
-export function whyLines(
+export function formatDecision(
   terminal: Terminal,
   record: DecisionRecord,
   isWhatIf: boolean,

@@ -38,12 +38,12 @@ export function stateOf(cluster: {
   const missingTitles = addonObjects.map(titleOf).filter((title) => !titles.has(title));
   const reasons = [
     ...missingTitles.map((title) => `${title} is missing`),
-    ...present.filter(isWorkload).flatMap((workload) => whyNotReady(workload, pods)),
+    ...present.filter(isWorkload).flatMap((workload) => explainNotReady(workload, pods)),
   ];
   return { state: reasons.length === 0 ? 'ready' : 'not ready', reasons };
 }
 
-function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
+function explainNotReady(workload: Workload, pods: readonly Pod[]): string[] {
   const { metadata, spec, status } = workload;
   const title = titleOf(workload);
   if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 1))
@@ -74,7 +74,7 @@ function problemOf({ metadata: { namespace, name }, spec, status }: Pod): string
 }
 
 /** Returns why the nodes cannot run images, with the remedy, or undefined if they can. */
-export function whyNoImages(nodes: readonly Node[], inContainers: boolean): string | undefined {
+export function explainNoImageSupport(nodes: readonly Node[], inContainers: boolean): string | undefined {
   const runtimes = nodes.map(({ status }) => status?.nodeInfo?.containerRuntimeVersion.split(':')[0]);
   if (runtimes.some((runtime) => runtime !== 'process' && runtime !== 'hollow')) return undefined;
   if (!runtimes.includes('process')) return "add-ons need a node that runs pods: 'kubelab add node'";

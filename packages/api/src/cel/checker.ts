@@ -296,8 +296,8 @@ class Checker {
         this.mapping.assign([types.dyn], [range]);
         return [types.dyn, types.dyn];
       default: {
-        const why = 'cannot be range of a comprehension (must be list, map, or dynamic)';
-        const error = this.#report(at, `expression of type '${formatType(range)}' ${why}`);
+        const reason = 'cannot be range of a comprehension (must be list, map, or dynamic)';
+        const error = this.#report(at, `expression of type '${formatType(range)}' ${reason}`);
         return [error, error];
       }
     }

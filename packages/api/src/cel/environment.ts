@@ -175,8 +175,8 @@ function literalProblems(expr: Expr): Problem[] {
       // Like Kubernetes, omits the reason for an invalid pattern of matches(), unless the pattern only
       // exceeds one of kubelab's own limits.
       const omitsReason = subexpr.name === 'matches' && String(error).includes('error parsing regexp');
-      const why = error instanceof SyntaxError && !omitsReason ? `: ${error.message}` : '';
-      problems.push({ at: arg.at, message: `invalid ${subexpr.name} argument${why}` });
+      const reason = error instanceof SyntaxError && !omitsReason ? `: ${error.message}` : '';
+      problems.push({ at: arg.at, message: `invalid ${subexpr.name} argument${reason}` });
     }
   };
   visit(expr);

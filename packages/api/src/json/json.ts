@@ -69,7 +69,7 @@ function endOfString(text: string, start: number): number {
 }
 
 function decodeBody(bytes: Uint8Array): string {
-  return decodeText(bytes, (why) => statusErrors.badRequest(`error decoding JSON: ${why}`));
+  return decodeText(bytes, (reason) => statusErrors.badRequest(`error decoding JSON: ${reason}`));
 }
 
 function parseBodyText(text: string): unknown {

@@ -97,12 +97,12 @@ export function isUntypedIntent(error: ApiError): boolean {
 export function untypedIntentError(
   { group, version, kind }: KindInfo,
   { metadata: { namespace, name } }: KubeObject,
-  why: string,
+  reason: string,
 ): ApiError {
   // The metadata may be the part that has wrong types.
   const textOf = (value: unknown) => (typeof value === 'string' ? value : '');
   return apiError(
     '',
-    `${untypedIntentText} (${textOf(namespace)}/${textOf(name)}; ${group}/${version}, Kind=${kind}): ${why}`,
+    `${untypedIntentText} (${textOf(namespace)}/${textOf(name)}; ${group}/${version}, Kind=${kind}): ${reason}`,
   );
 }

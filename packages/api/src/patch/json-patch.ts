@@ -21,7 +21,7 @@ const copiedBytesMax = bodyBytesMax;
 /** An operation that cannot be applied to the document. */
 export interface FailedOperation {
   /** Kubernetes' error message. */
-  readonly why: string;
+  readonly message: string;
   /** The operation is a `test` whose value did not match. */
   readonly isFailedTest: boolean;
 }
@@ -58,7 +58,7 @@ export function jsonPatch(
     for (const operation of patch) document.apply(operation ?? {});
   } catch (error) {
     if (!(error instanceof NotApplicable)) throw error;
-    throw errorOf({ why: error.message, isFailedTest: error.message.startsWith('testing value') });
+    throw errorOf({ message: error.message, isFailedTest: error.message.startsWith('testing value') });
   }
   // Several shallow operations can create a deep result, and later steps process it recursively.
   if (isDeeperThan(document.root, depthMax)) throw tooDeep();

@@ -22,7 +22,7 @@ export function conversionErrors(
   const { strategy, webhook } = conversion;
   const { clientConfig, conversionReviewVersions = [] } = webhook ?? {};
   if (strategy !== 'Webhook') {
-    const [field, why] = [
+    const [field, detail] = [
       'spec.conversion.strategy',
       'should not be set when strategy is not set to Webhook',
     ];
@@ -31,8 +31,8 @@ export function conversionErrors(
       : fieldErrors.required(field);
     return [
       ...(strategy === 'None' ? [] : [unknown]),
-      ...(clientConfig === undefined ? [] : [fieldErrors.forbidden(clientConfigField, why)]),
-      ...(conversionReviewVersions.length === 0 ? [] : [fieldErrors.forbidden(versionsField, why)]),
+      ...(clientConfig === undefined ? [] : [fieldErrors.forbidden(clientConfigField, detail)]),
+      ...(conversionReviewVersions.length === 0 ? [] : [fieldErrors.forbidden(versionsField, detail)]),
     ];
   }
   return [
@@ -52,8 +52,8 @@ function caBundleErrors(caBundle: string, old: CustomResourceDefinition | undefi
   const oldBundle = old?.spec?.conversion?.webhook?.clientConfig?.caBundle ?? '';
   if (caBundle === '' || isCaBundle(caBundle) || old === undefined || (oldBundle !== '' && !isCaBundle(oldBundle)))
     return [];
-  const why = 'unable to load root certificates: unable to parse bytes as PEM block';
-  return [fieldErrors.invalid(`${clientConfigField}.caBundle`, caBundle, why)];
+  const detail = 'unable to load root certificates: unable to parse bytes as PEM block';
+  return [fieldErrors.invalid(`${clientConfigField}.caBundle`, caBundle, detail)];
 }
 
 function reviewVersionErrors(versions: readonly string[]): FieldError[] {

@@ -93,8 +93,8 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
   const { type, 'x-kubernetes-list-type': listType, 'x-kubernetes-map-type': mapType } = schema;
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   const items = itemsOf(schema);
-  const invalidOrRequired = (name: 'type' | 'x-kubernetes-list-type', why: string) =>
-    schema[name] ? invalid(`${path}.${name}`, schema[name], why) : required(`${path}.${name}`, why);
+  const invalidOrRequired = (name: 'type' | 'x-kubernetes-list-type', detail: string) =>
+    schema[name] ? invalid(`${path}.${name}`, schema[name], detail) : required(`${path}.${name}`, detail);
   if (schema['x-kubernetes-preserve-unknown-fields'] === false)
     yield invalid(`${path}.x-kubernetes-preserve-unknown-fields`, false, 'must be true or undefined');
   if (mapType !== undefined && type !== 'object')
@@ -123,11 +123,11 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
 /** Items of a set must be scalars or atomic. Kubernetes quotes the list type in both errors. */
 function* setItemErrors(items: Schema, path: string): Iterable<FieldError> {
   const { type, 'x-kubernetes-list-type': listType = null, 'x-kubernetes-map-type': mapType } = items;
-  const why = 'must be atomic as item of a list with x-kubernetes-list-type=set';
+  const detail = 'must be atomic as item of a list with x-kubernetes-list-type=set';
   if (type === 'array' && (listType ?? 'atomic') !== 'atomic')
-    yield invalid(`${path}.x-kubernetes-list-type`, listType, why);
+    yield invalid(`${path}.x-kubernetes-list-type`, listType, detail);
   if (type === 'object' && mapType !== 'atomic')
-    yield invalid(`${path}.x-kubernetes-map-type`, listType, why);
+    yield invalid(`${path}.x-kubernetes-map-type`, listType, detail);
 }
 
 function* mapListErrors(

@@ -135,13 +135,13 @@ function valueRuleErrors(schema: Schema, path: string): FieldError[] {
     errors.push(...nestedErrors(branch, `${path}.oneOf[${at}]`));
   if (schema.not !== undefined) errors.push(...nestedErrors(schema.not, `${path}.not`));
   if ((schema.pattern ?? '') !== '') {
-    const why = patternError(schema.pattern ?? '');
-    if (why !== undefined)
+    const detail = patternError(schema.pattern ?? '');
+    if (detail !== undefined)
       errors.push(
         fieldErrors.invalid(
           `${path}.pattern`,
           schema.pattern,
-          `must be a valid regular expression, but isn't: ${why}`,
+          `must be a valid regular expression, but isn't: ${detail}`,
         ),
       );
   }

@@ -58,7 +58,7 @@ export function* deprecationErrors(
   path: string,
 ): Iterable<FieldError> {
   if (text === undefined) return;
-  const invalid = (why: string) => fieldErrors.invalid(`${path}.deprecationWarning`, text, why);
+  const invalid = (detail: string) => fieldErrors.invalid(`${path}.deprecationWarning`, text, detail);
   if (deprecated !== true) return yield invalid('can only be set for deprecated versions');
   if (Buffer.byteLength(text) > warningBytesMax)
     yield invalid(`must be <= ${warningBytesMax} characters long`);
@@ -127,7 +127,7 @@ function* selectableErrors(
   const seenPaths = new Set<string>();
   for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
     const field = `${path}[${at}].jsonPath`;
-    const invalid = (why: string) => fieldErrors.invalid(field, jsonPath, why);
+    const invalid = (detail: string) => fieldErrors.invalid(field, jsonPath, detail);
     const resolvedField = resolveFieldPath(root, jsonPath, { allowsBrackets: false });
     if (jsonPath === '') yield fieldErrors.required(field);
     else if ('fault' in resolvedField) yield invalid(`is an invalid path: ${resolvedField.fault}`);

@@ -67,9 +67,9 @@ function schemasOf(spec: Spec | undefined): Schema[] {
 
 function groupErrors({ group }: Spec): FieldError[] {
   if (!group) return [fieldErrors.required('spec.group')];
-  const why =
+  const detail =
     dnsSubdomain(group).join(',') || (group.includes('.') ? '' : 'should be a domain with at least one dot');
-  return why === '' ? [] : [fieldErrors.invalid('spec.group', group, why)];
+  return detail === '' ? [] : [fieldErrors.invalid('spec.group', group, detail)];
 }
 
 function* specErrors(spec: Spec): Iterable<FieldError> {
@@ -93,11 +93,11 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
     yield* deprecationErrors(version, path);
     yield* versionFieldErrors(version, path, hasStatus[at] === true);
   }
-  const invalid = (why: string) =>
+  const invalid = (detail: string) =>
     fieldErrors.invalid(
       'spec.versions',
       perVersion.length === 0 ? null : perVersion.map((version) => toCrdGoStruct('version', version)),
-      why,
+      detail,
     );
   if (new Set(perVersion.map(({ name }) => name)).size < perVersion.length)
     yield invalid('must contain unique version names');
@@ -111,8 +111,8 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
 }
 
 function labelErrors(field: string, name: string): FieldError[] {
-  const why = dns1035Label(name).join(',');
-  return why === '' ? [] : [fieldErrors.invalid(field, name, why)];
+  const detail = dns1035Label(name).join(',');
+  return detail === '' ? [] : [fieldErrors.invalid(field, name, detail)];
 }
 
 export function* namesErrors(names: Partial<Spec['names']>, path: string): Iterable<FieldError> {
@@ -140,9 +140,9 @@ function* storedVersionErrors({
       yield fieldErrors.invalid(field, stored, `must have the storage version ${name}`);
   for (const [at, name] of stored.entries()) {
     if (versions.some((version) => version.name === name)) continue;
-    const why =
+    const detail =
       `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until ` +
       `a storage migration ensures no data remains persisted in ${name} and removes ${name} from ${field}`;
-    yield fieldErrors.invalid(`${field}[${at}]`, name, why);
+    yield fieldErrors.invalid(`${field}[${at}]`, name, detail);
   }
 }

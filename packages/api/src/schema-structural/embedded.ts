@@ -24,10 +24,10 @@ export function mistypedEmbedded(schema: Schema, value: unknown, path: string): 
 }
 
 export function kindErrors(field: string, kind: string): FieldError[] {
-  const why = dns1035Label(kind.toLowerCase()).join(',');
-  return why === ''
+  const detail = dns1035Label(kind.toLowerCase()).join(',');
+  return detail === ''
     ? []
-    : [fieldErrors.invalid(field, kind, `may have mixed case, but should otherwise match: ${why}`)];
+    : [fieldErrors.invalid(field, kind, `may have mixed case, but should otherwise match: ${detail}`)];
 }
 
 function checkEach(schema: Schema | undefined, value: unknown, path: string, check: Check): FieldError[] {

@@ -63,8 +63,8 @@ function foundText({ text }: Token): string {
   return `found '${text}'`;
 }
 
-function parseError(why: string): Error {
-  return statusErrors.badRequest(`unable to parse requirement: ${why}`);
+function parseError(detail: string): Error {
+  return statusErrors.badRequest(`unable to parse requirement: ${detail}`);
 }
 
 class Parser {
@@ -140,20 +140,20 @@ class Parser {
 }
 
 function assertKey(key: string): void {
-  const why = qualifiedName(key).join('; ');
-  if (why === '') return;
-  throw parseError(`<nil>: Invalid value: ${goQuoted(key)}: ${why}`);
+  const detail = qualifiedName(key).join('; ');
+  if (detail === '') return;
+  throw parseError(`<nil>: Invalid value: ${goQuoted(key)}: ${detail}`);
 }
 
 function assertValues(key: string, operator: Requirement['operator'], values: readonly string[]): void {
   const errors = values.toSorted().flatMap((value, at) => {
     const invalid = `Invalid value: ${goQuoted(value)}`;
-    const why = labelValue(value).join('; ');
+    const detail = labelValue(value).join('; ');
     return [
       ...((operator === 'Gt' || operator === 'Lt') && int64Of(value) === undefined
         ? [`values[${at}]: ${invalid}: for 'Gt', 'Lt' operators, the value must be an integer`]
         : []),
-      ...(why === '' ? [] : [`values[${at}][${key}]: ${invalid}: ${why}`]),
+      ...(detail === '' ? [] : [`values[${at}][${key}]: ${invalid}: ${detail}`]),
     ];
   });
   if (errors.length > 0) throw parseError(errors.length === 1 ? errors.join('') : `[${errors.join(', ')}]`);

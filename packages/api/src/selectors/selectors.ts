@@ -131,8 +131,8 @@ function splitTerms(text: string): string[] {
 function unescaped(value: string): string {
   return value.replace(/\\.?|=/gs, (sequence) => {
     if (/^\\[,=\\]$/.test(sequence)) return sequence.slice(1);
-    const why = sequence === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${sequence}`;
-    throw statusErrors.badRequest(`invalid field selector: ${why}`);
+    const detail = sequence === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${sequence}`;
+    throw statusErrors.badRequest(`invalid field selector: ${detail}`);
   });
 }
 

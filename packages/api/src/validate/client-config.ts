@@ -36,7 +36,7 @@ function urlErrors(text: string, field: string): FieldError[] {
   );
   const [, scheme = '', authority = '', query = '', fragment = ''] = parts ?? [];
   const atSignIndex = authority.lastIndexOf('@');
-  const invalid = (value: string, why: string) => fieldErrors.invalid(field, value, why);
+  const invalid = (value: string, detail: string) => fieldErrors.invalid(field, value, detail);
   return [
     ...(scheme.toLowerCase() === 'https'
       ? []
@@ -65,7 +65,7 @@ function serviceErrors(service: ClientConfig['service'], field: string): FieldEr
       fieldErrors.invalid(`${field}.port`, port, 'port is not valid: must be between 1 and 65535, inclusive'),
     );
   if (path === '' || path === '/') return errors;
-  const invalid = (why: string) => void errors.push(fieldErrors.invalid(`${field}.path`, path, why));
+  const invalid = (detail: string) => void errors.push(fieldErrors.invalid(`${field}.path`, path, detail));
   if (path === '//') {
     invalid('segment[0] may not be empty');
     return errors;

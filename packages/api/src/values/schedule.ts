@@ -80,7 +80,7 @@ function parseField(text: string, bounds: Bounds): CronField {
 
 /** Parses `*`, `?`, `5` or `mon-fri`, with an optional step. `5/15` runs from 5 to the maximum. */
 function parseRange(part: string, { min, max, names = [] }: Bounds) {
-  const rangeError = (why: string) => new ScheduleError(`${why}: ${part}`);
+  const rangeError = (reason: string) => new ScheduleError(`${reason}: ${part}`);
   const parseValue = (word: string) =>
     names.includes(word.toLowerCase()) ? min + names.indexOf(word.toLowerCase()) : parseNumber(word);
   const [range = '', stepText, extraStep] = part.split('/');
@@ -100,8 +100,8 @@ function parseRange(part: string, { min, max, names = [] }: Bounds) {
 }
 
 function parseNumber(word: string): number {
-  const parseError = (why: string) =>
-    new ScheduleError(`failed to parse int from ${word}: strconv.Atoi: parsing ${goQuoted(word)}: ${why}`);
+  const parseError = (reason: string) =>
+    new ScheduleError(`failed to parse int from ${word}: strconv.Atoi: parsing ${goQuoted(word)}: ${reason}`);
   if (!/^[+-]?\d+$/.test(word)) throw parseError('invalid syntax');
   const value = Number(word);
   if (Math.abs(value) >= 2 ** 63) throw parseError('value out of range');

@@ -238,7 +238,7 @@ t.test('a JSON patch is rejected unless it is a list of at most 10,000 operation
 t.test('repeated copies of a document into itself are refused', async (t) => {
   const copies = Array.from({ length: 40 }, (_, at) => ({ op: 'copy', from: '/a', path: `/a/${at}` }));
   t.throws(
-    () => jsonPatch({ a: { b: 'x'.repeat(1000) } }, copies, ({ why }) => new Error(why)),
+    () => jsonPatch({ a: { b: 'x'.repeat(1000) } }, copies, ({ message }) => new Error(message)),
     /^Unable to complete the copy, the accumulated size increase of copy is \d+, exceeding the limit 3145728$/,
   );
 });

@@ -55,7 +55,7 @@ t.test('Gt and Lt compare integers only', async (t) => {
 });
 
 t.test("invalid label selectors are refused with Kubernetes' error messages", async (t) => {
-  const requirement = (why: string) => `400 unable to parse requirement: ${why}`;
+  const requirement = (reason: string) => `400 unable to parse requirement: ${reason}`;
   const rows: [string, string][] = [
     ['a,', "400 found '', expected: identifier after ','"],
     [',a', "400 found ',', expected: !, identifier, or 'end of string'"],

@@ -130,7 +130,7 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   if (!verdict.holds)
     return {
       user: {},
-      error: verdict.why === 'invalid bearer token' ? verdict.why : `[invalid bearer token, ${verdict.why}]`,
+      error: verdict.reason === 'invalid bearer token' ? verdict.reason : `[invalid bearer token, ${verdict.reason}]`,
     };
   return {
     authenticated: true,

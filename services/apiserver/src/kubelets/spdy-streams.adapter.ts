@@ -56,8 +56,8 @@ export function portStream(transport: Promise<ByteTransport>, port: number): Wir
     const dataStream = await open('data');
     const received = async function* (): AsyncGenerator<Message> {
       for await (const payload of dataStream.data) yield { head: null, payload };
-      const why = await readErrorStream(error);
-      if (why.length > 0) throw new WireError('unavailable', new TextDecoder().decode(why));
+      const errorText = await readErrorStream(error);
+      if (errorText.length > 0) throw new WireError('unavailable', new TextDecoder().decode(errorText));
     };
     return { received: received(), send: ({ payload }) => dataStream.write(payload), end: () => dataStream.end() };
   });

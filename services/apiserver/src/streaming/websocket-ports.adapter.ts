@@ -54,7 +54,7 @@ async function relay(
       if (payload.length > 0) await sendOnChannel(ws, dataChannel, payload, isBase64);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const why = new TextEncoder().encode(`error forwarding port ${port}: ${error.message}`);
-    await sendOnChannel(ws, dataChannel + 1, why, isBase64);
+    const errorMessage = new TextEncoder().encode(`error forwarding port ${port}: ${error.message}`);
+    await sendOnChannel(ws, dataChannel + 1, errorMessage, isBase64);
   }
 }

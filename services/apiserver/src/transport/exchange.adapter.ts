@@ -57,8 +57,8 @@ export interface HttpsOptions {
 }
 
 export function notAllowed(): ApiReply {
-  const why = 'the server does not allow this method on the requested resource';
-  return statusReply(apiError('MethodNotAllowed', why).status, 405);
+  const message = 'the server does not allow this method on the requested resource';
+  return statusReply(apiError('MethodNotAllowed', message).status, 405);
 }
 
 export function isMethod(method: string): method is Method {

@@ -87,7 +87,7 @@ export function decodeReview(text: string, { group, version, kind }: ReviewType)
 }
 
 function parseBody(text: string): JsonObject {
-  const parseError = (why: string) => new Error(`couldn't get version/kind; json parse error: ${why}`);
+  const parseError = (reason: string) => new Error(`couldn't get version/kind; json parse error: ${reason}`);
   let body: unknown;
   try {
     body = parseExact(text) ?? {};

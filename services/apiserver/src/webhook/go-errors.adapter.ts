@@ -96,11 +96,11 @@ function chainError(code: string, leaf: X509Certificate, caPem = ''): string {
     candidateCa.publicKey.asymmetricKeyType === 'rsa'
       ? 'crypto/rsa: verification error'
       : 'x509: ECDSA verification failure';
-  const why = candidateCa.ca
+  const reason = candidateCa.ca
     ? wrongKey
     : 'x509: invalid signature: parent certificate cannot sign this kind of certificate';
   const name = /^CN=(.*)/m.exec(candidateCa.subject)?.[1] ?? '';
-  return `${unknown} (possibly because of "${why}" while trying to verify candidate authority certificate "${name}")`;
+  return `${unknown} (possibly because of "${reason}" while trying to verify candidate authority certificate "${name}")`;
 }
 
 function parseCertificates(pem: string): X509Certificate[] {

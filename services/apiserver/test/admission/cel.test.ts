@@ -223,7 +223,7 @@ t.test('rules that evaluate to false reject the object', async (t) => {
   for (const [rule, spec, expected] of failing) t.equal(errorText(rule, spec), expected, rule);
 });
 
-const invalid = (rule: string, why: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${why}`;
+const invalid = (rule: string, reason: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${reason}`;
 /** Formats a rule as Kubernetes prints its Go struct in validation errors. */
 const quoted = (Rule: string, MessageExpression = '') =>
   JSON.stringify({
@@ -235,10 +235,10 @@ const quoted = (Rule: string, MessageExpression = '') =>
     OptionalOldSelf: null,
   }).replaceAll('>', '\\u003e');
 /** An error of the compiler, which points at the column. */
-const compileErrorAt = (rule: string, column: number, why: string) =>
+const compileErrorAt = (rule: string, column: number, reason: string) =>
   invalid(
     rule,
-    `compilation failed: ERROR: <input>:1:${column}: ${why}\n | ${rule}\n | ${'.'.repeat(column - 1)}^`,
+    `compilation failed: ERROR: <input>:1:${column}: ${reason}\n | ${rule}\n | ${'.'.repeat(column - 1)}^`,
   );
 
 /** Invalid rules, which make the apiserver reject the CRD. */
@@ -270,7 +270,7 @@ const uncompilable: readonly (readonly [rule: string, column: number, why: strin
 ];
 
 const rejectedRules: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
-  ...uncompilable.map(([rule, column, why]) => [rule, compileErrorAt(rule, column, why)] as const),
+  ...uncompilable.map(([rule, column, reason]) => [rule, compileErrorAt(rule, column, reason)] as const),
   ['self.a', invalid('self.a', 'cel expression must evaluate to a bool')],
   [
     'true',

@@ -139,8 +139,8 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'node "node-1" can not create pods that reference persistentvolumeclaims',
       ],
     ];
-    for (const [overrides, why] of table)
-      t.equal(await message(createMirrorPod(overrides)), `pods "static" is forbidden: ${why}`);
+    for (const [overrides, reason] of table)
+      t.equal(await message(createMirrorPod(overrides)), `pods "static" is forbidden: ${reason}`);
   });
 
   t.test('a kubelet may request tokens only for its own pods', async (t) => {
@@ -187,8 +187,8 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'node requested token bound to a pod scheduled on a different node',
       ],
     ];
-    for (const [ref, why] of table)
-      t.equal(await message(requestToken(ref)), `serviceaccounts "runner" is forbidden: ${why}`);
+    for (const [ref, reason] of table)
+      t.equal(await message(requestToken(ref)), `serviceaccounts "runner" is forbidden: ${reason}`);
     const localPod = { name: 'here', uid: localUid };
     t.equal((await requestToken(localPod, ['vault'])).code, 201);
     t.equal(

@@ -112,7 +112,7 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
     authenticate: async (token: string) =>
       token === 'good'
         ? { holds: true as const, user: bob, audiences: [] }
-        : { holds: false as const, why: 'unknown' },
+        : { holds: false as const, reason: 'unknown' },
   };
   const table: readonly (readonly [Partial<Credentials>, unknown])[] = [
     [{ certificate: ann, authorization: 'Bearer good' }, ann],

@@ -90,8 +90,8 @@ export async function checkProperty<T extends unknown[]>(
   const seed = fixedSeed === undefined ? {} : { seed: Number(fixedSeed) };
   const result = await fc.check(property, { numRuns: runCount * factor, ...seed, endOnFailure: false });
   const error = result.errorInstance instanceof Error ? result.errorInstance.stack : result.errorInstance;
-  const why = result.failed
+  const failureDetails = result.failed
     ? `KUBELAB_FUZZ_SEED=${result.seed} path ${result.counterexamplePath}: ${error}\nby ${fc.stringify(result.counterexample)}`
     : '';
-  t.notOk(result.failed, `${name} ${why}`);
+  t.notOk(result.failed, `${name} ${failureDetails}`);
 }

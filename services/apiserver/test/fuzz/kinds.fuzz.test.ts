@@ -43,10 +43,10 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
       numRuns: runsPerKind,
       endOnFailure: true,
     });
-    const why = errorInstance instanceof Error ? errorInstance.message : '';
+    const errorMessage = errorInstance instanceof Error ? errorInstance.message : '';
     t.notOk(
       failed,
-      `${groupVersionOf(kind)} ${kind.kind} ${failed ? `seed ${seed} ${why} ${String(counterexample)}` : ''}`,
+      `${groupVersionOf(kind)} ${kind.kind} ${failed ? `seed ${seed} ${errorMessage} ${String(counterexample)}` : ''}`,
     );
   }
   t.ok(acceptedCount > 100, `${acceptedCount} objects were accepted`);

@@ -218,13 +218,13 @@ async function checkComponent(
   { name, answers }: Condition & { is: 'component' },
   { silence }: EvaluationContext,
 ): Promise<ConditionResult> {
-  const why = await silence(name);
-  return { holds: (why === undefined) === answers, saw: why ?? `${name} responds` };
+  const details = await silence(name);
+  return { holds: (details === undefined) === answers, saw: details ?? `${name} responds` };
 }
 
 function checkVerdict(state: string, now: VerdictReport): ConditionResult {
   const { store, watch, controllers, services } = now;
-  const why = [
+  const details = [
     store.counterexample === undefined
       ? []
       : [`${store.counterexample.property}: ${store.counterexample.message}`],
@@ -233,7 +233,7 @@ function checkVerdict(state: string, now: VerdictReport): ConditionResult {
     controllers.converged ? [] : [`waiting for ${controllers.waitingFor.join('; ')}`],
     services.requests === 0 ? [services.skipped ?? 'no request has succeeded yet'] : [],
   ].flat();
-  const saw = `${now.state}${why.length === 0 ? '' : ` (${why.join('; ')})`}`;
+  const saw = `${now.state}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
   return { holds: now.state === state, saw, isFinal: now.state === 'violated' };
 }
 
@@ -268,14 +268,14 @@ export function checkReport(
   if (fault === undefined)
     return { holds: false, saw: 'no fault was injected before this step', isFinal: true };
   if (fault.report === undefined) {
-    const why = fault.state === 'healed' ? 'has no report yet' : `is ${fault.state}`;
-    return { holds: false, saw: `${fault.text} ${why}` };
+    const details = fault.state === 'healed' ? 'has no report yet' : `is ${fault.state}`;
+    return { holds: false, saw: `${fault.text} ${details}` };
   }
   const { metric, comparison, value: threshold } = condition;
   const value = metrics[metric](fault.report);
   if (value === null) {
-    const why = fault.report.text.join('; ');
-    return { holds: false, saw: `${metric} is unknown (${why})`, isFinal: true };
+    const details = fault.report.text.join('; ');
+    return { holds: false, saw: `${metric} is unknown (${details})`, isFinal: true };
   }
   const holds = compare(value, comparison, threshold);
   const subject = metricSubjects[metric] ?? '';

@@ -181,9 +181,9 @@ class IngressReconciler {
   async #reportPorts(ingress: Ingress, { trace }: CallContext): Promise<void> {
     const { cloud, events } = this.#context;
     for (const { port, alternative } of displayedPortsOf(ingress)) {
-      const why = await cloud.loadBalancers?.whyUnserved?.(port);
-      if (why === undefined) continue;
-      const message = `Use port ${alternative} instead of ${port}: ${why}`;
+      const unservedReason = await cloud.loadBalancers?.portUnavailableReason?.(port);
+      if (unservedReason === undefined) continue;
+      const message = `Use port ${alternative} instead of ${port}: ${unservedReason}`;
       events.record(ingress, { type: 'Warning', reason: 'PortNotServed', message, trace });
     }
   }

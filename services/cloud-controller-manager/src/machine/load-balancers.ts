@@ -74,7 +74,7 @@ export class MachineLoadBalancers implements LoadBalancers {
     return addresses.map((ip) => ({ ip, ipMode: 'VIP' }));
   }
 
-  async whyUnserved(port: number): Promise<string | undefined> {
+  async portUnavailableReason(port: number): Promise<string | undefined> {
     // Probe the range's first address. It is never assigned, so the probe takes no port away from a
     // kube-proxy.
     const [address] = this.#pools.get('IPv4')?.range.split('/') ?? [];

@@ -7,12 +7,12 @@ import { ignoringNotFound } from './claim.js';
 export async function disrupt(
   { client, world }: ControllerContext,
   pod: Pod,
-  why: { readonly reason: string; readonly message: string },
+  cause: { readonly reason: string; readonly message: string },
   callContext: CallContext,
 ): Promise<boolean> {
   const { namespace, name, uid, generation = 0 } = pod.metadata;
   const podClient = client.for<Pod>(podKind);
-  const condition = { type: 'DisruptionTarget', status: 'True', observedGeneration: generation, ...why };
+  const condition = { type: 'DisruptionTarget', status: 'True', observedGeneration: generation, ...cause };
   const status = conditionPatch(pod.status?.conditions, condition, world.clock.nowMs());
   const target = { namespace, name, subresource: 'status' };
   if (!(await ignoringNotFound(podClient.patch(target, 'strategic', { metadata: { uid }, status }, callContext))))

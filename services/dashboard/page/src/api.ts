@@ -105,8 +105,8 @@ async function errorOf(response: Response): Promise<ApiError> {
   try {
     const { message, reason, code }: { message?: unknown; reason?: unknown; code?: unknown } =
       JSON.parse(text);
-    const why = typeof reason === 'string' ? reason : typeof code === 'string' ? code : response.statusText;
-    return new ApiError(response.status, why, typeof message === 'string' ? message : text);
+    const errorReason = typeof reason === 'string' ? reason : typeof code === 'string' ? code : response.statusText;
+    return new ApiError(response.status, errorReason, typeof message === 'string' ? message : text);
   } catch {
     return new ApiError(response.status, response.statusText, text);
   }

@@ -169,8 +169,8 @@ async function serve(
 ): Promise<void> {
   const context = authenticate(options, request);
   const { url, visitor } = context;
-  const why = checkOrigin(request, context, false);
-  if (why !== undefined) return sendText(response, 403, `${why}\n`);
+  const rejection = checkOrigin(request, context, false);
+  if (rejection !== undefined) return sendText(response, 403, `${rejection}\n`);
   if (url.pathname === '/login')
     return isBrowser(request)
       ? serveSignInPage(options, request, response, url)

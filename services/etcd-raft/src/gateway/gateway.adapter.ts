@@ -156,9 +156,9 @@ function beginCall(
   path: string,
   incoming: AnyCall,
   { closing, telemetry }: Context,
-): { readonly caller: Caller; readonly over: () => void; readonly abortCall: (why: StoreError) => void } {
+): { readonly caller: Caller; readonly over: () => void; readonly abortCall: (reason: StoreError) => void } {
   const closed = new AbortController();
-  const abortCall = (why: StoreError) => closed.abort(why);
+  const abortCall = (reason: StoreError) => closed.abort(reason);
   const stop = () => abortCall(serverStopped());
   incoming.on('cancelled', () => closed.abort());
   closing.signal.addEventListener('abort', stop, { once: true });

@@ -41,8 +41,8 @@ export async function expandIfDue(
     });
   } catch (error) {
     if (!(error instanceof GrpcError || error instanceof ConfigError)) throw error;
-    const why = error instanceof GrpcError ? grpcErrorText(error) : error.message;
-    const message = `MountVolume.NodeExpandVolume failed for volume "${volume.metadata.name}" : ${why}`;
+    const cause = error instanceof GrpcError ? grpcErrorText(error) : error.message;
+    const message = `MountVolume.NodeExpandVolume failed for volume "${volume.metadata.name}" : ${cause}`;
     return recordEvent('Warning', 'VolumeResizeFailed', message);
   }
   // Remove all resize conditions, such as Resizing and FileSystemResizePending.

@@ -313,12 +313,12 @@ export class VolumeManager implements CsiVolumes {
 function assertMode({ driver, mode }: CsiSource, settings: CSIDriverSpec | undefined): void {
   const modes = settings?.volumeLifecycleModes ?? ['Persistent'];
   if (modes.includes(mode)) return;
-  const why =
+  const cause =
     settings === undefined
       ? 'no CSIDriver object'
       : `only supports [${modes.map((name) => `"${name}"`).join(' ')}]`;
   throw new ConfigError(
-    `kubernetes.io/csi: volume mode "${mode}" not supported by driver ${driver} (${why})`,
+    `kubernetes.io/csi: volume mode "${mode}" not supported by driver ${driver} (${cause})`,
   );
 }
 
@@ -328,7 +328,7 @@ async function withEventText<T>(step: string, volume: string, work: () => Promis
     return await work();
   } catch (error) {
     if (!(error instanceof GrpcError || error instanceof ConfigError)) throw error;
-    const why = error instanceof GrpcError ? grpcErrorText(error) : error.message;
-    throw new ConfigError(`${step} failed for volume "${volume}" : ${why}`);
+    const cause = error instanceof GrpcError ? grpcErrorText(error) : error.message;
+    throw new ConfigError(`${step} failed for volume "${volume}" : ${cause}`);
   }
 }

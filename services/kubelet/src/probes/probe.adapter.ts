@@ -58,7 +58,7 @@ export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<
 async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<ProbeResult> {
   const scheme = target.isSecure ? 'https' : 'http';
   const origin = `${scheme}://${hostOf(target.host)}:${target.port}`;
-  const fail = (requestUrl: string, why: string) => ({ ok: false, output: `Get "${requestUrl}": ${why}` });
+  const fail = (requestUrl: string, reason: string) => ({ ok: false, output: `Get "${requestUrl}": ${reason}` });
   if (!URL.canParse(origin)) return fail(`${origin}${target.path}`, 'invalid host or port');
   const initialUrl = new URL(origin);
   let url = initialUrl;
@@ -84,10 +84,10 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
       [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-      const why = signal.aborted
+      const reason = signal.aborted
         ? 'context deadline exceeded'
         : dialErrorText({ host: target.host, port }, error);
-      return { ...fail(requestUrl, why), refused: isRefused(error) };
+      return { ...fail(requestUrl, reason), refused: isRefused(error) };
     }
   }
 }

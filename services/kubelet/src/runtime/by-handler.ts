@@ -58,8 +58,8 @@ export class RuntimeByHandler implements LocalRuntime {
   #runtimeOfHandler(name = ''): LocalRuntime {
     const runtime = this.#handlers.get(name);
     if (runtime !== undefined) return runtime;
-    const why = `failed to get sandbox runtime: no runtime for "${name}" is configured`;
-    throw new RuntimeError(`rpc error: code = Unknown desc = ${why}`);
+    const reason = `failed to get sandbox runtime: no runtime for "${name}" is configured`;
+    throw new RuntimeError(`rpc error: code = Unknown desc = ${reason}`);
   }
 
   /** Falls back to the default runtime for unknown sandboxes. */

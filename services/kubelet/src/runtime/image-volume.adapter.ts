@@ -5,8 +5,8 @@ import { type Mount, RuntimeError } from './cri.js';
 import { pathWithin } from './namespace/image/within.adapter.js';
 import type { Image, ImageCatalogue } from './process/images.js';
 
-const failure = (reference: string, why: string) =>
-  new RuntimeError(`failed to mount image volume "${reference}": ${why}`, { reason: 'CreateContainerError' });
+const failure = (reference: string, reason: string) =>
+  new RuntimeError(`failed to mount image volume "${reference}": ${reason}`, { reason: 'CreateContainerError' });
 
 /**
  * Returns the folder of an image volume. Symlinks in the subPath cannot escape the image. Rejects with

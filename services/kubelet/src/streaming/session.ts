@@ -85,8 +85,8 @@ async function closeWhenQuiet(
 /** Sends a RuntimeError to the client, and rethrows all other errors. */
 function sendFailure(stream: WireStream, error: unknown): void {
   if (!(error instanceof RuntimeError)) throw error;
-  const why = `error executing command in container: ${error.message}`;
-  sendStatus(stream, apiError('InternalError', `Internal error occurred: ${why}`).status);
+  const message = `error executing command in container: ${error.message}`;
+  sendStatus(stream, apiError('InternalError', `Internal error occurred: ${message}`).status);
 }
 
 function sendStatus(stream: WireStream, status: object): void {

@@ -19,7 +19,7 @@ const outcome = (kubelet: VirtualKubelet, name: string) => {
   return [phase, reason, message];
 };
 const runningStatus = ['Running', undefined, undefined];
-const rejected = (reason: string, why: string) => ['Failed', reason, `Pod was rejected: ${why}`];
+const rejected = (reason: string, message: string) => ['Failed', reason, `Pod was rejected: ${message}`];
 
 t.test('a host port is used by one pod only', async (t) => {
   const kubelet = virtualKubelet(allocatable);

@@ -21,7 +21,7 @@ const pod: Pod = {
   ...baseObject('Pod', 'web', { namespace: 'default' }),
   spec: { nodeName: 'a', containers: [] },
 };
-const fail = (why: string) => new ConfigError(why);
+const fail = (message: string) => new ConfigError(message);
 
 t.test('a certificate signing request proves possession of the private key, for each key type', async (t) => {
   for (const keyType of ['ED25519', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'RSA3072']) {

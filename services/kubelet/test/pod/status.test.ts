@@ -71,11 +71,11 @@ const healthyConditions = [
   'PodScheduled=True',
 ];
 const unreadyConditions = (...names: string[]) => {
-  const why = `ContainersNotReady (containers with unready status: [${names.join(' ')}])`;
+  const reason = `ContainersNotReady (containers with unready status: [${names.join(' ')}])`;
   return [
     ...healthyConditions.slice(0, 2),
-    `Ready=False ${why}`,
-    `ContainersReady=False ${why}`,
+    `Ready=False ${reason}`,
+    `ContainersReady=False ${reason}`,
     'PodScheduled=True',
   ];
 };

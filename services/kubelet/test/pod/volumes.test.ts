@@ -189,10 +189,10 @@ t.test('items select keys and set file modes; a missing key or source is an erro
     [{ secret: { secretName: 'db', items: [{ key: 'user', path: '../x' }] } }, 'invalid path: "../x"'],
     [{ iscsi: { iqn: 'i', lun: 0, targetPortal: 'p' } }, 'this kind of volume is not supported'],
   ] as const;
-  for (const [volume, why] of invalidVolumes)
+  for (const [volume, expectedError] of invalidVolumes)
     await t.rejects(mount({ name: 'w', ...structuredClone(volume) } as Volume), {
       name: 'ConfigError',
-      message: new RegExp(`^MountVolume.SetUp failed for volume "w" : ${why}`),
+      message: new RegExp(`^MountVolume.SetUp failed for volume "w" : ${expectedError}`),
     });
   const optional = await mount({ name: 'o', configMap: { name: 'none', optional: true } });
   t.strictSame(
@@ -249,10 +249,10 @@ t.test('a hostPath is checked or created according to its type', async (t) => {
     ['file', 'Socket', 'is not a socket file'],
     ['file', 'Nonsense', 'is not of a known type'],
   ] as const;
-  for (const [path, type, why] of invalidCases)
+  for (const [path, type, expectedError] of invalidCases)
     await t.rejects(
       mountHostPath(path, type),
-      { message: new RegExp(`hostPath type check failed: .*${why}`) },
+      { message: new RegExp(`hostPath type check failed: .*${expectedError}`) },
       type,
     );
   await t.rejects(mountHostPath('file/below', 'DirectoryOrCreate'), {

@@ -95,13 +95,13 @@ t.test('each operator compares all 64 bits of an argument', async () => {
 });
 
 t.test('an invalid profile is refused with its name and the reason', async () => {
-  for (const [text, why] of [
+  for (const [text, expectedError] of [
     ['{', /"a.json": .*JSON/],
     ['{}', /no defaultAction/],
     ['{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"name":"read"}]}', /needs names and an action/],
     ['{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[null]}', /needs names and an action/],
   ] as const)
-    assert.throws(() => parseProfile('a.json', Buffer.from(text)), why);
+    assert.throws(() => parseProfile('a.json', Buffer.from(text)), expectedError);
   const notify = parseProfile('a.json', Buffer.from('\uFEFF{"defaultAction":"SCMP_ACT_NOTIFY"}', 'utf16le'));
   assert.throws(() => compileProfile(notify, syscallTables), {
     name: 'UnsupportedFeatureError',

@@ -35,7 +35,7 @@ export function formatText(text: string, values: readonly Value[]): string {
   });
 }
 
-const parseError = (why: string) => new EvaluationError(`could not parse formatting string: ${why}`);
+const parseError = (reason: string) => new EvaluationError(`could not parse formatting string: ${reason}`);
 
 function wrongTypeError(clause: string, expectedTypes: string, value: Value): EvaluationError {
   const actualType = typeNameOf(value);

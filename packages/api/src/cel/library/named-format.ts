@@ -36,8 +36,8 @@ const matching = (format: string, problem: string) => (text: string) =>
 
 function uriProblems(text: string): string[] {
   const isUri = text.startsWith('/') || (/^[A-Za-z][A-Za-z0-9+.-]*:/.test(text) && URL.canParse(text));
-  const why = text === '' ? 'empty url' : 'invalid URI for request';
-  return isUri ? [] : [`parse ${JSON.stringify(text)}: ${why}`];
+  const reason = text === '' ? 'empty url' : 'invalid URI for request';
+  return isUri ? [] : [`parse ${JSON.stringify(text)}: ${reason}`];
 }
 
 const formats: readonly NamedFormat[] = [

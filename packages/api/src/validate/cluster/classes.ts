@@ -24,9 +24,9 @@ export const priorityClassValidator: Validator<PriorityClass> = {
       return;
     }
     const systemPriority = systemPriorities.get(name.text);
-    const reportReservedName = (why: string) =>
+    const reportReservedName = (detail: string) =>
       name.forbidden(
-        `priority class names with 'system-' prefix are reserved for system use only. error: ${why}`,
+        `priority class names with 'system-' prefix are reserved for system use only. error: ${detail}`,
       );
     if (!name.text.startsWith('system-')) {
       if (value.number > userPriorityMax)

@@ -133,10 +133,10 @@ export const validatingBindingValidator: Validator<ValidatingAdmissionPolicyBind
       action.oneOf();
       action.unique(seenActions);
     }
-    const why =
+    const reason =
       'repeating the same validation failure information in the API response and headers serves no purpose';
     if (seenActions.has('Deny') && seenActions.has('Warn'))
-      actions?.invalid(`must not contain both Deny and Warn (${why})`);
+      actions?.invalid(`must not contain both Deny and Warn (${reason})`);
   },
 };
 

@@ -119,7 +119,7 @@ export function checkFieldReference(
   const path = reference.need('fieldPath');
   if (path === undefined) return;
   const { apiVersion = 'v1' } = reference.fields;
-  const reportConversionError = (why: string) => path.invalid(`error converting fieldPath: ${why}`);
+  const reportConversionError = (detail: string) => path.invalid(`error converting fieldPath: ${detail}`);
   const [, map, key] = /^([^[]+)\['(.*)'\]$/s.exec(path.text) ?? [];
   // `spec.host` is a legacy alias of `spec.nodeName`.
   const name = path.text === 'spec.host' ? 'spec.nodeName' : path.text;

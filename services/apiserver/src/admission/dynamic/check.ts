@@ -170,8 +170,8 @@ function mutationErrors(mutation: Mutation, parentField: string, declarations: C
             declarations,
           });
   if (mutation[forbiddenField] === undefined) return errors;
-  const why = `must not be specified when patchType is ${patchType}`;
-  return [...errors, fieldErrors.invalid(`${parentField}.${forbiddenField}`, `{${forbiddenField}}`, why)];
+  const reason = `must not be specified when patchType is ${patchType}`;
+  return [...errors, fieldErrors.invalid(`${parentField}.${forbiddenField}`, `{${forbiddenField}}`, reason)];
 }
 
 function conditionErrors(

@@ -107,8 +107,8 @@ function applyJsonPatch(object: KubeObject, result: Value): unknown {
   const json = jsonOf(result);
   const patch = (Array.isArray(json) ? json : []).map((operation) => ({ op: '', path: '', ...operation }));
   try {
-    return jsonPatch(object, patch, ({ why, isFailedTest }) =>
-      isFailedTest ? new TestFailed() : new ExpressionError(`JSON Patch: ${why}`),
+    return jsonPatch(object, patch, ({ message, isFailedTest }) =>
+      isFailedTest ? new TestFailed() : new ExpressionError(`JSON Patch: ${message}`),
     );
   } catch (error) {
     if (error instanceof TestFailed) return object;

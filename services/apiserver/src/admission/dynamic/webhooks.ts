@@ -285,7 +285,7 @@ async function patchInPlace(
   let mutatedObject: KubeObject;
   try {
     const converted = await convertObject(kind === as ? object : deepClone(object), kind, as);
-    const patched = jsonPatch(converted, patch, ({ why }) => new Error(why));
+    const patched = jsonPatch(converted, patch, ({ message }) => new Error(message));
     mutatedObject = await convertObject(decodeObject(as, patched).object, as, kind);
   } catch (error) {
     throw statusErrors.internal(messageOf(error).replace(/^.*? cannot be handled[^:]*: /, ''));

@@ -6,12 +6,12 @@ import type { UserInfo } from '../../request/scope.js';
  */
 export type TokenResult =
   | { readonly holds: true; readonly user: UserInfo; readonly audiences: readonly string[] }
-  | { readonly holds: false; readonly why: string };
+  | { readonly holds: false; readonly reason: string };
 
 /** Returns undefined if the token is of another kind, so that the next verifier is tried. */
 export type TokenVerifier = (token: string, audiences: readonly string[]) => Promise<TokenResult | undefined>;
 
-export const invalidToken = (why: string): TokenResult => ({ holds: false, why });
+export const invalidToken = (reason: string): TokenResult => ({ holds: false, reason });
 
 /** Formats audiences as Go does, `["a" "b"]`, to match Kubernetes' error messages. */
 export function audiencesText(audiences: readonly string[]): string {

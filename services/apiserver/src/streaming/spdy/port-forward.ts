@@ -67,8 +67,8 @@ async function relay(kubelet: WireStream, dataStream: SpdyStream, error: SpdyStr
   try {
     for await (const { payload } of kubelet) if (payload.length > 0) await dataStream.write(payload);
   } catch (failure) {
-    const why = messageOf(failure);
-    const text = `error forwarding port ${port}: ${why}`;
+    const reason = messageOf(failure);
+    const text = `error forwarding port ${port}: ${reason}`;
     await error.write(new TextEncoder().encode(text));
   }
   await dataStream.end();

@@ -52,8 +52,8 @@ export function diskController(disks: DiskStore, hasNode: (name: string) => bool
       const holder = isDiskName(volumeId) ? await disks.holderOf(volumeId) : undefined;
       if (holder === undefined || (nodeId !== '' && nodeId !== holder)) return {};
       if (await disks.detach(volumeId, holder)) return {};
-      const why = `a pod on ${holder} still has the disk and cannot be ended; if the node is frozen, resume or kill it`;
-      throw new GrpcError(grpcCode.unavailable, why);
+      const message = `a pod on ${holder} still has the disk and cannot be ended; if the node is frozen, resume or kill it`;
+      throw new GrpcError(grpcCode.unavailable, message);
     },
     validateVolumeCapabilities: async ({ volumeId, volumeCapabilities }) => {
       required({ volumeId, volumeCapabilities });

@@ -186,13 +186,13 @@ export const certificateSigner: Controller = {
       const { world } = context;
       const nowMs = world.clock.nowMs();
       const requested = await readRequest(pemOf(request));
-      const why =
+      const rejection =
         requested === undefined
           ? 'the request cannot be read'
           : rejectionReason(signerName, requested, usages);
       const client = context.client.for<Csr>(certificateRequestKind);
-      if (why !== undefined) {
-        const condition = { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message: why };
+      if (rejection !== undefined) {
+        const condition = { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message: rejection };
         const conditions = withCondition(request.status?.conditions, condition, nowMs);
         await ignoringNotFound(
           client.updateStatus({ ...request, status: { ...request.status, conditions } }, callContext),

@@ -376,8 +376,8 @@ async function removeJob(
     await context.client.for<Job>(jobKind).delete({ namespace, name }, options, callContext);
   } catch (error) {
     if (isNotFound(error)) return;
-    const why = messageOf(error);
-    recordEvent(context, cronJob, 'Warning', 'FailedDelete', `Deleted job: ${why}`);
+    const errorMessage = messageOf(error);
+    recordEvent(context, cronJob, 'Warning', 'FailedDelete', `Deleted job: ${errorMessage}`);
     throw error;
   }
   recordEvent(context, cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);

@@ -53,8 +53,8 @@ export function namespaceConditions(
   const problems = new Map<string, readonly [reason: string, message: string]>();
   if (undiscovered.length > 0) {
     const details = undiscovered.map((api) => `${api}: stale GroupVersion discovery: ${api}`).join(', ');
-    const why = `unable to retrieve the complete list of server APIs: ${details}`;
-    const message = `Discovery failed for some groups, ${undiscovered.length} failing: ${why}`;
+    const cause = `unable to retrieve the complete list of server APIs: ${details}`;
+    const message = `Discovery failed for some groups, ${undiscovered.length} failing: ${cause}`;
     problems.set('NamespaceDeletionDiscoveryFailure', ['DiscoveryFailed', message]);
   }
   if (failures.length > 0) {

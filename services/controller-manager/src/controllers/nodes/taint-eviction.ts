@@ -130,8 +130,8 @@ async function evict(
 ): Promise<void> {
   const timeMs = context.tracer?.nowMs();
   recordEvent(context, pod, 'Marking for deletion', callContext.trace);
-  const why = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' };
-  if (!(await disrupt(context, pod, why, callContext))) return;
+  const disruptionCause = { reason: 'DeletionByTaintManager', message: 'Taint manager: deleting due to NoExecute taint' };
+  if (!(await disrupt(context, pod, disruptionCause, callContext))) return;
   context.tracer?.recordStep({ ...evictionStep(pod, taints), timeMs, trace: callContext.trace });
 }
 

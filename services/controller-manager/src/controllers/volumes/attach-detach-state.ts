@@ -75,9 +75,9 @@ export function formatMultiAttachError(volume: string, pod: Pod, users: readonly
       : [`pod(s) ${sameNamespace.map(({ metadata }) => metadata.name).join(', ')}`]),
     ...(otherCount === 0 ? [] : [`${otherCount} pod(s) in different namespaces`]),
   ];
-  const why =
+  const reason =
     parts.length === 0
       ? "exclusively attached to one node and can't be attached to another"
       : `used by ${parts.join(' and ')}`;
-  return `Multi-Attach error for volume "${volume}" Volume is already ${why}`;
+  return `Multi-Attach error for volume "${volume}" Volume is already ${reason}`;
 }

@@ -255,10 +255,10 @@ class AttachDetach {
         Date.parse(attachment.metadata.creationTimestamp ?? '') + attachTimeoutMs - world.clock.nowMs();
       timeoutsMs.push(leftMs);
       const timeoutMessage = `timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volume.spec?.csi?.volumeHandle}`;
-      const why = attachment.status?.attachError?.message ?? (leftMs > 0 ? undefined : timeoutMessage);
-      if (why !== undefined)
+      const failure = attachment.status?.attachError?.message ?? (leftMs > 0 ? undefined : timeoutMessage);
+      if (failure !== undefined)
         for (const pod of pods)
-          warn(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${why}`);
+          warn(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${failure}`);
     }
     for (const key of outdated) warnings.delete(key);
     return timeoutsMs;

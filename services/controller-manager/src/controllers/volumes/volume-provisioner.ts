@@ -63,8 +63,8 @@ export async function provision(
   const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
   const rejectionReason = unsupportedReason(claim);
   if (node === undefined || rejectionReason !== undefined) {
-    const why = rejectionReason ?? 'no node is ready to hold it';
-    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${why}`);
+    const failureReason = rejectionReason ?? 'no node is ready to hold it';
+    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${failureReason}`);
     return;
   }
   const name = `pvc-${claim.metadata.uid}`;

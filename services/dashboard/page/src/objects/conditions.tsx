@@ -16,11 +16,11 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
       {conditions.map((condition) => {
         const type = String(condition.type);
         const since = Date.parse(String(condition.lastTransitionTime));
-        const why = [condition.reason, condition.message].filter(
+        const details = [condition.reason, condition.message].filter(
           (part) => typeof part === 'string' && part !== '',
         );
         return (
-          <li key={type} class={`badge ${toneOf(type, String(condition.status))}`} title={why.join(': ')}>
+          <li key={type} class={`badge ${toneOf(type, String(condition.status))}`} title={details.join(': ')}>
             {type} {String(condition.status)}
             {Number.isNaN(since) ? null : (
               <span class="o-faint">

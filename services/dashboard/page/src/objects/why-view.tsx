@@ -7,7 +7,7 @@ import { clockText } from '../model/format.js';
 import { queryHistory } from '../past.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
-import { type Decision, isDecision, type MatrixCell, whyMatrix } from './model/why-matrix.js';
+import { type Decision, isDecision, type MatrixCell, buildDecisionMatrix } from './model/why-matrix.js';
 import { NamespaceField, Spinner } from './parts.js';
 import { podLink } from './places.js';
 
@@ -217,7 +217,7 @@ function placementText(node: string | undefined, isHypothetical: boolean): strin
 }
 
 function Matrix({ decision }: { readonly decision: Decision }) {
-  const { columns, rows, unnamedRejections } = whyMatrix(decision);
+  const { columns, rows, unnamedRejections } = buildDecisionMatrix(decision);
   const best = Math.max(
     1,
     ...rows.flatMap(({ cells }) => cells.map((cell) => (cell.kind === 'score' ? cell.weighted : 0))),

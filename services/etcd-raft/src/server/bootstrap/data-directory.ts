@@ -81,8 +81,8 @@ export async function readMemberRecord(world: World, directory: string): Promise
 }
 
 function parseMemberRecord(path: string, bytes: Uint8Array): MemberRecord {
-  const damagedError = (why: string) =>
-    new UnusableDataError(`${path} is damaged (${why}). ${lostDataRemedy('NAME')}`);
+  const damagedError = (reason: string) =>
+    new UnusableDataError(`${path} is damaged (${reason}). ${lostDataRemedy('NAME')}`);
   try {
     const record = decodeDocument(path, bytes, recordFormat);
     if (isMemberRecord(record)) return record;

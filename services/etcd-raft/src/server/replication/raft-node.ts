@@ -433,8 +433,8 @@ class RaftLoop implements RaftNode, RaftReceiver {
    */
   #onDiskFailure(error: unknown): void {
     this.#options.telemetry.log.error({ error }, 'the disk failed; this member stops taking part');
-    const why = messageOf(error);
-    const reason = new RaftUnavailableError('diskFailed', `the disk failed: ${why}`, {
+    const errorMessage = messageOf(error);
+    const reason = new RaftUnavailableError('diskFailed', `the disk failed: ${errorMessage}`, {
       mayHaveCommitted: true,
     });
     this.#shutDown(reason);

@@ -30,8 +30,8 @@ async function setUp(
   pod: Pod,
   sources: EnvSources,
 ): Promise<string> {
-  const fail = (why: string) =>
-    new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${why}`);
+  const fail = (reason: string) =>
+    new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${reason}`);
   const path = `${podFolder(pod.metadata.uid ?? '')}/${volume.name}`;
   if (volume.emptyDir !== undefined) return path;
   if (volume.hostPath !== undefined) return volume.hostPath.path;

@@ -43,8 +43,8 @@ export async function runHook(
       timeoutMs,
     );
     if (exitCode === 0 && !timedOut) return undefined;
-    const why = timedOut ? `timed out after ${timeoutMs} ms` : `exited with ${exitCode}`;
-    return `command '${command}' ${why}: ${output}`;
+    const outcome = timedOut ? `timed out after ${timeoutMs} ms` : `exited with ${exitCode}`;
+    return `command '${command}' ${outcome}: ${output}`;
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     return `command '${command}': ${error.message}`;

@@ -92,8 +92,8 @@ export async function ensureImage(
       event('Normal', 'BackOff', message);
       event('Warning', 'Failed', 'Error: ImagePullBackOff');
     }
-    const why = `${message}: ErrImagePull: ${containerState.pullFailed.message}`;
-    containerState.waiting = { reason: 'ImagePullBackOff', message: why };
+    const detail = `${message}: ErrImagePull: ${containerState.pullFailed.message}`;
+    containerState.waiting = { reason: 'ImagePullBackOff', message: detail };
     return leftMs;
   }
   containerState.pull = await startPull(dependencies, image, reference);
@@ -130,8 +130,8 @@ function checkName(
     return parseReference(image);
   } catch (error) {
     if (!(error instanceof ImageNameError)) throw error;
-    const why = `couldn't parse image name "${image}": ${error.message}`;
-    const message = `Failed to apply default image tag "${image}": ${why}`;
+    const detail = `couldn't parse image name "${image}": ${error.message}`;
+    const message = `Failed to apply default image tag "${image}": ${detail}`;
     if (containerState.waiting?.reason !== 'InvalidImageName') {
       event('Warning', 'InspectFailed', message);
       event('Warning', 'Failed', 'Error: InvalidImageName');
@@ -338,13 +338,13 @@ function reportPull(dependencies: ImagePullerDependencies, name: string, image: 
     dependencies.event('Normal', 'Pulled', message);
     return;
   }
-  const why = `its registry cannot be reached: ${unreachable}`;
-  if (isStandIn === true) reportStandIn(dependencies, name, why);
-  else dependencies.event('Warning', 'ImageNotUpdated', `Using the present image "${name}", because ${why}`);
+  const detail = `its registry cannot be reached: ${unreachable}`;
+  if (isStandIn === true) reportStandIn(dependencies, name, detail);
+  else dependencies.event('Warning', 'ImageNotUpdated', `Using the present image "${name}", because ${detail}`);
 }
 
-function reportStandIn({ event }: ImagePullerDependencies, name: string, why: string): void {
-  event('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${why}`);
+function reportStandIn({ event }: ImagePullerDependencies, name: string, detail: string): void {
+  event('Warning', 'ImageStandIn', `Programs of this machine stand in for image "${name}", because ${detail}`);
 }
 
 async function reportProgress(

@@ -17,6 +17,6 @@ export async function runtimeHandlerOf(
   if (name === '') return '';
   const runtimeClass = await objectCache.runtimeClass(name, knownSinceMs);
   if (runtimeClass !== undefined) return runtimeClass.handler;
-  const why = `runtimeclass.node.k8s.io "${name}" not found`;
-  throw new RuntimeError(`failed to get RuntimeClass ${name}: ${why}`);
+  const reason = `runtimeclass.node.k8s.io "${name}" not found`;
+  throw new RuntimeError(`failed to get RuntimeClass ${name}: ${reason}`);
 }

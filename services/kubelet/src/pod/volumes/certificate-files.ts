@@ -12,7 +12,7 @@ import type { ConfigError, EnvSources } from '../sources/env.js';
 interface Context {
   readonly pod: Pod;
   readonly sources: Pick<EnvSources, 'trustBundles' | 'certificates'>;
-  readonly fail: (why: string) => ConfigError;
+  readonly fail: (reason: string) => ConfigError;
 }
 
 /** Returns the certificates of the selected ClusterTrustBundles, without duplicates (KEP-3257). */

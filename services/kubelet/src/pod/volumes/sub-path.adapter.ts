@@ -27,9 +27,9 @@ export async function makeSubPaths(
       prepared.push(mount);
       continue;
     }
-    const fail = (why: string) =>
+    const fail = (reason: string) =>
       new ConfigError(
-        `failed to prepare subPath for volumeMount "${name}" of container "${containerName}": ${why}`,
+        `failed to prepare subPath for volumeMount "${name}" of container "${containerName}": ${reason}`,
       );
     const volume = await realpath(directory);
     const { path: real, exists } = await resolveLinks(hostPath).catch((error) => {

@@ -18,7 +18,7 @@ interface SourceContext {
   readonly pod: Pod;
   readonly sources: EnvSources;
   readonly defaultMode: number;
-  readonly fail: (why: string) => ConfigError;
+  readonly fail: (reason: string) => ConfigError;
 }
 
 interface Item {

@@ -10,7 +10,7 @@ const bytesMax = 2 ** 20;
  * ConfigError if it is too large, is not a regular file, or if a link leads out of the volume.
  */
 export async function readVolumeText(directory: string, path: string): Promise<string | undefined> {
-  const readError = (why: string) => new ConfigError(`cannot read the file "${path}": ${why}`);
+  const readError = (reason: string) => new ConfigError(`cannot read the file "${path}": ${reason}`);
   try {
     const volume = await realpath(directory);
     const requireInVolume = (real: string) => {

@@ -56,7 +56,7 @@ interface VolumeContext extends VolumeOptions {
   readonly pod: Pod;
   readonly sandbox: PodSandbox;
   readonly sources: EnvSources;
-  readonly fail: (why: string) => ConfigError;
+  readonly fail: (reason: string) => ConfigError;
 }
 
 /**
@@ -72,8 +72,8 @@ export async function setUpVolumes(
 ): Promise<ReadonlyMap<string, string>> {
   const directories = new Map<string, string>();
   for (const volume of pod.spec?.volumes ?? []) {
-    const fail = (why: string) =>
-      new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${why}`);
+    const fail = (reason: string) =>
+      new ConfigError(`MountVolume.SetUp failed for volume "${volume.name}" : ${reason}`);
     try {
       directories.set(
         volume.name,

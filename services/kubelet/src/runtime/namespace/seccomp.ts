@@ -64,8 +64,8 @@ export async function seccompProfileOf(
   return parseProfile(path, bytes);
 }
 
-const loadError = (name: string, why: string, cause?: unknown) =>
-  new RuntimeError(`cannot load seccomp profile "${name}": ${why}`, {
+const loadError = (name: string, reason: string, cause?: unknown) =>
+  new RuntimeError(`cannot load seccomp profile "${name}": ${reason}`, {
     cause,
     reason: 'CreateContainerError',
   });
@@ -129,7 +129,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
 
 /** Reads a localhost profile. Throws RuntimeError if the file is invalid. */
 export function parseProfile(name: string, bytes: Uint8Array): SeccompProfile {
-  const fail = (why: string, cause?: unknown) => loadError(name, why, cause);
+  const fail = (reason: string, cause?: unknown) => loadError(name, reason, cause);
   let value: unknown;
   try {
     // Programs in Go write `null` for absent fields.

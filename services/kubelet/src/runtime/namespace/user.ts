@@ -110,10 +110,10 @@ export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): 
   ];
   for (const { kind, id, idCount, file } of requiredIds) {
     if (id < idCount) continue;
-    const why = hasUserNamespace
+    const reason = hasUserNamespace
       ? `a pod with hostUsers: false has the ids 0 to ${idCount - 1}`
       : `this cluster has the ids 0 to ${idCount - 1}; give the user who runs kubelab a range of at least ${id} ids in ${file}, and start it again`;
-    throw new RuntimeError(`the container cannot have the ${kind} ${id}: ${why}`, {
+    throw new RuntimeError(`the container cannot have the ${kind} ${id}: ${reason}`, {
       reason: 'CreateContainerError',
     });
   }

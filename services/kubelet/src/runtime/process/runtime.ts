@@ -264,8 +264,8 @@ export class ProcessRuntime implements ContainerRuntime {
       ? [program]
       : path.split(':').map((folder) => `${folder}/${program}`);
     for (const candidate of candidates) if (await disk.exists(candidate)) return;
-    const why = program.includes('/') ? 'no such file or directory' : 'executable file not found in $PATH';
-    throw new RuntimeError(`exec: "${program}": ${why}: unknown`);
+    const reason = program.includes('/') ? 'no such file or directory' : 'executable file not found in $PATH';
+    throw new RuntimeError(`exec: "${program}": ${reason}: unknown`);
   }
 
   async StopContainer(containerId: string, timeoutMs: number): Promise<void> {

@@ -15,8 +15,8 @@ export async function imageUserOf(
   image: () => Promise<RemoteImage | undefined>,
 ): Promise<ImageUser> {
   const { runAsNonRoot = false, runAsUser, runAsGroup } = linux?.securityContext ?? {};
-  const fail = (why: string) => {
-    throw new RuntimeError(`container has runAsNonRoot and ${why}`, {
+  const fail = (reason: string) => {
+    throw new RuntimeError(`container has runAsNonRoot and ${reason}`, {
       reason: 'CreateContainerConfigError',
     });
   };

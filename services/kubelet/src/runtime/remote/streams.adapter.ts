@@ -69,7 +69,7 @@ async function connect(url: string, protocol: string): Promise<SpdyClient> {
 
 function upgrade(url: string, protocol: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    const fail = (why: string) => reject(new RuntimeError(`the runtime's streaming server: ${why}`));
+    const fail = (reason: string) => reject(new RuntimeError(`the runtime's streaming server: ${reason}`));
     const headers = {
       connection: 'Upgrade',
       upgrade: 'SPDY/3.1',

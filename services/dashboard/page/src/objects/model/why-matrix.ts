@@ -81,7 +81,7 @@ export interface Matrix {
  * Builds the table of the "Why this node?" view, with a row per node and a column per scheduler plugin. A
  * rejected node has the reason in the plugin's column, a feasible one has the scores.
  */
-export function whyMatrix(decision: Decision): Matrix {
+export function buildDecisionMatrix(decision: Decision): Matrix {
   const scorers = decision.scores[0]?.plugins ?? [];
   const rejectingPlugins = [...new Set(decision.refused.map(({ plugin }) => plugin))];
   const columns: MatrixColumn[] = [

@@ -137,8 +137,8 @@ export class Cgroups {
     try {
       await this.#create(pod, container, limits);
     } catch (error) {
-      const why = messageOf(error);
-      throw new RuntimeError(`cannot set up the cgroup ${this.#name}/${pod}/${container}: ${why}`);
+      const reason = messageOf(error);
+      throw new RuntimeError(`cannot set up the cgroup ${this.#name}/${pod}/${container}: ${reason}`);
     }
   }
 

@@ -174,7 +174,7 @@ export class NamespaceImages {
     try {
       let unreachable: string | undefined;
       if (!isLocal && registries !== undefined) {
-        if (hasStandIn) unreachable = await this.#whyUnreachable(reference, credentials, registries);
+        if (hasStandIn) unreachable = await this.#findUnreachableReason(reference, credentials, registries);
         if (unreachable === undefined) await this.#fetch(reference, credentials, registries);
       }
       const image = await this.present(reference);
@@ -189,7 +189,7 @@ export class NamespaceImages {
     );
   }
 
-  #whyUnreachable(name: string, credentials: Credentials | undefined, registries: RegistrySettings) {
+  #findUnreachableReason(name: string, credentials: Credentials | undefined, registries: RegistrySettings) {
     const reference = parseReference(name);
     return this.#outages.reason(reference.registry, async () => {
       const http = createHttp(registries);

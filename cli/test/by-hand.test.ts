@@ -23,7 +23,7 @@ import { progressOf, steps } from '../src/features/by-hand/steps.js';
 
 const world = createRealWorld({ host: 'test' });
 const empty = emptyCluster(10_443, '/checkout/.kubelab-hand');
-const up = { isAdded: true, pid: 100, answer: { ready: true, role: 'serving' } };
+const up = { isAdded: true, pid: 100, status: { ready: true, role: 'serving' } };
 const down = { isAdded: true };
 const base = { 'etcd-raft-0': up, 'apiserver-0': up };
 
@@ -74,9 +74,9 @@ t.test(
       apiserverProblems({ ...down, lastError: 'no space' }),
       /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
     );
-    t.match(apiserverProblems({ ...up, answer: undefined }), /^apiserver-0 is running but not responding/);
+    t.match(apiserverProblems({ ...up, status: undefined }), /^apiserver-0 is running but not responding/);
     t.match(
-      apiserverProblems({ ...up, answer: { ready: false, role: '' } }),
+      apiserverProblems({ ...up, status: { ready: false, role: '' } }),
       /is not ready.*log apiserver-0'$/,
     );
     t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);

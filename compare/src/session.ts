@@ -103,7 +103,7 @@ export class RecordingSession implements Session {
 
   async request(request: Request): Promise<ApiResult> {
     const { method = 'GET', path, label = `${method} ${path}`, select = (response) => response } = request;
-    const { answer, moved } = await this.#writeTracker.send(request);
+    const { response: answer, moved } = await this.#writeTracker.send(request);
     if (isKubeObject(answer.body) && answer.body.metadata.generateName !== undefined)
       this.#mask.learn(answer.body);
     this.record(label, select(answer));

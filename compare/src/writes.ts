@@ -26,19 +26,19 @@ export class WriteTracker {
    * Sends any request. After an update or patch, the result also lists which of resourceVersion and
    * generation changed.
    */
-  async send(request: Request): Promise<{ readonly answer: ApiResult; readonly moved?: string[] }> {
+  async send(request: Request): Promise<{ readonly response: ApiResult; readonly moved?: string[] }> {
     const { method = 'GET', path } = request;
-    if (method === 'GET' || path.includes('dryRun=')) return { answer: await this.#api.send(request) };
+    if (method === 'GET' || path.includes('dryRun=')) return { response: await this.#api.send(request) };
     const isUpdate = method === 'PUT' || method === 'PATCH';
     const oldObject = isUpdate ? (await this.#api.send({ path: path.replace(/\?.*/, '') })).body : undefined;
-    const answer = await this.#api.send(request);
-    const { body: newObject } = answer;
-    if (!isStored(newObject)) return { answer };
+    const response = await this.#api.send(request);
+    const { body: newObject } = response;
+    if (!isStored(newObject)) return { response };
     if (!volatileKinds.includes(newObject.kind))
       this.#written.set(`${newObject.kind} ${newObject.metadata.namespace ?? ''}/${newObject.metadata.name}`, newObject);
-    if (!isStored(oldObject)) return { answer };
+    if (!isStored(oldObject)) return { response };
     const counters = ['resourceVersion', 'generation'] as const;
-    return { answer, moved: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]) };
+    return { response, moved: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]) };
   }
 
   /**

@@ -18,7 +18,7 @@ export type Verdict = { readonly refuse: string } | { readonly patch?: readonly 
 
 export interface Hook {
   readonly name?: string;
-  readonly answer: (request: AdmissionRequest) => Verdict | Promise<Verdict>;
+  readonly respond: (request: AdmissionRequest) => Verdict | Promise<Verdict>;
   /** `GROUP/VERSION/PLURAL[/SUBRESOURCE]`; default `/v1/configmaps`. */
   readonly resources?: readonly string[];
   readonly operations?: readonly string[];
@@ -31,7 +31,7 @@ export type HookKind = 'mutating' | 'validating';
 export const refuse = (message = 'the lab refuses this'): Verdict => ({ refuse: message });
 export const patchAdding = (path: string, value: unknown): Verdict => ({ patch: [{ op: 'add', path, value }] });
 
-function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientConfig {
+function clientConfig(lab: Lab, name: string, respond: Hook['respond']): ClientConfig {
   return lab.webhooks.serve(lab, name, async (review) => {
     const request = fieldAt(review, 'request') as AdmissionRequest;
     const verdict = await respond(request);
@@ -50,7 +50,7 @@ export function webhook(lab: Lab, hook: Hook): object {
   const { name = 'hook', resources = ['/v1/configmaps'], operations = ['CREATE'], extraFields = {} } = hook;
   return {
     name: `${name}.example.com`,
-    clientConfig: clientConfig(lab, name, hook.answer),
+    clientConfig: clientConfig(lab, name, hook.respond),
     rules: resources.map((resource) => {
       const [group = '', version = '', ...plural] = resource.split('/');
       return { apiGroups: [group], apiVersions: [version], operations, resources: [plural.join('/')] };
@@ -72,7 +72,7 @@ export async function install(
   let wasCalled = false;
   const marker: Hook = {
     name: `${name}-ready`,
-    answer: () => {
+    respond: () => {
       wasCalled = true;
       return {};
     },

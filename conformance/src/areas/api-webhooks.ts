@@ -50,7 +50,7 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
       const labels = { lab: lab.id };
       const configNames = Array.from({ length: 10 }, (_, index) => `${lab.id}-${index}`);
       await Promise.all(
-        configNames.map((name) => install(lab, kind, [{ answer: responseByKind[kind] }], { name, labels })),
+        configNames.map((name) => install(lab, kind, [{ respond: responseByKind[kind] }], { name, labels })),
       );
       const labelSelector = `lab=${lab.id}`;
       expect((await lab.list(plural, { labelSelector })).items.length, 10);
@@ -59,7 +59,7 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
       await untilWebhookApplies(lab, kind, false);
     }),
     check(`${kind} webhooks follow PUT and PATCH of their operations`, async (lab) => {
-      await install(lab, kind, [{ answer: responseByKind[kind] }]);
+      await install(lab, kind, [{ respond: responseByKind[kind] }]);
       await untilWebhookApplies(lab, kind, true);
       await lab.replace(plural, lab.id, (current) => {
         const changed = JSON.parse(JSON.stringify(current));
@@ -87,7 +87,7 @@ async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefine
   };
   const name = `${lab.id}-${timeoutSeconds}-${failurePolicy.toLowerCase()}`;
   const extraFields = { failurePolicy, ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }) };
-  await install(lab, 'validating', [{ answer: slow, extraFields }], { name });
+  await install(lab, 'validating', [{ respond: slow, extraFields }], { name });
   const startedMs = performance.now();
   const isMade = await configMap(lab, name).then(
     () => true,
@@ -106,12 +106,12 @@ const denialChecks: readonly Behaviour[] = [
   check('webhooks refuse creation, change and deletion of custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const seenRequests: AdmissionRequest[] = [];
-    const answer = (request: AdmissionRequest): Verdict => {
+    const respond = (request: AdmissionRequest): Verdict => {
       seenRequests.push(request);
       return (request.object ?? request.oldObject)?.refuse === request.operation ? refuse() : {};
     };
     const operations = ['CREATE', 'UPDATE', 'DELETE'];
-    await install(lab, 'validating', [{ answer, operations, resources: [`${groupOf(lab)}/v1/labs`] }]);
+    await install(lab, 'validating', [{ respond, operations, resources: [`${groupOf(lab)}/v1/labs`] }]);
     const create = (name: string, value: string) => lab.create('labs', { metadata: { name }, refuse: value });
     await create('two', 'DELETE');
     const denial = /the lab refuses this/;
@@ -128,13 +128,13 @@ const denialChecks: readonly Behaviour[] = [
     await lab.remove('labs', 'two');
   }),
   check('webhooks refuse pods and ConfigMaps, but not of other namespaces', async (lab) => {
-    const answer = async ({ name, object: sent }: AdmissionRequest): Promise<Verdict> => {
+    const respond = async ({ name, object: sent }: AdmissionRequest): Promise<Verdict> => {
       if (name === 'hangs') await lab.sleep(3_000);
       return name?.startsWith('bad') || propertiesOf(sent?.data).bad === 'yes' ? refuse() : {};
     };
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
-    await install(lab, 'validating', [{ answer, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
+    await install(lab, 'validating', [{ respond, resources, operations, extraFields: { timeoutSeconds: 1 } }]);
     const denial = /the lab refuses this/;
     await lab.expectRejected(isErrorCode, denial, lab.create('pods', makePod('bad')));
     await lab.expectRejected(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
@@ -153,7 +153,7 @@ const denialChecks: readonly Behaviour[] = [
       await startPod(lab);
       await untilRunning(lab);
       const resources = ['/v1/pods/attach'];
-      await install(lab, 'validating', [{ answer: () => refuse(), resources, operations: ['CONNECT'] }]);
+      await install(lab, 'validating', [{ respond: () => refuse(), resources, operations: ['CONNECT'] }]);
       const { code, stderr } = await kubectl(lab, ['attach', 'pod', '--pod-running-timeout=5s']);
       expect([code === 0, stderr], [false, /the lab refuses this/]);
     },
@@ -162,7 +162,7 @@ const denialChecks: readonly Behaviour[] = [
   check('webhooks refuse definitions of custom resources', async (lab) => {
     const extraFields = { namespaceSelector: {}, objectSelector: { matchLabels: { lab: lab.id } } };
     const resources = ['apiextensions.k8s.io/v1/customresourcedefinitions'];
-    await install(lab, 'validating', [{ answer: () => refuse(), resources, extraFields }]);
+    await install(lab, 'validating', [{ respond: () => refuse(), resources, extraFields }]);
     const request = lab.create('customresourcedefinitions', crdManifest(lab, [{ name: 'v1' }]));
     await lab.expectRejected(isErrorCode, /the lab refuses this/, request);
   }),
@@ -190,8 +190,8 @@ const denialChecks: readonly Behaviour[] = [
     const extraFields = { namespaceSelector: {}, objectSelector: { matchLabels: { victim: lab.id } } };
     const operations = ['CREATE', 'DELETE'];
     const name = `${lab.id}-guard`;
-    const answer = () => refuse();
-    await install(lab, 'validating', [{ answer, resources, operations, extraFields }], { name });
+    const respond = () => refuse();
+    await install(lab, 'validating', [{ respond, resources, operations, extraFields }], { name });
     for (const plural of plurals) {
       await lab.create(plural, { metadata: { labels: { victim: lab.id } }, webhooks: [] });
       await lab.remove(plural);
@@ -199,7 +199,7 @@ const denialChecks: readonly Behaviour[] = [
     }
   }),
   check('a webhook with an unknown certificate fails closed', async (lab) => {
-    const { webhooks } = await install(lab, 'validating', [{ answer: () => ({}) }]);
+    const { webhooks } = await install(lab, 'validating', [{ respond: () => ({}) }]);
     const [firstWebhook] = webhooks as { clientConfig: { url: string } }[];
     const name = `${lab.id}-closed`;
     const clientConfig = { url: firstWebhook?.clientConfig.url };
@@ -229,15 +229,15 @@ const mutationChecks: readonly Behaviour[] = [
     const respondSecond = ({ object: sent }: AdmissionRequest): Verdict =>
       propertiesOf(sent?.data).first === 'yes' ? patchAdding('/data/second', 'yes') : {};
     await install(lab, 'mutating', [
-      { name: 'first', answer: () => patchAdding('/data/first', 'yes') },
-      { name: 'second', answer: respondSecond },
+      { name: 'first', respond: () => patchAdding('/data/first', 'yes') },
+      { name: 'second', respond: respondSecond },
     ]);
     await untilAdmittedWith(lab, { first: 'yes', second: 'yes' });
   }),
   check('webhooks change custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
-    await install(lab, 'mutating', [{ answer: () => patchAdding('/hooked', 'yes'), resources }]);
+    await install(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources }]);
     expect(await lab.create('labs', {}), { hooked: 'yes' });
   }),
   check('webhooks change custom resources of an older storage version', async (lab) => {
@@ -245,7 +245,7 @@ const mutationChecks: readonly Behaviour[] = [
     await lab.create('labs', { metadata: { name: 'old' } });
     const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
-    await install(lab, 'mutating', [{ answer: () => patchAdding('/hooked', 'yes'), resources, operations }]);
+    await install(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources, operations }]);
     const storage = (index: number, value: boolean) => ({
       op: 'replace',
       path: `/spec/versions/${index}/storage`,
@@ -261,20 +261,20 @@ const mutationChecks: readonly Behaviour[] = [
     await define(lab, [{ name: 'v1', schema: objectSchema({ known: string }) }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
     await install(lab, 'mutating', [
-      { name: 'first', answer: () => patchAdding('/known', 'yes'), resources },
-      { name: 'second', answer: () => patchAdding('/unknown', 'yes'), resources },
+      { name: 'first', respond: () => patchAdding('/known', 'yes'), resources },
+      { name: 'second', respond: () => patchAdding('/unknown', 'yes'), resources },
     ]);
     expect(await lab.create('labs', {}), { known: 'yes', unknown: absent });
   }),
   check('matchConditions exempt a ConfigMap by its name', async (lab) => {
     const matchConditions = [{ name: 'skip', expression: "object.metadata.name != 'skip-me'" }];
-    await install(lab, 'mutating', [{ answer: responseByKind.mutating, extraFields: { matchConditions } }]);
+    await install(lab, 'mutating', [{ respond: responseByKind.mutating, extraFields: { matchConditions } }]);
     expect(await configMap(lab, 'one'), { data: { hooked: 'yes' } });
     expect(await configMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),
   check('containers that webhooks add get their defaults', async (lab) => {
-    const answer = () => patchAdding('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
-    await install(lab, 'mutating', [{ answer, resources: ['/v1/pods'] }]);
+    const respond = () => patchAdding('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
+    await install(lab, 'mutating', [{ respond, resources: ['/v1/pods'] }]);
     const added = {
       name: 'added',
       terminationMessagePolicy: 'File',

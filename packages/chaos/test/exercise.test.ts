@@ -7,20 +7,20 @@ import { type CallerTask, courseLink, startExercise } from '../src/index.js';
  */
 async function runTask(task: CallerTask) {
   const patched: string[] = [];
-  const answers: object[] = [];
+  const reportedResults: object[] = [];
   const started = startExercise(
     {
       async *stream() {
         yield { is: 'task', id: 't1', task };
       },
-      call: async (_method, params) => answers.push(params),
+      call: async (_method, params) => reportedResults.push(params),
       patch: async ({ path }) => patched.push(path),
       onStep: () => undefined,
     },
     { name: 'test' },
   );
   const failure = await started.catch((error: unknown) => error);
-  return { patched, answers, failure };
+  return { patched, reportedResults, failure };
 }
 
 t.test("startExercise applies only objects in the exercise's namespaces", async (t) => {
@@ -37,15 +37,15 @@ t.test("startExercise applies only objects in the exercise's namespaces", async 
     '/api/v1/namespaces/exercise/pods/a/proxy',
     '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/a',
   ]) {
-    const { patched, answers } = await runTask({ do: 'apply', path, body: '{}' });
+    const { patched, reportedResults } = await runTask({ do: 'apply', path, body: '{}' });
     t.strictSame(patched, [], path);
-    t.match(answers, [{ id: 't1', error: /not an object in an exercise namespace/ }]);
+    t.match(reportedResults, [{ id: 't1', error: /not an object in an exercise namespace/ }]);
   }
 });
 
 t.test('a backup task fails without a backup function, and a stream without a result fails', async (t) => {
   t.match(await runTask({ do: 'backup' }), {
-    answers: [{ error: /your own machine/ }],
+    reportedResults: [{ error: /your own machine/ }],
     failure: { message: /went down before/ },
   });
 });

@@ -11,7 +11,7 @@ const pod = { apiVersion: 'v1', kind: 'Pod', metadata: web };
 
 function respondingWith(value: unknown, code = 200) {
   const transport = new ScriptedTransport();
-  transport.answer = () => reply(value, code);
+  transport.onRequest = () => reply(value, code);
   const client = new Client(transport);
   return { transport, client, pods: client.for(podKind) };
 }

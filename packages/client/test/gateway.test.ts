@@ -34,7 +34,7 @@ async function connectToGateway(t: Test, user: object = { token: 'own' }, trust:
 
 t.test('a request arrives with its query, body, trace and headers, but without cookies', async (t) => {
   const { api, transport, logged } = await connectToGateway(t);
-  api.answer = () => reply('made', 201);
+  api.onRequest = () => reply('made', 201);
   const headers = {
     'impersonate-group': ['a', 'b'],
     accept: 'text/plain',
@@ -94,7 +94,7 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
     [lease, 200, 0],
     [lease, 403, 1],
   ] as const) {
-    api.answer = () => reply({}, code);
+    api.onRequest = () => reply({}, code);
     await transport.request({ ...get, path });
     t.equal(logged.length, warnings);
   }
@@ -131,7 +131,7 @@ t.test('a request aborted after sending fails with 504, and an untrusted server 
   const { api, transport, logged } = await connectToGateway(t);
   const caller = new AbortController();
   const cancelled = new Promise<void>((resolve) => {
-    api.answer = async ({ signal }) => {
+    api.onRequest = async ({ signal }) => {
       caller.abort();
       if (signal !== undefined) await aborted(signal).then(resolve);
       return reply({});

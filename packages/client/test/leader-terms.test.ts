@@ -28,7 +28,7 @@ class Election {
     const host = simulatedHost(identity, simulation);
     const { world, log, tls, telemetry, steps } = host;
     const transport = new ScriptedTransport();
-    transport.answer = (request) => (this.cutOff.has(identity) ? reply('down', 503) : this.#respond(request));
+    transport.onRequest = (request) => (this.cutOff.has(identity) ? reply('down', 503) : this.#respond(request));
     await host.finish(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
     const elector = new LeaderElector({
       world,

@@ -164,7 +164,7 @@ t.test(
       [undefined, 'false,false,true'],
     ] as const) {
       const { api, hosted, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
-      api.answer = () => reply({}, code);
+      api.onRequest = () => reply({}, code);
       if (code !== undefined) await transport.request({ method: 'GET', path: '/api' });
       const readyStates: boolean[] = [];
       for (const pauseMs of [900, 200, 4_000]) readyStates.push(await advanceTime(pauseMs).then(hosted.ready));
@@ -210,7 +210,7 @@ t.test("a program's failure has its last eight lines, without stack frames", asy
 t.test("renewals extend a program's term, and reads or dry runs do not start a term", async (t) => {
   const host = simulatedHost();
   const transport = new ScriptedTransport();
-  transport.answer = () => reply('stale', 409);
+  transport.onRequest = () => reply('stale', 409);
   const observed = new ObservedLease({
     ...host,
     transport,

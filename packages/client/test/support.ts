@@ -30,12 +30,12 @@ export async function readAll(stream: Promise<ApiStream>): Promise<string[]> {
 /** A fake ApiTransport that records requests. A test provides the responses by replacing the two handlers. */
 export class ScriptedTransport implements ApiTransport {
   readonly requests: ApiRequest[] = [];
-  answer: (request: ApiRequest) => ApiResponse | Promise<ApiResponse> = () => reply({});
+  onRequest: (request: ApiRequest) => ApiResponse | Promise<ApiResponse> = () => reply({});
   onStream: (request: ApiRequest) => ApiStream = () => streamOf([]);
 
   async request(request: ApiRequest): Promise<ApiResponse> {
     this.requests.push(request);
-    return this.answer(request);
+    return this.onRequest(request);
   }
 
   async stream(request: ApiRequest): Promise<ApiStream> {

@@ -14,7 +14,7 @@ const responseMsMax = 6_000;
 
 export interface ReachOptions extends RegistryFolders, Pick<PullOptions, 'world' | 'http' | 'credentials'> {
   /** The time that each server has for its response. Default: 6 s. */
-  readonly answerMs?: number | undefined;
+  readonly responseTimeoutMs?: number | undefined;
 }
 
 /**
@@ -44,7 +44,7 @@ export async function whyUnreachable(
 }
 
 async function probeHost(
-  { world, http, credentials, answerMs = responseMsMax }: ReachOptions,
+  { world, http, credentials, responseTimeoutMs = responseMsMax }: ReachOptions,
   reference: ImageReference,
   { host, isMirror }: { readonly host: RegistryHost; readonly isMirror: boolean },
 ): Promise<string | undefined> {
@@ -66,7 +66,7 @@ async function probeHost(
   const client = new RegistryClient({ world, http: observedHttp, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.
   const timeoutError = () =>
-    hasResponded ? undefined : `${host.url.host} did not respond within ${answerMs / 1000} s`;
+    hasResponded ? undefined : `${host.url.host} did not respond within ${responseTimeoutMs / 1000} s`;
   const failure = (error: unknown) => {
     if (hasResponded && !isMirror) return undefined;
     if (!(error instanceof RegistryError)) throw error;
@@ -74,7 +74,7 @@ async function probeHost(
   };
   try {
     return await Promise.race([
-      world.timers.sleep(answerMs, signal).then(timeoutError, timeoutError),
+      world.timers.sleep(responseTimeoutMs, signal).then(timeoutError, timeoutError),
       client.digestOf(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, failure),
     ]);
   } finally {

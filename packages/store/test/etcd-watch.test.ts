@@ -51,7 +51,7 @@ const put = (key: string, revision: number, version = 1) => ({
 const deletion = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
 
 interface Script {
-  readonly answers: readonly (EtcdResponse | GrpcError)[];
+  readonly responses: readonly (EtcdResponse | GrpcError)[];
 }
 
 interface FakeServer {
@@ -81,7 +81,7 @@ function scriptedWatch(request: WatchRequest, scripts: readonly Script[], keys: 
         send: (message: unknown) => void sent.push(message),
         cancel: () => cancel(new GrpcError({ code: grpcCodes.canceled, details: 'canceled' })),
         responses: (async function* () {
-          for (const response of script?.answers ?? []) {
+          for (const response of script?.responses ?? []) {
             if (response instanceof GrpcError) throw response;
             yield response;
           }
@@ -120,7 +120,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
   const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
   const { responses, sent, watch } = scriptedWatch({ ...watchAllKeys, fragment: true }, [
     {
-      answers: [
+      responses: [
         reply(9, { created: true }),
         reply(9, { events: [put('/x', 5), ...fragmentedEvents.slice(0, 1)], fragment: true }),
         reply(9, { events: fragmentedEvents.slice(1, 2), fragment: true }),
@@ -128,7 +128,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
       ],
     },
     {
-      answers: [
+      responses: [
         reply(9, { created: true }),
         reply(9, { events: fragmentedEvents.slice(0, 1), fragment: true }),
         reply(9, { events: fragmentedEvents.slice(1, 3), fragment: true }),
@@ -136,7 +136,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
       ],
     },
     {
-      answers: [
+      responses: [
         reply(9, { created: true }),
         reply(9, { events: [...fragmentedEvents, put('/y', 7)] }),
         reply(9, { events: [put('/z', 8)] }),
@@ -160,7 +160,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
 
 t.test('an early progress request is sent once, after the server has created the watch', async (t) => {
   const { responses, sent, watch } = scriptedWatch(watchAllKeys, [
-    { answers: [reply(9, { created: true }), reply(9, { watchId: -1 })] },
+    { responses: [reply(9, { created: true }), reply(9, { watchId: -1 })] },
   ]);
   watch.requestProgress();
   t.strictSame(await take(responses, 1), ['9: ']);
@@ -209,7 +209,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
     watchAllKeys,
     [
       {
-        answers: [
+        responses: [
           reply(8, { created: true }),
           progressReply(4),
           progressReply(5),
@@ -244,7 +244,7 @@ t.test('a watch ends if the progress of an old server can no longer be checked',
   const compacted = { version: '3.5.7', range: () => Promise.reject(storeError('compacted')) };
   const { responses } = scriptedWatch(
     watchAllKeys,
-    [{ answers: [reply(8, { created: true }), reply(8, { watchId: -1 })] }],
+    [{ responses: [reply(8, { created: true }), reply(8, { watchId: -1 })] }],
     compacted,
   );
   await t.rejects(responses.next(), { code: 'compacted', compactRevision: 5 });
@@ -259,8 +259,8 @@ t.test('progress notifications are trusted from etcd 3.4.25 and 3.5.8 on', async
 
 t.test('compaction and denied permission end a watch, but a lost leader does not', async (t) => {
   const canceled = (fields: Partial<EtcdResponse>) => [
-    { answers: [reply(9, { created: true }), reply(9, { canceled: true, ...fields })] },
-    { answers: [reply(9, { created: true }), reply(9, { events: [put('/a', 9)] })] },
+    { responses: [reply(9, { created: true }), reply(9, { canceled: true, ...fields })] },
+    { responses: [reply(9, { created: true }), reply(9, { events: [put('/a', 9)] })] },
   ];
   const compacted = scriptedWatch(watchAllKeys, canceled({ compactRevision: 7 })).responses;
   await t.rejects(compacted.next(), { code: 'compacted', compactRevision: 7 });

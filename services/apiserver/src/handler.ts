@@ -132,7 +132,7 @@ async function route(
   const { world } = dependencies.context;
   const warn = (text: string) => void warnings.push(text);
   if (!info.resource) return nonResource(dependencies, call, info.path);
-  const metricsReply = await dependencies.usage.answer(dependencies.apiObjects, call, info);
+  const metricsReply = await dependencies.usage.handle(dependencies.apiObjects, call, info);
   if (metricsReply !== undefined) return metricsReply;
   const isBuiltIn = info.kind !== undefined && servesKind(world, info.kind);
   const kind = isBuiltIn

@@ -123,7 +123,7 @@ async function testRequests(t: Test): Promise<void> {
     let wasApplied = false;
     const user = { ...admin, name: 'observed' };
     const stop = server.apiserver.faults.observe(user.name, {
-      answer: async (_request, { object }) => {
+      onResponse: async (_request, { object }) => {
         wasApplied = await exists(object?.metadata.name ?? 'none');
         return 'lose' as const;
       },

@@ -72,7 +72,7 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
     });
   };
   /** Patches the status of the VolumeAttachment, as a CSI driver would. */
-  const answer = async (status: object) => {
+  const setAttachmentStatus = async (status: object) => {
     const [attachment] = await attachments();
     await cluster.patch(volumeAttachmentKind, attachment?.metadata.name ?? '', { status }, 'status');
     await cluster.advance(1_000);
@@ -80,7 +80,7 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
   /** Pod `a` runs on node-1 with the volume, and pod `b` on node-2 needs the same volume. */
   const contend = async () => {
     await createPod('a', 'node-1');
-    await answer({ attached: true });
+    await setAttachmentStatus({ attached: true });
     await cluster.patch(nodeKind, 'node-1', { status: { volumesInUse: [uniqueName] } }, 'status');
     const containerStatuses = [
       { name: 'main', image: 'i', imageID: '', ready: true, restartCount: 0, state: { running: {} } },
@@ -91,13 +91,13 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
   /** Returns the names of the nodes that have a VolumeAttachment. */
   const holders = async () => (await attachments()).map(({ spec }) => spec.nodeName).sort();
   const reported = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
-  return { cluster, attachments, createPod, answer, contend, holders, reported };
+  return { cluster, attachments, createPod, setAttachmentStatus, contend, holders, reported };
 }
 
 t.test(
   'a pod gets an attachment, and its node lists the volume once the driver has attached it',
   async (t) => {
-    const { cluster, attachments, createPod, answer, reported } = await startCluster(t);
+    const { cluster, attachments, createPod, setAttachmentStatus, reported } = await startCluster(t);
     await createPod('a', 'node-1');
     t.match(await attachments(), [
       {
@@ -106,9 +106,9 @@ t.test(
       },
     ]);
     await cluster.advance(120_000);
-    await answer({ attachError: { message: 'no room' } });
+    await setAttachmentStatus({ attachError: { message: 'no room' } });
     t.equal(await reported(), undefined);
-    await answer({ attached: true, attachError: null });
+    await setAttachmentStatus({ attached: true, attachError: null });
     t.strictSame(await reported(), [{ name: uniqueName, devicePath: '' }]);
     t.strictSame(await cluster.events(), [
       'FailedAttachVolume: AttachVolume.Attach failed for volume "v" : timed out waiting for external-attacher of disk.example CSI driver to attach volume x',

@@ -190,7 +190,7 @@ const autoscaler = (): HorizontalPodAutoscaler => ({
 t.test('scaling up under load and down afterwards, with events and conditions', async (t) => {
   let perPod = 200;
   let cluster: TestCluster | undefined;
-  const answer = ({ path }: { path: string }) => {
+  const mockResponse = ({ path }: { path: string }) => {
     if (!path.startsWith('/apis/metrics.k8s.io/')) return undefined;
     const timestamp = new Date(cluster?.world.clock.nowMs() ?? 0).toISOString();
     const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
@@ -206,7 +206,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
     script: () => ({ readyAfterMs: 500 }),
-    answer,
+    mockResponse,
   });
   const lab = cluster;
   await lab.create(deploymentKind, deployment());
@@ -248,7 +248,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     items: items.map(([name, value]) => ({ describedObject: { name }, value })),
   });
   let cluster: TestCluster | undefined;
-  const answer = ({ path, query = {} }: ApiRequest) => {
+  const mockResponse = ({ path, query = {} }: ApiRequest) => {
     if (!path.includes('.metrics.k8s.io') || !installed) return undefined;
     if (path === api) return { preferredVersion: { version: 'v1beta2' } };
     if (path.endsWith('.metrics.k8s.io')) return { preferredVersion: { version: 'v1beta1' } };
@@ -260,7 +260,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
     script: () => ({ readyAfterMs: 500 }),
-    answer,
+    mockResponse,
   });
   const lab = cluster;
   await lab.create(deploymentKind, deployment());
@@ -326,7 +326,7 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
   const lab = await TestCluster.start(t, {
     controllers: ['horizontalpodautoscaling'],
     kubernetesVersion: newestVersion,
-    answer: ({ path }) =>
+    mockResponse: ({ path }) =>
       path.includes('external.metrics')
         ? { preferredVersion: { version: 'v1' }, items: [{ value }] }
         : undefined,

@@ -25,9 +25,9 @@ function sceneOf(controller: Controller, object: KubeObject): Scene {
   const resources = [
     { name: 'widgets', kind: 'Widget', namespaced: true, verbs: ['list', 'watch', 'delete'] },
   ];
-  scene.answers.set('/apis/a.io/v1', { resources });
+  scene.responses.set('/apis/a.io/v1', { resources });
   for (const path of ['widgets', 'namespaces/default/widgets'])
-    scene.answers.set(`/apis/a.io/v1/${path}`, { metadata: {}, items: [widget] });
+    scene.responses.set(`/apis/a.io/v1/${path}`, { metadata: {}, items: [widget] });
   return scene;
 }
 

@@ -285,7 +285,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
   let listCount = 0;
   const cluster = await TestCluster.start(t, {
     controllers: ['namespace'],
-    answer: ({ path }) => {
+    mockResponse: ({ path }) => {
       const isList = path.endsWith('/namespaces/team/tabs');
       if (isList) listCount += 1;
       // Every list of the custom resource returns 404. From the third list on, the CRD returns 404 too.

@@ -33,7 +33,7 @@ export interface ClusterSetup extends Versioned {
    * Mocks an API such as metrics.k8s.io. Returns the response body, or undefined to pass the request to the
    * apiserver.
    */
-  readonly answer?: (request: ApiRequest) => unknown;
+  readonly mockResponse?: (request: ApiRequest) => unknown;
 }
 
 const manager = { name: 'system:kube-controller-manager', groups: ['system:authenticated'] };
@@ -77,7 +77,7 @@ export class TestCluster extends SimulatedCluster {
     return cluster;
   }
 
-  #runControllers({ controllers: controllerNames, refuse, answer }: ClusterSetup): void {
+  #runControllers({ controllers: controllerNames, refuse, mockResponse }: ClusterSetup): void {
     const enabledControllers = every.filter(({ name }) => controllerNames.includes(name));
     const unknownNames = controllerNames.filter((name) => !enabledControllers.some((controller) => controller.name === name));
     if (unknownNames.length > 0) throw new Error(`no such controllers: ${unknownNames.join(', ')}`);
@@ -85,7 +85,7 @@ export class TestCluster extends SimulatedCluster {
     const log = this.failureLog('controller-manager');
     const transport = this.transportOf(manager);
     const client = new Client(
-      intercepting(transport, refuse ?? (() => undefined), answer ?? (() => undefined)),
+      intercepting(transport, refuse ?? (() => undefined), mockResponse ?? (() => undefined)),
     );
     const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
     this.#controllersStopped = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopping.signal);

@@ -55,7 +55,7 @@ t.test('feature-gated controllers send no requests in the oldest Kubernetes vers
   const later = controllers.filter(({ feature }) => feature).map(({ name }) => name);
   const { lab } = await startCluster(t, later, {
     kubernetesVersion: undefined,
-    answer: ({ path }) => void requestedPaths.push(path),
+    mockResponse: ({ path }) => void requestedPaths.push(path),
   });
   await lab.advance(1_000);
   t.strictSame(requestedPaths, []);

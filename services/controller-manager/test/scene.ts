@@ -28,7 +28,7 @@ export class Scene {
   /** Maps a request prefix, such as `POST pods`, to the error with which matching writes fail. */
   readonly writeErrors = new Map<string, ApiError>();
   /** Responses to reads and deletions by path, for APIs that are not built in. */
-  readonly answers = new Map<string, object>();
+  readonly responses = new Map<string, object>();
   readonly #simulation = createSimulation({ seed: 1, startMs: sceneStartMs });
   readonly #world = this.#simulation.world('controller-manager');
   readonly #api = new MemoryApi();
@@ -90,7 +90,7 @@ export class Scene {
   }
 
   async #read(request: ApiRequest) {
-    const response = this.answers.get(request.path);
+    const response = this.responses.get(request.path);
     return response === undefined
       ? this.#api.request(request)
       : { code: 200, headers: {}, body: Buffer.from(JSON.stringify(response)) };

@@ -63,7 +63,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     },
     log: telemetry.log,
     service: {
-      answer: (path, body, visitor) =>
+      handle: (path, body, visitor) =>
         respond({ world, calls, live, sessions, store, isTestCluster }, path, body, visitor),
       upgrade: (url, visitor, client, refuse) => {
         if (url.pathname === '/dashboard/api-health') return serveSocket(client, live.joinApiHealth());

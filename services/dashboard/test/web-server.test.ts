@@ -52,7 +52,7 @@ async function startWebServer() {
       close: () => undefined,
     },
     service: {
-      answer: async (path, _body, visitor) => (path === 'session' ? { user: visitor.commonName } : undefined),
+      handle: async (path, _body, visitor) => (path === 'session' ? { user: visitor.commonName } : undefined),
       upgrade: (_url, visitor, client) =>
         serveSocket(client, {
           opened: (send) => void send(JSON.stringify({ user: visitor.commonName })),

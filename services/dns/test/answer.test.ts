@@ -115,8 +115,8 @@ const rows: readonly (readonly [what: string, question: string, ...answer: strin
   ['the root', ' NS', 'outside'],
 ];
 
-for (const [title, question, ...answer] of rows)
+for (const [title, question, ...expectedLines] of rows)
   t.test(`${title}: ${question}`, async (t) => {
     const [name = '', type = ''] = question.split(' ');
-    t.equal(query(name, type), answer.join('\n'));
+    t.equal(query(name, type), expectedLines.join('\n'));
   });

@@ -50,7 +50,7 @@ export async function serveRequest(
   const body: unknown = JSON.parse(request.body ?? '{}');
   const rpcCall = path === `${dashboardPrefix}call` ? parseCall(body) : undefined;
   if (rpcCall === undefined || readsOnly(rpcCall.method))
-    return replyJson(reply, () => viewer.answer(path.slice(dashboardPrefix.length), body));
+    return replyJson(reply, () => viewer.handleRequest(path.slice(dashboardPrefix.length), body));
   await player.inTurn(() => run.apply({ type: 'call', ...rpcCall, head: propertiesOf(rpcCall.head) }, reply));
 }
 

@@ -17,7 +17,7 @@ export interface Viewer {
   readonly api: ApiTransport;
   readonly live: LiveData;
   /** Handles a request below /dashboard/. The caller has checked that the request is read-only. */
-  answer(path: string, body: unknown): Promise<unknown>;
+  handleRequest(path: string, body: unknown): Promise<unknown>;
   stop(): Promise<void>;
 }
 
@@ -46,7 +46,7 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   return {
     api: createInProcessTransport(world, apiserver.handler, user),
     live,
-    answer: (path, body) => respond(dependencies, path, body, visitor),
+    handleRequest: (path, body) => respond(dependencies, path, body, visitor),
     stop: async () => {
       live.stop();
       await Promise.all([calls.close(), apiserver.stop()]);

@@ -30,8 +30,8 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
   return 0;
 }
 
-function rowOf({ name, pid, answer, isStatic }: ComponentFacts): string[] {
-  const runningState = answer === undefined ? 'silent' : answer.ready ? 'ready' : 'not ready';
+function rowOf({ name, pid, status, isStatic }: ComponentFacts): string[] {
+  const runningState = status === undefined ? 'silent' : status.ready ? 'ready' : 'not ready';
   const state = pid === undefined ? 'down' : runningState;
-  return [name, state, answer?.role ?? '-', String(pid ?? '-'), isStatic ? firstNode : 'nobody'];
+  return [name, state, status?.role ?? '-', String(pid ?? '-'), isStatic ? firstNode : 'nobody'];
 }

@@ -30,7 +30,7 @@ export class LessonPresenter {
 
   /** Resolves when the learner wants to continue. */
   async begin({ lesson }: WaitingEvent): Promise<void> {
-    this.answer();
+    this.revealAnswer();
     const { explain, ask } = lesson;
     this.#print('', ...wrapText(explain, width));
     if (ask !== undefined)
@@ -43,7 +43,7 @@ export class LessonPresenter {
   }
 
   /** Prints the correct answer to the pending question, and commands to verify it. */
-  answer(): void {
+  revealAnswer(): void {
     const { lesson, expected } = this.#openQuestion ?? {};
     this.#openQuestion = undefined;
     if (lesson?.answer === undefined) return;

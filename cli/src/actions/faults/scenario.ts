@@ -88,7 +88,7 @@ export async function runScenario(
           );
           continue;
         }
-        if ('done' in event) lessons.answer();
+        if ('done' in event) lessons.revealAnswer();
         if (options.output === 'json') host.terminal.print(JSON.stringify(event));
         else showEvent(host.terminal, live, step ? withPlainStepText(event, lab) : event);
         if ('done' in event) return event.failed === 0 ? 0 : 1;

@@ -37,8 +37,8 @@ export async function whyConnection(
 const resultsMax = 10;
 
 export function formatConnectionReport(terminal: Terminal, report: ConnectionReport): string[] {
-  const { from, to, open, problem, answers, unfiltered, lastKnown } = report;
-  const isPartlyOpen = open && answers.some((result) => !result.open);
+  const { from, to, open, problem, answers: destinations, unfiltered, lastKnown } = report;
+  const isPartlyOpen = open && destinations.some((result) => !result.open);
   const [style, verbPhrase] = open
     ? isPartlyOpen
       ? (['yellow', 'can connect to some endpoints of'] as const)
@@ -50,8 +50,8 @@ export function formatConnectionReport(terminal: Terminal, report: ConnectionRep
       : styled(terminal, style, `${from} ${verbPhrase} ${to}`),
   ];
   if (problem !== undefined) lines.push(`  ${printable(problem)}`);
-  for (const result of answers.slice(0, resultsMax)) lines.push(...resultLines(terminal, from, result));
-  if (answers.length > resultsMax) lines.push(`  and ${answers.length - resultsMax} more endpoints`);
+  for (const result of destinations.slice(0, resultsMax)) lines.push(...resultLines(terminal, from, result));
+  if (destinations.length > resultsMax) lines.push(`  and ${destinations.length - resultsMax} more endpoints`);
   for (const node of unfiltered)
     lines.push(
       `  ${node} does not filter packets between pods, so this works here, but not where policies are enforced`,

@@ -36,7 +36,7 @@ export interface ComponentFacts {
   /** Undefined if the component is not running. */
   readonly pid?: number | undefined;
   /** Undefined if the component is not running or does not respond. */
-  readonly answer?: Reply | undefined;
+  readonly status?: Reply | undefined;
   readonly certificateDefect?: string | undefined;
   /** A port of the component that another program is using. */
   readonly takenPort?: number | undefined;

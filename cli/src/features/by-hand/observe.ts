@@ -68,10 +68,10 @@ export async function observe(host: CommandHost, cluster: ClusterOptions): Promi
   const components = await Promise.all(
     facts.components.map(async (component) => {
       if (component.pid === undefined) return component;
-      return { ...component, answer: await queryInstance(host, cluster, requireInstance(cluster, component.name)) };
+      return { ...component, status: await queryInstance(host, cluster, requireInstance(cluster, component.name)) };
     }),
   );
-  const hasApi = components.some(({ kind, answer }) => kind === 'apiserver' && answer?.ready === true);
+  const hasApi = components.some(({ kind, status }) => kind === 'apiserver' && status?.ready === true);
   return { components, objects: hasApi ? await observeObjects(host, cluster) : undefined };
 }
 

@@ -109,7 +109,7 @@ function portProblem({ name, takenPort }: ComponentFacts): string | undefined {
 }
 
 function processProblem(facts: Facts, component: ComponentFacts): string | undefined {
-  const { name, pid, answer, isStatic, isLearner, lastError } = component;
+  const { name, pid, status, isStatic, isLearner, lastError } = component;
   if (pid === undefined && isStatic)
     return facts.components.some((other) => other.name === firstNode && isRunning(other))
       ? `${name} is not running. ${firstNode} restarts it with a growing back-off; see '${logCommand(component)}'`
@@ -118,9 +118,9 @@ function processProblem(facts: Facts, component: ComponentFacts): string | undef
   if (pid === undefined && isLearner && lastError === undefined) return undefined;
   if (pid === undefined)
     return `${name} is not running${lastError === undefined ? '' : ` (${lastError})`}: '${startCommand(name)}'`;
-  if (answer === undefined)
+  if (status === undefined)
     return `${name} is running but not responding. It may be paused, or have certificates from another CA: 'kubelab by-hand kill ${name}', then start it`;
-  if (answer.ready || quorumProblem(facts) !== undefined) return undefined;
+  if (status.ready || quorumProblem(facts) !== undefined) return undefined;
   return (
     dependencyProblem(facts, name, dependenciesOf(descriptionOf(component.kind))) ??
     `${name} is not ready; if this persists, check its log: '${logCommand(component)}'`

@@ -113,7 +113,7 @@ export class Recorder {
   }
 
   /** Returns the object of a write that had an effect. */
-  answer(request: ObservedRequest, { code, object }: ObservedResponse): ObjectIdentity | undefined {
+  recordResponse(request: ObservedRequest, { code, object }: ObservedResponse): ObjectIdentity | undefined {
     if (!isWrite(request)) return undefined;
     if (resourceOf(request) === leaseResource && object !== undefined && isHeartbeat(leaseResource, object)) {
       const lease = this.identityOf(leaseResource, object);

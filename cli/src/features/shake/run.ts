@@ -168,8 +168,8 @@ class ScenarioRun {
         if (this.#awaited.delete(action === 'watch' ? target.resource : anyRequest)) this.#idleMs = 0;
         this.#injector?.beforeRequest(request, target);
       },
-      answer: (request, response) => {
-        const target = this.#recorder.answer(request, response);
+      onResponse: (request, response) => {
+        const target = this.#recorder.recordResponse(request, response);
         return target && this.#injector?.afterWrite(request, target);
       },
       event: (watch, event) => {

@@ -104,10 +104,10 @@ export function describeCounterexample<State, Operation>(counterexample: Counter
   const lines = [...history]
     .sort((a, b) => a.calledAtMs - b.calledAtMs)
     .map((entry) => {
-      const { call, answer } = model.describe(entry.operation);
+      const { call, response } = model.describe(entry.operation);
       const place = order.placed.findIndex((placed) => placed.entry === entry);
       const mark = entry === order.stuck ? '  <- has no place' : place === -1 ? '' : `  (${place + 1})`;
-      return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${answer}${mark}`;
+      return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${response}${mark}`;
     });
   const state = order.placed.at(-1)?.state ?? model.initial;
   return [

@@ -40,6 +40,6 @@ export interface Model<State, Operation> {
    */
   observes(observer: Operation, operation: Operation): boolean;
   /** Readable texts for the request and its response. */
-  describe(operation: Operation): { readonly call: string; readonly answer: string };
+  describe(operation: Operation): { readonly call: string; readonly response: string };
   describeState(state: State): string;
 }

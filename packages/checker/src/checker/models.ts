@@ -53,15 +53,15 @@ export const registerModel: Model<string | null, RegisterOperation> = {
   describe: (operation) => {
     switch (operation.type) {
       case 'read':
-        return { call: `read ${operation.key}`, answer: formatValue(operation.found) };
+        return { call: `read ${operation.key}`, response: formatValue(operation.found) };
       case 'write':
         return operation.value === undefined
-          ? { call: `delete ${operation.key}`, answer: 'ok' }
-          : { call: `write ${operation.key} = ${operation.value}`, answer: 'ok' };
+          ? { call: `delete ${operation.key}`, response: 'ok' }
+          : { call: `write ${operation.key} = ${operation.value}`, response: 'ok' };
       case 'compareAndSwap':
         return {
           call: `swap ${operation.key}: ${formatValue(operation.expected)} for ${operation.value}`,
-          answer: swapResult(operation),
+          response: swapResult(operation),
         };
       default:
         return operation satisfies never;
@@ -128,10 +128,10 @@ export const setModel: Model<readonly string[], SetOperation> = {
   },
   describe: (operation) =>
     operation.type === 'list'
-      ? { call: `list ${operation.set}`, answer: `{${operation.found.join(', ')}}` }
+      ? { call: `list ${operation.set}`, response: `{${operation.found.join(', ')}}` }
       : {
           call: `${operation.type} ${operation.element} ${operation.type === 'add' ? 'to' : 'from'} ${operation.set}`,
-          answer: 'ok',
+          response: 'ok',
         },
   describeState: (state) => `{${state.join(', ')}}`,
 };
@@ -197,11 +197,11 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
   },
   describe: (operation) => {
     const formatPairs = (pairs: Pairs) => pairs.map(([key, value]) => `${key}=${formatValue(value)}`).join(' ');
-    if (operation.puts.length === 0) return { call: 'read together', answer: formatPairs(operation.found) };
+    if (operation.puts.length === 0) return { call: 'read together', response: formatPairs(operation.found) };
     const results = { true: 'done', false: `refused, found ${formatPairs(operation.found)}`, undefined: '?' };
     return {
       call: `if ${formatPairs(operation.compare)} then ${formatPairs(operation.puts)}`,
-      answer: results[`${operation.succeeded}`],
+      response: results[`${operation.succeeded}`],
     };
   },
   describeState: (state) =>

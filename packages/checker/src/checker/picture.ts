@@ -127,8 +127,8 @@ function layOut<State, Operation>(counterexample: Counterexample<State, Operatio
 
 /** Shows "?" as the response of a write whose response was lost. */
 function describeEntry<State, Operation>(model: Model<State, Operation>, entry: HistoryEntry<Operation>) {
-  const { call, answer } = model.describe(entry.operation);
-  return { call, answer: answer === 'ok' && !Number.isFinite(entry.returnedAtMs) ? '?' : answer };
+  const { call, response } = model.describe(entry.operation);
+  return { call, answer: response === 'ok' && !Number.isFinite(entry.returnedAtMs) ? '?' : response };
 }
 
 /** The x position of each column. Columns are wide enough for the labels of each bar. */

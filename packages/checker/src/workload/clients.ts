@@ -71,7 +71,7 @@ export async function runClient(dependencies: ClientDependencies): Promise<void>
   }
 }
 
-type Attempt<T> = { readonly answer: T } | 'refused' | 'unknown';
+type Attempt<T> = { readonly response: T } | 'refused' | 'unknown';
 
 class Client {
   readonly #dependencies: ClientDependencies;
@@ -157,12 +157,12 @@ class Client {
       calledAtMs,
     );
     if (outcome === 'refused') return;
-    const swapped = outcome === 'unknown' ? undefined : outcome.answer.succeeded;
+    const swapped = outcome === 'unknown' ? undefined : outcome.response.succeeded;
     this.#recordWrites(outcome, [[key, value]]);
     const readFields =
       outcome === 'unknown' || swapped === true
         ? {}
-        : { found: valuesOf(outcome.answer).get(key), read: true };
+        : { found: valuesOf(outcome.response).get(key), read: true };
     recorder.registers.push({
       client: name,
       operation: { type: 'compareAndSwap', key, expected, value, swapped, ...readFields },
@@ -208,7 +208,7 @@ class Client {
     const readAtMs = world.clock.monotonicMs();
     const read = await this.#commit(`read ${group}`, [], keys.map(get), [], readAtMs);
     if (typeof read === 'string') return;
-    const valuesBefore = keys.map((key): [string, Value] => [key, valuesOf(read.answer).get(key)]);
+    const valuesBefore = keys.map((key): [string, Value] => [key, valuesOf(read.response).get(key)]);
     const base = { type: 'txn' as const, group };
     recorder.txns.push({
       client: name,
@@ -227,9 +227,9 @@ class Client {
       calledAtMs,
     );
     if (outcome === 'refused') return;
-    const succeeded = outcome === 'unknown' ? undefined : outcome.answer.succeeded;
+    const succeeded = outcome === 'unknown' ? undefined : outcome.response.succeeded;
     this.#recordWrites(outcome, puts);
-    const currentValues = succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.answer) : undefined;
+    const currentValues = succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.response) : undefined;
     recorder.txns.push({
       client: name,
       operation: {
@@ -264,13 +264,13 @@ class Client {
       store.range({ ...range, serializable }, { deadlineMs: workload.deadlineMs }),
     );
     if (typeof outcome === 'string') return undefined;
-    const { answer } = outcome;
+    const { response } = outcome;
     const matches = (otherKey: string) => (isPrefix ? otherKey.startsWith(key) : otherKey === key);
     const isOneSession = sessionBefore !== undefined && session?.() === sessionBefore;
-    recorder.recordRead(name, matches, answer, isOneSession ? sessionBefore : undefined);
+    recorder.recordRead(name, matches, response, isOneSession ? sessionBefore : undefined);
     const times = { calledAtMs, returnedAtMs: world.clock.monotonicMs() };
-    if (!serializable) recorder.answer(name, `read ${key}`, times, answer.header, false);
-    return new Map(answer.kvs.map((kv) => [decoder.decode(kv.key), decoder.decode(kv.value)]));
+    if (!serializable) recorder.recordRevision(name, `read ${key}`, times, response.header, false);
+    return new Map(response.kvs.map((kv) => [decoder.decode(kv.key), decoder.decode(kv.value)]));
   }
 
   async #commit(
@@ -285,11 +285,11 @@ class Client {
       store.txn({ compare, success, failure }, { deadlineMs: workload.deadlineMs }),
     );
     if (typeof outcome === 'string') return outcome;
-    const { answer } = outcome;
+    const { response: answer } = outcome;
     const changed = answer.responses.some(
       (response) => response.type === 'put' || (response.type === 'deleteRange' && response.deleted > 0),
     );
-    recorder.answer(
+    recorder.recordRevision(
       name,
       description,
       { calledAtMs, returnedAtMs: world.clock.monotonicMs() },
@@ -304,8 +304,8 @@ class Client {
    * an absent key causes no event.
    */
   #recordWrites(outcome: Attempt<TxnResponse>, writes: readonly (readonly [string, Value])[]): void {
-    if (typeof outcome === 'string' || !outcome.answer.succeeded) return;
-    const { header, responses } = outcome.answer;
+    if (typeof outcome === 'string' || !outcome.response.succeeded) return;
+    const { header, responses } = outcome.response;
     writes.forEach(([key, value], index) => {
       const response = responses[index];
       if (response?.type === 'put' || (response?.type === 'deleteRange' && response.deleted > 0))
@@ -324,9 +324,9 @@ class Client {
  */
 export async function attempt<T>(recorder: Recorder, call: Promise<T>): Promise<Attempt<T>> {
   try {
-    const answer = await call;
+    const response = await call;
     recorder.answered += 1;
-    return { answer };
+    return { response };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     if (error.mayHaveExecuted) recorder.unknown += 1;

@@ -43,7 +43,7 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   if (typeof granted === 'string') return;
   const lease: LeaseRecord = {
     name: `lease ${leaseNumber} of ${name}`,
-    renewals: [{ calledAtMs: grantedAtMs, returnedAtMs: now(), ttlMs: granted.answer.ttl * 1000 }],
+    renewals: [{ calledAtMs: grantedAtMs, returnedAtMs: now(), ttlMs: granted.response.ttl * 1000 }],
     revokedAtMs: undefined,
     alive: [],
     goneAtMs: undefined,
@@ -67,7 +67,7 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
     const calledAtMs = now();
     const readResult = await attempt(recorder, store.range({ key }, options));
     if (typeof readResult !== 'string') {
-      if (readResult.answer.kvs.length > 0) lease.alive.push(calledAtMs);
+      if (readResult.response.kvs.length > 0) lease.alive.push(calledAtMs);
       else lease.goneAtMs = now();
     }
     if (lease.goneAtMs !== undefined) break;

@@ -67,7 +67,7 @@ export class Recorder {
   }
 
   /** Records the revision in the response of a linearizable operation. */
-  answer(
+  recordRevision(
     client: string,
     description: string,
     times: { calledAtMs: number; returnedAtMs: number },

@@ -80,7 +80,7 @@ export class ExtensionServer {
     for (;;) {
       const attempt = this.#startRequest(request);
       try {
-        return await attempt.answer;
+        return await attempt.response;
       } catch (error) {
         // The server may have closed an idle connection just as it was reused.
         const { reusedSocket } = attempt.request;
@@ -102,7 +102,7 @@ export class ExtensionServer {
     const request: ClientRequest = httpRequest({ method, path, headers: sent, agent: this.#agent });
     const onAbort = () =>
       request.destroy(signal.reason instanceof Error ? signal.reason : new Error('the client has gone'));
-    const answer = new Promise<ExtensionResponse>((resolve, reject) => {
+    const response = new Promise<ExtensionResponse>((resolve, reject) => {
       if (signal.aborted) onAbort();
       else signal.addEventListener('abort', onAbort, { once: true });
       request.on('close', () => signal.removeEventListener('abort', onAbort));
@@ -116,7 +116,7 @@ export class ExtensionServer {
     });
     if (body instanceof Uint8Array) request.end(body);
     else void pipeBody(body, request);
-    return { request, answer };
+    return { request, response };
   }
 
   /** Opens a TLS connection to an endpoint of the Service. */

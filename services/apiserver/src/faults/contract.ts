@@ -47,7 +47,7 @@ export interface ClientObserver {
    * Called after the request was applied or has failed. The response is held until this method finishes, and
    * is dropped if it returns 'lose'.
    */
-  answer?(
+  onResponse?(
     request: ObservedRequest,
     response: ObservedResponse,
   ): Promise<'lose' | undefined> | 'lose' | undefined;

@@ -75,7 +75,7 @@ export class FaultyRequest {
   async beforeResponse(response: ApiReply): Promise<ApiReply> {
     let isLost = false;
     for (const observer of this.#observers)
-      if ((await observer.answer?.(this.request, observedResponse(this.#call, response))) === 'lose')
+      if ((await observer.onResponse?.(this.request, observedResponse(this.#call, response))) === 'lose')
         isLost = true;
     isLost ||= response.code < 400 && (await this.#firstHit('loseAnswer')) !== undefined;
     if (!isLost) return response;

@@ -169,7 +169,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   const createObject = creatorFor(server);
-  hooks.answers.set('/copies', ({ object }) =>
+  hooks.handlers.set('/copies', ({ object }) =>
     patchOf([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
   );
   await createObject(maps, { metadata: { name: 'params' }, data: { x: 'p' } });

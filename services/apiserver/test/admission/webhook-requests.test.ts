@@ -46,7 +46,7 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
   ];
   for (const [path, query, options] of cases) {
     hooks.calls.length = 0;
-    hooks.answers.set('/connects', () => ({ allowed: true }));
+    hooks.handlers.set('/connects', () => ({ allowed: true }));
     t.equal((await call('GET', path, { query })).code, 404, 'allowed, but there is no such target');
     t.strictSame(hooks.calledPaths(), ['/connects'], 'connect options have no labels to select by');
     const { request } = hooks.calls[0] ?? {};
@@ -58,7 +58,7 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
       oldObject: null,
       options: null,
     });
-    hooks.answers.set('/connects', () => ({ allowed: false, status: { code: 403, message: 'not now' } }));
+    hooks.handlers.set('/connects', () => ({ allowed: false, status: { code: 403, message: 'not now' } }));
     const rejection = await call('GET', path, { query });
     t.equal(codeAndMessage(rejection), '403 admission webhook "connects.example.com" denied the request: not now');
   }
@@ -105,7 +105,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   });
   const target = { kind: 'Node', name: 'n1' };
   const scale = { metadata: { name: 'web' }, spec: { replicas: 3 } };
-  hooks.answers.set('/changes', ({ operation }) =>
+  hooks.handlers.set('/changes', ({ operation }) =>
     operation === 'UPDATE'
       ? patchOf([{ op: 'replace', path: '/spec/replicas', value: 4 }])
       : patchOf([{ op: 'add', path: '/metadata/annotations', value: { seen: 'yes' } }]),
@@ -176,7 +176,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   }
   t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
   t.match((await call('GET', `${podsPath}/other`)).json, { metadata: { annotations }, spec: { nodeName: 'n1' } });
-  hooks.answers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
+  hooks.handlers.set('/sees', () => ({ allowed: false, status: { message: 'no' } }));
   const rejection = await call('POST', `${podsPath}/other/eviction`, { body: { metadata: { name: 'other' } } });
   t.equal(codeAndMessage(rejection), '400 admission webhook "sees.example.com" denied the request: no');
 });
@@ -226,7 +226,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
   await call('POST', mutating, {
     body: { metadata: { name: 'test' }, webhooks: [hook('mutates', { rules: rulesForVersion('v1') })] },
   });
-  hooks.answers.set('/mutates', () =>
+  hooks.handlers.set('/mutates', () =>
     patchOf([{ op: 'replace', path: '/spec/targetCPUUtilizationPercentage', value: 70 }]),
   );
   const target = { type: 'Utilization', averageUtilization: 50 };

@@ -21,13 +21,13 @@ type Reply = { allowed: boolean } & Record<string, unknown>;
 export class FakeWebhooks {
   readonly calls: RecordedCall[] = [];
   /** Responses by the path of the webhook's URL. */
-  readonly answers = new Map<string, (request: Record<string, unknown>) => Reply | Error | string>();
+  readonly handlers = new Map<string, (request: Record<string, unknown>) => Reply | Error | string>();
 
   readonly call: WebhookCaller = async (target, body) => {
     const request = JSON.parse(body).request as Record<string, unknown>;
     this.calls.push({ target, request });
     const { pathname } = new URL(target.url);
-    const reply = this.answers.get(pathname)?.(request) ?? { allowed: true };
+    const reply = this.handlers.get(pathname)?.(request) ?? { allowed: true };
     if (reply instanceof Error) throw reply;
     if (typeof reply === 'string') return { code: 200, text: reply };
     const response = { uid: request.uid, ...reply };
@@ -70,7 +70,7 @@ export async function withHooks(): Promise<{ server: TestServer; hooks: FakeWebh
       await server.stop();
     });
   }
-  hooks.answers.clear();
+  hooks.handlers.clear();
   for (const path of [validating, mutating]) await shared.call('DELETE', path);
   await waitForProbe(shared, (wasCalled) => !wasCalled);
   return { server: shared, hooks };

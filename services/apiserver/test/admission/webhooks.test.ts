@@ -16,7 +16,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
   const { server, hooks } = await withHooks();
   const { call } = server;
   await configure(server, validating, [hook('check', { timeoutSeconds: 3 })]);
-  hooks.answers.set('/check', ({ object }) =>
+  hooks.handlers.set('/check', ({ object }) =>
     pick(object, 'data.bad') === undefined
       ? { allowed: true, warnings: ['looked at it'] }
       : { allowed: false, status: { code: 403, message: 'no bad things', reason: 'Forbidden' } },
@@ -43,7 +43,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
   t.equal(codeAndMessage(bad), '403 admission webhook "check.example.com" denied the request: no bad things');
   t.equal(bad.at('reason'), 'Forbidden');
   t.equal((await call('GET', `${maps}/bad`)).code, 404);
-  hooks.answers.set('/check', () => ({ allowed: false }));
+  hooks.handlers.set('/check', () => ({ allowed: false }));
   const gone = await call('DELETE', `${maps}/good`);
   t.equal(codeAndMessage(gone), '400 admission webhook "check.example.com" denied the request without explanation');
   t.match(hooks.calls.at(-1)?.request, {
@@ -74,10 +74,10 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
   ] as const;
   const createConfigMap = () => server.call('POST', maps, { body: { metadata: { name: 'broken' } } });
   for (const [response, expectedError] of cases) {
-    hooks.answers.set('/a', () => response);
+    hooks.handlers.set('/a', () => response);
     t.match(codeAndMessage(await createConfigMap()), expectedError);
   }
-  hooks.answers.set('/a', () => ({ allowed: false, status: { reason: 'Own' } }));
+  hooks.handlers.set('/a', () => ({ allowed: false, status: { reason: 'Own' } }));
   t.equal((await createConfigMap()).at('reason'), 'Own');
 });
 
@@ -85,8 +85,8 @@ t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are sup
   const { server, hooks } = await withHooks();
   const later = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
   await configure(server, mutating, [hook('a'), hook('b', later)]);
-  hooks.answers.set('/a', () => patchOf([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
-  hooks.answers.set('/b', () =>
+  hooks.handlers.set('/a', () => patchOf([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
+  hooks.handlers.set('/b', () =>
     JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
   );
   const created = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
@@ -181,7 +181,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
     ],
   ];
   for (const [name, reply, expectedError] of cases) {
-    hooks.answers.set('/strict', reply);
+    hooks.handlers.set('/strict', reply);
     const response = await createConfigMap('m');
     t.equal(response.code, 500, name);
     t.match(
@@ -216,11 +216,11 @@ t.test('mutating webhooks run in order, and are called again after later changes
     hook('second', onPodCreate),
   ]);
   const label = (name: string) => ({ op: 'add', path: `/metadata/labels/${name}`, value: 'yes' });
-  hooks.answers.set('/first', () =>
+  hooks.handlers.set('/first', () =>
     patchOf([{ op: 'add', path: '/metadata/labels', value: { app: 'x' } }, label('first')]),
   );
   const sidecar = { name: 'sidecar', image: 'proxy:1' };
-  hooks.answers.set('/second', () =>
+  hooks.handlers.set('/second', () =>
     patchOf([
       label('second'),
       { op: 'add', path: '/spec/containers/-', value: sidecar },
@@ -239,12 +239,12 @@ t.test('mutating webhooks run in order, and are called again after later changes
     imagePullPolicy: 'IfNotPresent',
     volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
   });
-  hooks.answers.set('/second', () => patchOf([{ op: 'add', path: '/spec/containers/-', value: {} }]));
+  hooks.handlers.set('/second', () => patchOf([{ op: 'add', path: '/spec/containers/-', value: {} }]));
   const wrong = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(wrong.code, 422, 'the mutated object is validated');
-  hooks.answers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
+  hooks.handlers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
   const invalidPatch = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
@@ -309,7 +309,7 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     'a built-in RuntimeClass is deleted, so the next apiserver must recreate it',
   );
   await configure(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
-  hooks.answers.set('/down', () => new Error('connect ECONNREFUSED'));
+  hooks.handlers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabs}/a`)).code, 500);
   const later = await readyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
   t.teardown(() => later.stop());

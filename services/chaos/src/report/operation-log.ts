@@ -24,13 +24,13 @@ export class OperationLog {
   #ambiguous: Moment[] = [];
   #lost: Moment[] = [];
   #unseen: Moment[] = [];
-  readonly #readOffsets = new WeakMap<Recorder, { answers: number; histories: number[] }>();
+  readonly #readOffsets = new WeakMap<Recorder, { responses: number; histories: number[] }>();
 
   /** Adds the recorder's new entries since the last call. */
   take(recorder: Recorder): void {
     const { revisions, registers, sets, txns } = recorder;
-    const offsets = this.#readOffsets.get(recorder) ?? { answers: 0, histories: [0, 0, 0] };
-    for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.answers))
+    const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
+    for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.responses))
       this.#responses.push({ atMs: returnedAtMs, calledAtMs, isWrite: changed });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const unknown = [
@@ -40,7 +40,7 @@ export class OperationLog {
     ];
     this.#ambiguous.push(...unknown);
     this.#readOffsets.set(recorder, {
-      answers: revisions.length,
+      responses: revisions.length,
       histories: [registers.length, sets.length, txns.length],
     });
     this.#trim();

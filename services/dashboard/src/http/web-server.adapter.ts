@@ -35,7 +35,7 @@ const notBuilt = 'The dashboard is not built: run `npm run build` and restart da
 /** The dashboard's own API for signed-in users. Paths are relative to /dashboard/. */
 export interface DashboardService {
   /** Returns undefined if there is no such path. A WireError is sent to the browser as an error response. */
-  answer(path: string, body: unknown, visitor: Identity): Promise<unknown>;
+  handle(path: string, body: unknown, visitor: Identity): Promise<unknown>;
   /** Accepts the WebSocket or rejects it with `refuse`, which sends a status code. */
   upgrade(
     path: URL,
@@ -190,7 +190,7 @@ async function serve(
   if (body === undefined)
     return sendJson(response, 400, { message: `the body must be JSON of at most ${bodyBytesMax} bytes` });
   try {
-    const reply = await options.service.answer(url.pathname.slice('/dashboard/'.length), body, visitor);
+    const reply = await options.service.handle(url.pathname.slice('/dashboard/'.length), body, visitor);
     return reply === undefined
       ? sendJson(response, 404, { message: `there is no ${url.pathname}` })
       : sendJson(response, 200, reply);

@@ -13,7 +13,7 @@ interface Entry {
 }
 
 /** Caches upstream responses for their TTL. When it is full, the least recently used ones are dropped. */
-export class AnswerCache {
+export class ResponseCache {
   readonly #entries = new Map<string, Entry>();
   #totalBytes = 0;
 

@@ -50,8 +50,8 @@ export class NetworkExchange implements Exchange {
       const timer = this.#timeout(server, (error) => finish(() => reject(error)));
       socket.once('error', (error) => finish(() => reject(error)));
       socket.on('message', (message) => {
-        const answer = readUpstreamResponse(message, id, query);
-        if (answer !== undefined) finish(() => resolve(answer));
+        const response = readUpstreamResponse(message, id, query);
+        if (response !== undefined) finish(() => resolve(response));
       });
       // A connected socket only receives packets of this server. connect() gets no callback, so that its
       // failure is emitted as 'error'.
@@ -81,8 +81,8 @@ export class NetworkExchange implements Exchange {
       socket.once('error', fail);
       socket.once('close', () => fail(new Error(`${server.host} closed the connection without an answer`)));
       const received = new FrameDecoder((message) => {
-        const answer = readUpstreamResponse(message, id, query);
-        if (answer !== undefined) finish(() => resolve(answer));
+        const response = readUpstreamResponse(message, id, query);
+        if (response !== undefined) finish(() => resolve(response));
         else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
       });
       const send = () => void socket.write(framed(writeQuery(id, query)));

@@ -1,7 +1,7 @@
 import type { Address, Clock } from '@kubelab/world';
 import type { UpstreamResponse } from '../wire/foreign.js';
 import type { Query } from '../wire/query.js';
-import { AnswerCache } from './cache.js';
+import { ResponseCache } from './cache.js';
 import type { Exchange, Transport } from './contract.js';
 
 /** Limit of concurrent upstream queries. Further ones fail at once. */
@@ -26,7 +26,7 @@ export interface Forwarded {
  */
 export class Forwarder {
   readonly #options: ForwarderOptions;
-  readonly #cache = new AnswerCache();
+  readonly #cache = new ResponseCache();
   readonly #inFlight = new Map<string, Promise<UpstreamResponse>>();
 
   constructor(options: ForwarderOptions) {

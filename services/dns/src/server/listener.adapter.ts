@@ -55,9 +55,9 @@ export async function listenForQueries(
   let closed = false;
   udp.on('message', (message, { address, port }) => {
     if (port === 0) return; // send() would throw for port 0.
-    const reply = (answer: Buffer | undefined) => {
+    const reply = (response: Buffer | undefined) => {
       // Ignore send errors, such as an unreachable client. They affect only this packet.
-      if (answer !== undefined && !closed) udp.send(answer, port, address, () => {});
+      if (response !== undefined && !closed) udp.send(response, port, address, () => {});
     };
     const answer = handle(message, 'udp', socketText({ address, port }));
     if (answer instanceof Promise) void answer.then(reply);
@@ -128,11 +128,11 @@ function serveConnection(world: World, socket: Socket, handle: QueryHandler): vo
   const source = socketText({ address: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 });
   let pending = 0;
   let idle = world.timers.setTimeout(() => socket.destroy(), idleMs);
-  const reply = (answer: Buffer | undefined) => {
+  const reply = (response: Buffer | undefined) => {
     pending -= 1;
     if (pending < pendingMax && socket.isPaused()) socket.resume();
-    if (answer === undefined || socket.destroyed) return;
-    socket.write(framed(answer));
+    if (response === undefined || socket.destroyed) return;
+    socket.write(framed(response));
     if (socket.writableLength > unreadBytesMax) socket.destroy();
   };
   const frames = new FrameDecoder((message) => {
@@ -141,9 +141,9 @@ function serveConnection(world: World, socket: Socket, handle: QueryHandler): vo
     idle = world.timers.setTimeout(() => socket.destroy(), idleMs);
     pending += 1;
     if (pending >= pendingMax) socket.pause();
-    const answer = handle(message, 'tcp', source);
-    if (answer instanceof Promise) void answer.then(reply);
-    else reply(answer);
+    const response = handle(message, 'tcp', source);
+    if (response instanceof Promise) void response.then(reply);
+    else reply(response);
   });
   socket.on('error', () => socket.destroy());
   socket.once('close', () => idle.cancel());

@@ -80,14 +80,14 @@ export class Responder {
     const faults = this.#options.faults();
     const answer =
       faults.length === 0
-        ? this.#answer(query, transport)
-        : this.#answerWithFault(query, transport, faultEffectOf(faults, query.question.labels.join('.')));
+        ? this.#respond(query, transport)
+        : this.#respondWithFault(query, transport, faultEffectOf(faults, query.question.labels.join('.')));
     if (!(answer instanceof Promise)) return this.#recordResponse(query, answer, source);
     return answer.then((bytes) => this.#recordResponse(query, bytes, source));
   }
 
   /** Returns the response that an injected fault prescribes, or undefined to drop the query. */
-  async #answerWithFault(
+  async #respondWithFault(
     query: Query,
     transport: Transport,
     effect: FaultEffect | undefined,
@@ -112,13 +112,13 @@ export class Responder {
       case 'wrong':
         if (type === 'A')
           return encodeResponse({ answers: [{ type, name: labels.join('.'), ttl: ttlSeconds, data: wrongAddress }] });
-        return this.#answer(query, transport);
+        return this.#respond(query, transport);
       default:
-        return this.#answer(query, transport);
+        return this.#respond(query, transport);
     }
   }
 
-  #answer(query: Query, transport: Transport): Buffer | Promise<Buffer> {
+  #respond(query: Query, transport: Transport): Buffer | Promise<Buffer> {
     const { zone, objects, random, ttlSeconds: ttl } = this.#options;
     const bytesMax = transport === 'tcp' ? tcpBytesMax : udpLimit(query);
     const encodeResponse = (rcode: Rcode, response: Partial<Response> = {}) =>

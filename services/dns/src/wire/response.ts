@@ -44,14 +44,14 @@ export function writeResponse(query: Query, response: Response, bytesMax: number
   const { id, flags, edns, questionBytes } = query;
   const option = edns === undefined ? undefined : optionRecord(response.rcode, edns.dnssecOk);
   const writer = new Writer(questionBytes, bytesMax - (option?.length ?? 0));
-  const answers = writer.write(response.answers);
-  const authorities = answers === response.answers.length ? writer.write(response.authorities) : 0;
-  const isWhole = answers + authorities === response.answers.length + response.authorities.length;
+  const answerCount = writer.write(response.answers);
+  const authorities = answerCount === response.answers.length ? writer.write(response.authorities) : 0;
+  const isWhole = answerCount + authorities === response.answers.length + response.authorities.length;
   const additionals = isWhole ? writer.write(response.additionals) : 0;
   const authoritative = response.isAuthoritative ? AUTHORITATIVE_ANSWER : 0;
   const truncated = isWhole && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
   const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritative | truncated | (response.rcode & 15);
-  const counts = [1, answers, authorities, additionals + (option === undefined ? 0 : 1)];
+  const counts = [1, answerCount, authorities, additionals + (option === undefined ? 0 : 1)];
   return Buffer.concat([
     header(id, headerFlags, counts),
     ...writer.parts,

@@ -10,7 +10,7 @@ export type GrpcHandler = UnaryGrpcHandler | StreamGrpcHandler;
 export interface UnaryGrpcHandler {
   readonly type: 'unary';
   readonly path: string;
-  answer(request: Uint8Array, caller: Caller): Promise<Buffer>;
+  handle(request: Uint8Array, caller: Caller): Promise<Buffer>;
 }
 
 export interface StreamGrpcHandler {
@@ -43,7 +43,7 @@ export function unary<Request, RequestInput, Response, ResponseInput>(
   return {
     type: 'unary',
     path: method.path,
-    answer: async (bytes, caller) =>
+    handle: async (bytes, caller) =>
       method.response.encode(await handle(method.request.decode(bytes), caller)),
   };
 }

@@ -95,7 +95,7 @@ function registerUnary(grpc: Server, handler: UnaryGrpcHandler, context: Context
     const rejection =
       accessError(caller, handler.path, context) ??
       (requiresLeader(incoming) && !context.leader.isKnown ? storeError('noLeader') : undefined);
-    (rejection === undefined ? handler.answer(incoming.request, caller) : Promise.reject(rejection))
+    (rejection === undefined ? handler.handle(incoming.request, caller) : Promise.reject(rejection))
       .then(
         (response) => reply(null, response),
         (error: unknown) => reply(statusOf(handler.path, error, caller, context)),

@@ -39,7 +39,7 @@ export interface UdpFlowOptions {
   /** Returns undefined while there are no faults between pods. */
   readonly openLink?: ((client: Client, backend: Backend) => Link | undefined) | undefined;
   /** Sends the backend's response to the client. */
-  readonly answer: (data: Uint8Array, flow: UdpFlow) => void;
+  readonly sendResponse: (data: Uint8Array, flow: UdpFlow) => void;
   /** Called when no backend is left to try. The callback must close the flow. */
   readonly onFailed: (flow: UdpFlow) => void;
 }
@@ -132,7 +132,7 @@ export class UdpFlow {
       this.#pendingDatagrams.shift();
       this.#refusedBackends = [];
       this.#sendThroughLink('toClient', data, () => {
-        this.#options.answer(data, this);
+        this.#options.sendResponse(data, this);
         this.answered = true;
       });
     });

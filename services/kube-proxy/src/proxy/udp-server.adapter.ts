@@ -90,7 +90,7 @@ export class UdpServer {
       clock: world.clock,
       openLink: this.#options.openLink,
       choose: (refusedBackends) => choose(client, refusedBackends, report),
-      answer: (data, { answered, backend }) => {
+      sendResponse: (data, { answered, backend }) => {
         if (!answered && backend !== undefined) onFirstResponse?.(backend);
         report?.trace?.countBytes('received', data.byteLength);
         report?.settle('succeeded');

@@ -153,11 +153,11 @@ t.test('all nodes of a machine share images', async (t) => {
     const setHosts = (text: string) => writeFileSync(join(certs, 'docker.io/hosts.toml'), text);
     mkdirSync(join(certs, 'docker.io'), { recursive: true });
     const [closed, registryUrl] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
-    const dockerHubImages = (answerMs = 6_000) =>
+    const dockerHubImages = (responseTimeoutMs = 6_000) =>
       new NamespaceImages({
         ...options,
         imageDirectory: fileURLToPath(new URL('../../../../../images', import.meta.url)),
-        registries: { ...registries, hostsFolders: [certs], answerMs },
+        registries: { ...registries, hostsFolders: [certs], responseTimeoutMs },
         nodePath: process.execPath,
         architecture: 'amd64',
       });

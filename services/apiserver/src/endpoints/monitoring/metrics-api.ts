@@ -90,7 +90,7 @@ export class MetricsApi {
   }
 
   /** Returns undefined for requests of other groups. The caller has already authorized the user. */
-  async answer(
+  async handle(
     apiObjects: ApiObjects,
     call: ApiCall,
     info: RequestInfo & { readonly resource: true },

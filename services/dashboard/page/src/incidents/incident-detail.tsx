@@ -24,17 +24,17 @@ document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
 /** Shows an incident, and appends new steps. With the id `last`, it switches to each new incident. */
 export function IncidentDetail({ id }: { readonly id: string }) {
   const request = { id: /^\d+$/.test(id) ? Number(id) : id };
-  const { answer, receivedMs, error } = useHistoryQuery<Incident>(
+  const { data, receivedMs, error } = useHistoryQuery<Incident>(
     'incident',
     request,
     ({ state }) => refreshMs[state],
   );
-  if (answer !== undefined)
+  if (data !== undefined)
     return (
-      <IncidentReport incident={answer} address={id}>
-        <FreshnessBanner freshness={answer.freshness} receivedMs={receivedMs} error={error?.message} />
-        {answer.requestedId === undefined || answer.requestedId === answer.id ? null : (
-          <p class="banner banner-warn">Incident {answer.requestedId} was merged into this one.</p>
+      <IncidentReport incident={data} address={id}>
+        <FreshnessBanner freshness={data.freshness} receivedMs={receivedMs} error={error?.message} />
+        {data.requestedId === undefined || data.requestedId === data.id ? null : (
+          <p class="banner banner-warn">Incident {data.requestedId} was merged into this one.</p>
         )}
       </IncidentReport>
     );

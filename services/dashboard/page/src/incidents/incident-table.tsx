@@ -16,26 +16,26 @@ const badges = {
 
 /** Lists the incidents, the latest first. */
 export function IncidentTable() {
-  const { answer, receivedMs, error } = useHistoryQuery<IncidentList>('incidents', {}, () => refreshMs);
+  const { data, receivedMs, error } = useHistoryQuery<IncidentList>('incidents', {}, () => refreshMs);
   return (
     <>
       <header class="view-head">
         <h1>Incidents</h1>
         <p class="muted">Failures, and how the cluster responded to them.</p>
       </header>
-      <FreshnessBanner freshness={answer?.freshness} receivedMs={receivedMs} error={error?.message} />
-      {error === undefined || answer !== undefined ? null : (
+      <FreshnessBanner freshness={data?.freshness} receivedMs={receivedMs} error={error?.message} />
+      {error === undefined || data !== undefined ? null : (
         <Notice tone="bad" title="Incidents could not be loaded">
           {error.message}
         </Notice>
       )}
-      {answer === undefined && error === undefined ? <div class="loading" aria-busy="true" /> : null}
-      {answer?.incidents.length === 0 ? (
+      {data === undefined && error === undefined ? <div class="loading" aria-busy="true" /> : null}
+      {data?.incidents.length === 0 ? (
         <Notice title="Nothing has failed so far">
           Break something under <a href="#/chaos">Chaos</a>, or run <code>kubelab kill leader</code>.
         </Notice>
       ) : null}
-      {answer === undefined || answer.incidents.length === 0 ? null : (
+      {data === undefined || data.incidents.length === 0 ? null : (
         <div class="card incident-list">
           <table class="table">
             <thead>
@@ -49,7 +49,7 @@ export function IncidentTable() {
               </tr>
             </thead>
             <tbody>
-              {answer.incidents.toReversed().map((incident) => (
+              {data.incidents.toReversed().map((incident) => (
                 <Row key={incident.id} incident={incident} />
               ))}
             </tbody>

@@ -8,7 +8,7 @@ const retryMs = 2_000;
 
 export interface QueryState<Result> {
   /** The latest response. A failed poll does not clear it. */
-  readonly answer: Result | undefined;
+  readonly data: Result | undefined;
   readonly receivedMs: ReadonlySignal<number | undefined>;
   readonly error: ApiError | TypeError | undefined;
 }
@@ -51,5 +51,5 @@ export function useHistoryQuery<Result>(
       clearTimeout(timer);
     };
   }, [method, JSON.stringify(request)]);
-  return { answer: response.value, receivedMs, error: error.value };
+  return { data: response.value, receivedMs, error: error.value };
 }

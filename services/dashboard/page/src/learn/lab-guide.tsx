@@ -76,13 +76,13 @@ function RunningLab({ run }: { readonly run: LabRun }) {
   const isLast = page === slides.length - 1;
   // The lab pauses at its latest question until the learner continues.
   const isAsking = isLast && slide.kind === 'question' && run.result === undefined;
-  const answer = () => {
+  const submitPrediction = () => {
     void proceed(expected.trim());
     setExpected('');
   };
   const turn = (by: number) => (slides[page + by] === undefined ? undefined : () => (labPage.value += by));
   const foot = (
-    <Pager back={turn(-1)} onNext={isAsking ? answer : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
+    <Pager back={turn(-1)} onNext={isAsking ? submitPrediction : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
       <button type="button" class="button button-quiet" onClick={stopLab}>
         {run.result === undefined ? 'Stop the lab' : 'Start over'}
       </button>
@@ -102,7 +102,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
           placeholder="What do you expect?"
           value={expected}
           onInput={(event) => setExpected(event.currentTarget.value)}
-          onKeyDown={({ key }) => key === 'Enter' && answer()}
+          onKeyDown={({ key }) => key === 'Enter' && submitPrediction()}
         />
       ) : null}
       {run.result === undefined && page === Math.min(1, run.lessons.length) ? (

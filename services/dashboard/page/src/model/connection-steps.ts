@@ -19,10 +19,10 @@ export interface ConnectionStep {
 export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
   const [firstHop] = hops;
   // `afterMs` holds absolute times at first. The last line of this function makes them relative.
-  const steps: ConnectionStep[] = questions.map(({ timeMs, server, type, name, answer }) => ({
+  const steps: ConnectionStep[] = questions.map(({ timeMs, server, type, name, answer: responseCode }) => ({
     afterMs: timeMs,
     actor: server,
-    text: answer === 'NOERROR' ? `resolves ${name} (${type})` : `returns ${answer} for ${name} (${type})`,
+    text: responseCode === 'NOERROR' ? `resolves ${name} (${type})` : `returns ${responseCode} for ${name} (${type})`,
   }));
   const actor = firstHop.clientPod === undefined ? 'A client' : `Pod ${shortKey(firstHop.clientPod)}`;
   steps.push({

@@ -20,7 +20,7 @@ export interface Cursor {
 
 interface Props {
   readonly chart: Chart;
-  readonly answer: UsageResponse;
+  readonly response: UsageResponse;
   readonly marks: readonly Mark[];
   readonly cursor: Signal<Cursor | undefined>;
   /** The index of the highlighted series. */
@@ -40,12 +40,12 @@ function percentOf(response: UsageResponse, timeMs: number): number {
 
 /** One time series chart of the Usage view, with a shared cursor and markers for incidents and rollouts. */
 export function ChartCard(props: Props) {
-  const { chart, answer, marks } = props;
+  const { chart, response, marks } = props;
   const { figure } = chart;
   const element = usePlot(props);
   const placeOf = ({ fromMs, toMs }: Pick<Mark, 'fromMs' | 'toMs'>) => ({
-    left: `${percentOf(answer, fromMs)}%`,
-    right: `${100 - percentOf(answer, toMs)}%`,
+    left: `${percentOf(response, fromMs)}%`,
+    right: `${100 - percentOf(response, toMs)}%`,
   });
   return (
     <figure class="card g-chart" data-figure={figure}>
@@ -60,7 +60,7 @@ export function ChartCard(props: Props) {
           ))}
         </div>
         <div ref={element} />
-        <CursorSlider {...props} label={summaryOf(chart, answer)} />
+        <CursorSlider {...props} label={summaryOf(chart, response)} />
         <div class="g-over" aria-hidden="true">
           {marks.map(({ kind, fromMs, toMs, text, href }) => (
             <span key={href} class={`g-mark g-${kind}`} style={placeOf({ fromMs, toMs })}>
@@ -77,7 +77,7 @@ export function ChartCard(props: Props) {
 }
 
 function usePlot(props: Props) {
-  const { chart, answer, cursor, highlighted } = props;
+  const { chart, response, cursor, highlighted } = props;
   const element = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const latest = useRef(props);
@@ -88,7 +88,7 @@ function usePlot(props: Props) {
     const created = createPlot(element.current, {
       chart,
       width,
-      answer: () => latest.current.answer,
+      getResponse: () => latest.current.response,
       onPoint: (timeMs) => {
         cursor.value = timeMs === undefined ? undefined : { timeMs, figure: chart.figure };
       },
@@ -100,7 +100,7 @@ function usePlot(props: Props) {
       created.destroy();
     };
   }, [width, effectiveTheme.value, chart.lines.map(({ series }) => series).join()]);
-  useEffect(() => plot.current?.setData(dataOf(chart, answer)), [answer]);
+  useEffect(() => plot.current?.setData(dataOf(chart, response)), [response]);
   useSignalEffect(() => {
     const series = highlighted.value;
     const index = latest.current.chart.lines.findIndex((line) => line.series === series);
@@ -122,8 +122,8 @@ function summaryOf(chart: Chart, response: UsageResponse): string {
 }
 
 /** The highest value at the cursor. */
-function Highest({ chart, answer, cursor }: Props) {
-  const [top] = cursor.value === undefined ? [] : valuesAt(chart, pointOf(answer, cursor.value.timeMs));
+function Highest({ chart, response, cursor }: Props) {
+  const [top] = cursor.value === undefined ? [] : valuesAt(chart, pointOf(response, cursor.value.timeMs));
   if (top === undefined) return null;
   return (
     <span class="g-highest number" aria-hidden="true">
@@ -133,11 +133,11 @@ function Highest({ chart, answer, cursor }: Props) {
   );
 }
 
-function CursorLine({ chart, answer, cursor }: Props) {
+function CursorLine({ chart, response, cursor }: Props) {
   if (cursor.value === undefined) return null;
-  const point = pointOf(answer, cursor.value.timeMs);
-  const timeMs = answer.startMs + point * answer.stepMs;
-  const percent = percentOf(answer, timeMs);
+  const point = pointOf(response, cursor.value.timeMs);
+  const timeMs = response.startMs + point * response.stepMs;
+  const percent = percentOf(response, timeMs);
   const values = valuesAt(chart, point);
   return (
     <>
@@ -164,11 +164,11 @@ function CursorLine({ chart, answer, cursor }: Props) {
  * Lets the keyboard move the cursor. Uses the slider role, so that screen readers announce the values at the
  * cursor.
  */
-function CursorSlider({ chart, answer, cursor, label }: Props & { readonly label: string }) {
+function CursorSlider({ chart, response, cursor, label }: Props & { readonly label: string }) {
   const { figure } = chart;
-  const lastPoint = answer.points - 1;
-  const point = pointOf(answer, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
-  const timeOf = (index: number) => answer.startMs + Math.min(lastPoint, Math.max(0, index)) * answer.stepMs;
+  const lastPoint = response.points - 1;
+  const point = pointOf(response, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
+  const timeOf = (index: number) => response.startMs + Math.min(lastPoint, Math.max(0, index)) * response.stepMs;
   const values = valuesAt(chart, point).map(
     ({ line, value }) => `${line.label} ${valueText(usageMetrics[figure].unit, value)}`,
   );

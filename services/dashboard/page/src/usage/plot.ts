@@ -31,7 +31,7 @@ export interface PlotOptions {
   readonly chart: Chart;
   readonly width: number;
   /** Returns the latest response. */
-  readonly answer: () => UsageResponse;
+  readonly getResponse: () => UsageResponse;
   /** Called with the time under the pointer, or with undefined when the pointer leaves the chart. */
   readonly onPoint: (timeMs: number | undefined) => void;
   readonly onSelect: (period: Period) => void;
@@ -39,7 +39,7 @@ export interface PlotOptions {
 
 /** Draws the lines and the axes. A canvas cannot use CSS variables, so a new theme needs a new plot. */
 export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
-  const { chart, width, answer, onPoint, onSelect } = options;
+  const { chart, width, getResponse, onPoint, onSelect } = options;
   const style = getComputedStyle(element);
   const variable = (name: string) => style.getPropertyValue(name).trim();
   const metric = usageMetrics[chart.figure];
@@ -77,7 +77,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
       focus: { alpha: 0.15 },
       cursor: { x: false, y: false, points: { show: false }, drag: { x: true, y: false, setScale: false } },
       scales: {
-        x: { range: () => [axisOf(answer()).sinceMs, axisOf(answer()).untilMs] },
+        x: { range: () => [axisOf(getResponse()).sinceMs, axisOf(getResponse()).untilMs] },
         y: {
           range: (_, min, max) => [
             Math.min(0, min),
@@ -97,7 +97,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
       series: [{}, ...series],
       hooks: { setSelect: [selected] },
     },
-    dataOf(chart, answer()),
+    dataOf(chart, getResponse()),
     element,
   );
   plot.over.addEventListener('pointermove', ({ offsetX }) => onPoint(timeAt(plot, offsetX)));

@@ -38,12 +38,12 @@ export default function UsageView() {
 }
 
 function Charts({ usage }: { readonly usage: Usage }) {
-  const { address, answer, marks } = usage;
+  const { address, response, marks } = usage;
   const cursor = useSignal<Cursor | undefined>(undefined);
   const highlighted = useSignal<number | undefined>(undefined);
-  const charts = chartsOf(answer, address);
-  const { sinceMs, untilMs } = axisOf(answer);
-  const stepText = answer.stepMs < 60_000 ? `${answer.stepMs / 1_000} s` : `${answer.stepMs / 60_000} min`;
+  const charts = chartsOf(response, address);
+  const { sinceMs, untilMs } = axisOf(response);
+  const stepText = response.stepMs < 60_000 ? `${response.stepMs / 1_000} s` : `${response.stepMs / 60_000} min`;
   const period = `${momentText(sinceMs)} to ${momentText(untilMs)}`;
   if (charts.length === 0)
     return (
@@ -59,7 +59,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
           <ChartCard
             key={chart.figure}
             chart={chart}
-            answer={answer}
+            response={response}
             marks={marks}
             cursor={cursor}
             highlighted={highlighted}
@@ -76,14 +76,14 @@ function Charts({ usage }: { readonly usage: Usage }) {
 }
 
 function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<number | undefined> }) {
-  const { address, answer, marks } = props.usage;
-  const labels = labelsOf(answer);
+  const { address, response, marks } = props.usage;
+  const labels = labelsOf(response);
   const highlight = (series: number | undefined) => () => {
     props.highlighted.value = series;
   };
   return (
     <ul class="g-legend" aria-label="Lines">
-      {answer.series.map((series, seriesIndex) => (
+      {response.series.map((series, seriesIndex) => (
         <li key={labels[seriesIndex]}>
           <a
             href={linkWith(route.value.query, drillDown(address, series))}
@@ -98,7 +98,7 @@ function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<num
           </a>
         </li>
       ))}
-      {answer.isLimited ? <li class="muted">Smaller series are hidden</li> : null}
+      {response.isLimited ? <li class="muted">Smaller series are hidden</li> : null}
       {[...new Set(marks.map(({ kind }) => kind))].map((kind) => (
         <li key={kind} class="muted">
           <span class={`g-key g-key-${kind}`} />{' '}

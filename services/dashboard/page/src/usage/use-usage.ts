@@ -16,7 +16,7 @@ const slowRefreshMs = 60_000;
 export interface Usage {
   /** The view state that the response belongs to. The URL may have changed since. */
   readonly address: UsageViewState;
-  readonly answer: UsageResponse;
+  readonly response: UsageResponse;
   readonly marks: readonly Mark[];
   /** The error from loading the incident and rollout markers, or ''. */
   readonly marksProblem: string;
@@ -34,7 +34,7 @@ async function load(address: UsageViewState, signal: AbortSignal): Promise<Usage
   const noteMarksProblem = (error: unknown) => {
     if (!signal.aborted) marksProblem = asRequestError(error).message;
   };
-  const [answer, incidents, rollouts] = await Promise.all([
+  const [response, incidents, rollouts] = await Promise.all([
     queryHistory<UsageResponse>('usage', { ...queryOf(address), ...period }, signal),
     session.peek()?.operator
       ? queryHistory<IncidentList>('incidents', period, signal).catch(noteMarksProblem)
@@ -42,7 +42,7 @@ async function load(address: UsageViewState, signal: AbortSignal): Promise<Usage
     queryHistory<RolloutList>('rollouts', { namespace, ...period }, signal).catch(noteMarksProblem),
   ]);
   const marks = marksOf(incidents?.incidents ?? [], rollouts?.rollouts ?? [], period);
-  return { address, answer, marks, marksProblem };
+  return { address, response, marks, marksProblem };
 }
 
 /**

@@ -115,7 +115,7 @@ export class Proposals {
   }
 
   /** Reports the result of an applied entry to its proposer. */
-  answer(entry: Entry, result: unknown): void {
+  onApplied(entry: Entry, result: unknown): void {
     const waiter = this.#appended.get(entry.index);
     if (waiter !== undefined) this.#appended.delete(entry.index);
     if (waiter?.term === entry.term) this.#timer.applied(waiter.appendedMs);

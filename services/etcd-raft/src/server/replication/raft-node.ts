@@ -391,7 +391,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     const last = committed.at(-1);
     if (last === undefined) return;
     const applied = this.#spans.apply(committed);
-    for (const entry of committed) this.#proposals.answer(entry, this.#applyOne(entry));
+    for (const entry of committed) this.#proposals.onApplied(entry, this.#applyOne(entry));
     applied?.();
     this.#raft.appliedTo(last.index);
     this.#options.stateMachine.finishBatch(last.index);

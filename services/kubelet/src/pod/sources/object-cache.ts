@@ -20,7 +20,7 @@ const ageMaxMs = 1_000;
 class RecentResponses<T> {
   readonly #clock: World['clock'];
   /** Sorted by the time of the request. */
-  readonly #requests = new Map<string, { readonly atMs: number; readonly answer: Promise<T | undefined> }>();
+  readonly #requests = new Map<string, { readonly atMs: number; readonly response: Promise<T | undefined> }>();
 
   constructor(clock: World['clock']) {
     this.#clock = clock;
@@ -37,15 +37,15 @@ class RecentResponses<T> {
       this.#requests.delete(oldKey);
     }
     const cachedRequest = this.#requests.get(key);
-    if (cachedRequest !== undefined && cachedRequest.atMs >= knownSinceMs) return cachedRequest.answer;
-    const answer: Promise<T | undefined> = load().catch((error: unknown) => {
-      if (this.#requests.get(key)?.answer === answer) this.#requests.delete(key);
+    if (cachedRequest !== undefined && cachedRequest.atMs >= knownSinceMs) return cachedRequest.response;
+    const response: Promise<T | undefined> = load().catch((error: unknown) => {
+      if (this.#requests.get(key)?.response === response) this.#requests.delete(key);
       if (isNotFound(error)) return undefined;
       throw error;
     });
     this.#requests.delete(key);
-    this.#requests.set(key, { atMs: nowMs, answer });
-    return answer;
+    this.#requests.set(key, { atMs: nowMs, response });
+    return response;
   }
 }
 

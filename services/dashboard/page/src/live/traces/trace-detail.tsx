@@ -35,7 +35,7 @@ const refreshMs = 1_500;
 const unchangedPollsMax = 4;
 
 function useTrace(traceId: string) {
-  const answer = useSignal<TraceResponse | undefined>(undefined);
+  const trace = useSignal<TraceResponse | undefined>(undefined);
   const error = useSignal('');
   useEffect(() => {
     let isUnmounted = false;
@@ -44,9 +44,9 @@ function useTrace(traceId: string) {
       while (!isUnmounted && unchangedPolls < unchangedPollsMax) {
         try {
           const response = await json<TraceResponse>(`/dashboard/traces/${traceId}`);
-          unchangedPolls = response.spans.length === (answer.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
+          unchangedPolls = response.spans.length === (trace.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
           // Show an empty trace only from the second poll on, because its spans may still be arriving.
-          if (unchangedPolls === 0 || (answer.value === undefined && unchangedPolls > 1)) answer.value = response;
+          if (unchangedPolls === 0 || (trace.value === undefined && unchangedPolls > 1)) trace.value = response;
           error.value = '';
         } catch (failure) {
           error.value = messageOf(failure);
@@ -60,7 +60,7 @@ function useTrace(traceId: string) {
       isUnmounted = true;
     };
   }, [traceId]);
-  return { answer, error };
+  return { trace, error };
 }
 
 /** The levels of detail for a trace. */
@@ -82,16 +82,16 @@ const detailLevels: readonly {
 
 /** Shows one trace as a causal tree or a sequence diagram, with a panel for the selected span. */
 export function TraceDetail({ traceId }: { readonly traceId: string }) {
-  const { answer, error } = useTrace(traceId);
+  const { trace, error } = useTrace(traceId);
   const selectedSpan = useSignal<SpanRecord | undefined>(undefined);
   const { query } = route.value;
   const isSequence = query.get('tab') === 'sequence';
   const level = detailLevels.find(({ id }) => id === query.get('show')) ?? detailLevels[0];
-  const spans = answer.value?.spans ?? [];
+  const spans = trace.value?.spans ?? [];
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const endMs = endOfFirstBurst(spans);
   const laterSpans = spans.filter((span) => span.startMs > endMs).length;
-  const joined = [...(answer.value?.roots ?? []), ...(answer.value?.orphans ?? [])];
+  const joined = [...(trace.value?.roots ?? []), ...(trace.value?.orphans ?? [])];
   const nodes = level?.selectNodes(joined) ?? [];
   const choose = (span: SpanRecord) => (selectedSpan.value = span);
   return (
@@ -143,8 +143,8 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
           {error.value}
         </Notice>
       )}
-      {answer.value === undefined && error.value === '' ? <div class="loading" aria-busy="true" /> : null}
-      {answer.value !== undefined && spans.length === 0 ? (
+      {trace.value === undefined && error.value === '' ? <div class="loading" aria-busy="true" /> : null}
+      {trace.value !== undefined && spans.length === 0 ? (
         <Notice title="This trace is not available">
           The trace was not sampled, or it has expired. Its log lines may still be available.
         </Notice>
@@ -168,12 +168,12 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
           )}
         </div>
       )}
-      {answer.value?.isCut ? (
+      {trace.value?.isCut ? (
         <p class="muted trace-silent">The trace is too large, so its first spans are left out.</p>
       ) : null}
-      {answer.value !== undefined && answer.value.silent.length > 0 ? (
+      {trace.value !== undefined && trace.value.silent.length > 0 ? (
         <p class="muted trace-silent">
-          No response from {answer.value.silent.join(', ')}, so their spans are missing.
+          No response from {trace.value.silent.join(', ')}, so their spans are missing.
         </p>
       ) : null}
     </>

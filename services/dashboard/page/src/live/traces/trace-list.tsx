@@ -37,7 +37,7 @@ export function TraceList() {
   const { query } = route.value;
   const untilMs = Number(query.get('until')) || undefined;
   const [search, onlyFailures] = [query.get('search') ?? '', query.has('failed')];
-  const { answer: traceList, error } = useHistoryQuery<KeptTraces>(
+  const { data: traceList, error } = useHistoryQuery<KeptTraces>(
     'traces',
     { routine: routine.value, untilMs, search, failed: onlyFailures },
     () => refreshMs,

@@ -37,7 +37,7 @@ export interface RegistrySettings extends RegistryFolders {
   readonly proxies: ProxySettings;
   readonly egressSocket: string | undefined;
   /** The time after which an unresponsive registry counts as unreachable. Default: 6 s. */
-  readonly answerMs?: number;
+  readonly responseTimeoutMs?: number;
 }
 
 export interface NamespaceImagesOptions {

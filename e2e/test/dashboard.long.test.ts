@@ -312,9 +312,9 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
     const [id = ''] = /f\d+/.exec((await confirmation.textContent()) ?? '') ?? [];
     const hasText = `${id} ·`;
     if (healedBy !== undefined) {
-      const active = page.locator('.fault-active', { hasText });
-      const place = healedBy === 'Heal' ? active : page;
-      await active.waitFor();
+      const activeFault = page.locator('.fault-active', { hasText });
+      const place = healedBy === 'Heal' ? activeFault : page;
+      await activeFault.waitFor();
       await place.getByRole('button', { name: healedBy }).click();
     }
     await page.locator('.fault-past', { hasText }).locator('.dot-good').waitFor();

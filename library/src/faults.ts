@@ -33,7 +33,7 @@ export function apiFaultsOf(cluster: Cluster): ApiFaultControl {
 /** Implements inject() and heal() of a cluster in this process. */
 export class FaultInjector implements ClusterFaults {
   readonly #world: World;
-  readonly #active = new Map<string, Promise<InjectedFault>>();
+  readonly #activeFaults = new Map<string, Promise<InjectedFault>>();
   readonly #targets: FaultTargets;
   #injections = 0;
 
@@ -43,23 +43,23 @@ export class FaultInjector implements ClusterFaults {
   }
 
   async inject(faultSpec: Fault | ApiFault): Promise<InjectedFault> {
-    if (this.#active.size >= desiredFaultsMax)
+    if (this.#activeFaults.size >= desiredFaultsMax)
       throw new ClusterOptionError(`a cluster can have at most ${desiredFaultsMax} faults; heal some first`);
     this.#injections += 1;
     const id = `injected-${this.#injections}`;
     try {
       const injected = this.#activate(id, checkFault(faultSpec));
-      this.#active.set(id, injected);
+      this.#activeFaults.set(id, injected);
       return await injected;
     } catch (error) {
-      this.#active.delete(id);
+      this.#activeFaults.delete(id);
       throw error instanceof FaultError ? new ClusterOptionError(error.message) : error;
     }
   }
 
   async heal(): Promise<void> {
     // Failed injections are skipped here, because inject() reports them.
-    for (const result of await Promise.allSettled(this.#active.values()))
+    for (const result of await Promise.allSettled(this.#activeFaults.values()))
       if (result.status === 'fulfilled') await result.value.heal();
   }
 
@@ -76,7 +76,7 @@ export class FaultInjector implements ClusterFaults {
         : await Promise.all(proxies.map((proxy) => proxy.add(id, fault)));
     const heal = async () => {
       timer?.cancel();
-      this.#active.delete(id);
+      this.#activeFaults.delete(id);
       await Promise.all(componentFaults.map((componentFault) => componentFault.heal()));
     };
     const { durationMs } = fault;

@@ -28,10 +28,10 @@ t.test('a planted bug in a controller is detected', async (t) => {
 /** Checks that the recording has the active components, the kubelets' requests and every fault. */
 function checkRecording(t: Test, text: string, faultCount: number): void {
   const { entries } = parseRecording(text);
-  const active = entries.flatMap((entry) =>
+  const activeKinds = entries.flatMap((entry) =>
     'status' in entry ? entry.status.filter(({ role }) => role === 'active').map(({ kind }) => kind) : [],
   );
-  t.strictSame([...new Set(active)].sort(), ['controller-manager', 'scheduler']);
+  t.strictSame([...new Set(activeKinds)].sort(), ['controller-manager', 'scheduler']);
   const senders = new Set(entries.flatMap((entry) => ('message' in entry ? [entry.message.from] : [])));
   for (const name of ['etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-1']) t.ok(senders.has(name), name);
   const begun = entries.flatMap((entry) =>

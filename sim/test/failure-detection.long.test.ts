@@ -86,7 +86,7 @@ class Scene {
     throw new Error(`not within two minutes: ${description}`);
   }
 
-  get active(): string {
+  get activeManager(): string {
     return managers.find((name) => this.cluster.role(name) === 'active') ?? '';
   }
 }
@@ -151,14 +151,14 @@ t.test('no node becomes NotReady after an etcd outage', async (t) => {
 });
 
 t.test('a crashed leader is replaced immediately, a paused leader within 20 s', async (t) => {
-  const firstLeader = scene.active;
+  const firstLeader = scene.activeManager;
   scene.cluster.crash(firstLeader);
-  const replaced = () => scene.active !== '' && scene.active !== firstLeader;
+  const replaced = () => scene.activeManager !== '' && scene.activeManager !== firstLeader;
   const killed = await scene.secondsUntil('another instance leads', replaced);
   t.ok(killed < 1, `killed: after ${killed} s`);
   scene.cluster.restart(firstLeader);
   await scene.advanceSeconds(20);
-  const secondLeader = scene.active;
+  const secondLeader = scene.activeManager;
   scene.simulation.pause(secondLeader);
   const pausedSeconds = await scene.secondsUntil(
     'the standby leads',
@@ -172,8 +172,8 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {
   const slow = await Scene.start(t, 'kubernetes');
-  slow.cluster.crash(slow.active);
-  const takeover = await slow.secondsUntil('the standby leads', () => slow.active !== '');
+  slow.cluster.crash(slow.activeManager);
+  const takeover = await slow.secondsUntil('the standby leads', () => slow.activeManager !== '');
   t.ok(takeover >= 13 && takeover <= 18, `the standby leads after ${takeover} s`);
   await slow.advanceSeconds(15);
   slow.cluster.crash('node-1');

@@ -224,7 +224,7 @@ for (const seed of seeds)
     });
 
     await t.test('a node is cut off, while history-0 and then the controller-manager crash', async (t) => {
-      const active = scene.active('controller-manager');
+      const activeInstance = scene.leaderOf('controller-manager');
       const incidents = await play(t, scene, async () => {
         scene.isolate('node-2');
         await scene.advanceSeconds(22);
@@ -232,10 +232,10 @@ for (const seed of seeds)
         await scene.advanceSeconds(27);
         scene.restart('history-0');
         await scene.advanceSeconds(3);
-        scene.crash(active);
+        scene.crash(activeInstance);
         await scene.advanceSeconds(35);
         simulation.network.heal();
-        scene.restart(active);
+        scene.restart(activeInstance);
         await scene.advanceSeconds(20);
       });
       t.strictSame(
@@ -243,7 +243,7 @@ for (const seed of seeds)
         [
           'node-2 stopped responding: resolved',
           'history-0 went down: resolved',
-          `${active} (the active one) went down: resolved`,
+          `${activeInstance} (the active one) went down: resolved`,
         ],
       );
       const [nodeIncident, , manager] = incidents;
@@ -252,7 +252,7 @@ for (const seed of seeds)
       t.match(findStep(nodeIncident, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
       t.not(
         findStep(nodeIncident, 'pod.evicted')?.instance,
-        active,
+        activeInstance,
         'the new controller-manager leader evicts the pod',
       );
       t.equal(findStep(nodeIncident, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
@@ -260,20 +260,20 @@ for (const seed of seeds)
     });
 
     await t.test('the active scheduler is paused', async (t) => {
-      const active = scene.active('scheduler');
+      const activeInstance = scene.leaderOf('scheduler');
       const incident = only(
         t,
         await play(t, scene, async () => {
-          simulation.pause(active);
+          simulation.pause(activeInstance);
           await scene.advanceSeconds(22);
-          simulation.resume(active);
+          simulation.resume(activeInstance);
           await scene.advanceSeconds(10);
         }),
       );
       t.strictSame(mainChain(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
       t.match(findStep(incident, 'lease.holderLost')?.wait, { setting: 'leaseDurationSeconds', value: '15 s' });
-      t.equal(findStep(incident, 'lease.acquired')?.instance, scene.active('scheduler'));
-      t.equal(findStep(incident, 'lease.lost')?.instance, active);
+      t.equal(findStep(incident, 'lease.acquired')?.instance, scene.leaderOf('scheduler'));
+      t.equal(findStep(incident, 'lease.lost')?.instance, activeInstance);
     });
 
     await t.test('the store loses its majority', async (t) => {

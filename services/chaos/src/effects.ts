@@ -27,7 +27,7 @@ export interface ClusterView {
   /** The current etcd leader, or undefined if etcd has no leader. */
   readonly leader?: string | undefined;
   /** For each component kind with leader election, the instance that currently leads. */
-  readonly active: ReadonlyMap<string, string>;
+  readonly activeInstances: ReadonlyMap<string, string>;
   /** Facts that were looked up in the running cluster for this fault. */
   readonly site?: LookupResults | undefined;
 }
@@ -107,12 +107,12 @@ function targetsExceptEngine(target: string, cluster: ClusterView): readonly str
 function resolveTargets(
   target: string,
   field: string,
-  { instanceNames, leader, active }: ClusterView,
+  { instanceNames, leader, activeInstances }: ClusterView,
 ): readonly string[] {
   const targetRole = roleOf(target);
   if (targetRole !== undefined) {
     const { kind, role } = targetRole;
-    const name = role === 'leader' ? leader : active.get(kind);
+    const name = role === 'leader' ? leader : activeInstances.get(kind);
     if (name !== undefined) return [name];
     if (!instanceNames.some((other) => kindOf(other) === kind))
       throw new FaultError(`fault.${field}`, `this cluster has no ${kind}`);

@@ -43,7 +43,7 @@ export class EmbeddedEngine implements FaultEngine {
   readonly #world: World;
   readonly #apply: ApplyFault;
   readonly #records = new Map<string, FaultRecord>();
-  readonly #active = new Map<string, { readonly applied: AppliedFault; readonly timers: readonly Timer[] }>();
+  readonly #activeFaults = new Map<string, { readonly applied: AppliedFault; readonly timers: readonly Timer[] }>();
   readonly #listeners = new Set<(record: FaultRecord) => void>();
   #injections = 0;
 
@@ -87,18 +87,18 @@ export class EmbeddedEngine implements FaultEngine {
     const faultTimers = [timers.setInterval(() => this.#update(id, applied), pollMs)];
     if (durationMs !== undefined) faultTimers.push(timers.setTimeout(() => void this.heal(id), durationMs));
     this.#records.set(id, record);
-    this.#active.set(id, { applied, timers: faultTimers });
+    this.#activeFaults.set(id, { applied, timers: faultTimers });
     const finished = this.list().filter(({ state }) => state === 'healed');
     for (const old of finished.slice(0, -finishedMax)) this.#records.delete(old.id);
     return record;
   }
 
   async heal(only?: string): Promise<HealResponse> {
-    const faultsToHeal = [...this.#active].filter(([id]) => only === undefined || id === only);
+    const faultsToHeal = [...this.#activeFaults].filter(([id]) => only === undefined || id === only);
     for (const [id, { applied, timers }] of faultsToHeal) {
       for (const timer of timers) timer.cancel();
       await applied.heal();
-      if (this.#active.delete(id))
+      if (this.#activeFaults.delete(id))
         this.#update(id, applied, { state: 'healed', healedAtMs: this.#world.clock.nowMs() });
     }
     return { healed: faultsToHeal.map(([id]) => id), notHealed: [] };

@@ -185,7 +185,7 @@ export class ChaosEngine {
     const deadlineMs = world.clock.monotonicMs() + healTimeoutMs;
     const resetKubeletFaults = (name: string) => this.#reconciler.setTrafficFaults(name);
     const hasFault = (name: string) =>
-      this.#store.active.some(({ effects }) => instancesOf(effects).includes(name));
+      this.#store.activeEntries.some(({ effects }) => instancesOf(effects).includes(name));
     const healed = new Set<string>();
     for (;;) {
       await this.#reconcileAll();
@@ -281,7 +281,7 @@ export class ChaosEngine {
       if (ending || hasExpired)
         this.#store.update(record.id, { ending: true, record: { ...record, state: 'active' } });
     }
-    for (const entry of this.#store.active) {
+    for (const entry of this.#store.activeEntries) {
       const { record, effects } = entry;
       this.#dependencies.log.info(
         { id: record.id, fault: record.text, state: record.state },
@@ -371,7 +371,7 @@ export class ChaosEngine {
     const obstacles = [
       ...instancesOf(effects).flatMap((name) => problems.get(name) ?? []),
       ...instancesOf(awaitedEffects.filter((_, index) => ending && !recovered[index])).flatMap((name) => {
-        const holder = blockingFaultOf(name, this.#store.active);
+        const holder = blockingFaultOf(name, this.#store.activeEntries);
         return holder === undefined ? [] : `${name} cannot undo this fault until ${holder} is healed`;
       }),
     ];
@@ -401,7 +401,7 @@ export class ChaosEngine {
     if (effect.kind === 'traffic' && (await processes.getState(effect.at).catch(ignoreWireError)) === 'down')
       return true;
     if (effect.kind === 'certificate' && (await this.#awaitsRenewal(effect.at, ending))) return false;
-    const otherFaults = this.#store.active.filter(({ record }) => record.id !== id);
+    const otherFaults = this.#store.activeEntries.filter(({ record }) => record.id !== id);
     if (blockingFaultOf(effect.at, otherFaults) !== undefined) {
       const isInKernel =
         effect.kind === 'node' || (effect.kind === 'traffic' && kindOf(effect.at) === 'kube-proxy');
@@ -422,7 +422,7 @@ export class ChaosEngine {
    */
   async #awaitsRenewal(name: string, ending: boolean): Promise<boolean> {
     const { processes } = this.#dependencies;
-    const effects = this.#store.active.flatMap((entry) => entry.effects);
+    const effects = this.#store.activeEntries.flatMap((entry) => entry.effects);
     if (ending && effects.some(({ kind, at }) => kind === 'certificate' && at === name)) return false;
     try {
       const isExpired = await processes.isExpired(name);
@@ -436,7 +436,7 @@ export class ChaosEngine {
 
   /** A fault that is over retains its last warnings. */
   #warningsOf(entry: FaultEntry): readonly string[] {
-    return isActive(entry) ? currentWarnings(entry, this.#store.active) : (entry.record.warnings ?? []);
+    return isActive(entry) ? currentWarnings(entry, this.#store.activeEntries) : (entry.record.warnings ?? []);
   }
 
   async #updateRecord(id: string, change: Partial<FaultRecord>): Promise<void> {

@@ -270,8 +270,8 @@ export class FaultController {
   async #finalize(object: FaultObject): Promise<ReconcileResult | undefined> {
     const { name, resourceVersion, finalizers = [] } = object.metadata;
     if (!finalizers.includes(faultFinalizer)) return undefined;
-    const active = this.#recordsOf(object).filter(({ state }) => state === 'active' || state === 'injecting');
-    for (const { id } of active) {
+    const activeRecords = this.#recordsOf(object).filter(({ state }) => state === 'active' || state === 'injecting');
+    for (const { id } of activeRecords) {
       const { notHealed } = await this.#dependencies.engine.heal(id);
       const [unhealed] = notHealed;
       if (unhealed === undefined) continue;

@@ -46,7 +46,7 @@ export class FaultStore {
     return [...this.#entries.values()];
   }
 
-  get active(): FaultEntry[] {
+  get activeEntries(): FaultEntry[] {
     return this.allEntries.filter(isActive);
   }
 
@@ -73,7 +73,7 @@ export class FaultStore {
   /** Assigns an ID and stores the fault. If this rejects, the fault does not exist. */
   add(record: Omit<FaultRecord, 'id'>, entryFields: Pick<FaultEntry, 'effects' | 'warnings'>): Promise<FaultEntry> {
     return this.#runSerially(async () => {
-      if (this.active.length >= activeMax)
+      if (this.activeEntries.length >= activeMax)
         throw new WireError(
           'resourceExhausted',
           `${activeMax} faults are active, which is the limit; heal some first`,

@@ -4,15 +4,15 @@ import { type Effect, kindOf } from '@kubelab/chaos';
 import type { FaultEntry } from './state-file.js';
 
 /** Returns the ID of a fault that keeps the engine from reaching the component. */
-export function blockingFaultOf(name: string, active: readonly FaultEntry[]): string | undefined {
+export function blockingFaultOf(name: string, activeFaults: readonly FaultEntry[]): string | undefined {
   const holds = ({ kind, at }: Effect) => at === name && ['down', 'asleep', 'certificate'].includes(kind);
-  return active.find(({ effects }) => effects.some(holds))?.record.id;
+  return activeFaults.find(({ effects }) => effects.some(holds))?.record.id;
 }
 
 /** Returns the warnings from the injection, from the components, and about contradicting faults. */
-export function currentWarnings(entry: FaultEntry, active: readonly FaultEntry[]): string[] {
+export function currentWarnings(entry: FaultEntry, activeFaults: readonly FaultEntry[]): string[] {
   const reported = entry.effects.flatMap(({ at }) => entry.activities?.[at]?.warnings ?? []).sort();
-  const conflicts = active.flatMap((other) => conflictOf(entry, other) ?? conflictOf(other, entry) ?? []);
+  const conflicts = activeFaults.flatMap((other) => conflictOf(entry, other) ?? conflictOf(other, entry) ?? []);
   return [...new Set([...(entry.warnings ?? []), ...reported, ...conflicts])];
 }
 

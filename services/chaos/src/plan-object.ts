@@ -45,9 +45,9 @@ export function planObject({ uid, createdAtMs, schedule, status, records, nowMs 
   const injections = Math.max(status.injections ?? 0, ...injectionIndexes.map((index) => index + 1));
   const record = records.find(({ object }) => object === injectionKey(uid, injections - 1));
   const currentPhase = phaseOf(record, status);
-  const active = record?.state === 'active' || record?.state === 'injecting';
+  const isActive = record?.state === 'active' || record?.state === 'injecting';
   const wait = { inject: undefined, recheckAfterMs: undefined, status: { ...currentPhase, record } };
-  if (active || injections >= schedule.times) return wait;
+  if (isActive || injections >= schedule.times) return wait;
   const lastAtMs = record?.injectedAtMs ?? Date.parse(status.injectedAt ?? '');
   const dueAtMs =
     injections === 0 || schedule.everyMs === undefined

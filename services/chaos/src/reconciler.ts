@@ -97,7 +97,7 @@ export class Reconciler {
   /** Replaces the component's list of traffic faults (traffic.ts). Rejects with WireError. */
   setTrafficFaults(
     name: string,
-    faults = () => trafficFaultsFor(name, this.#dependencies.store.active),
+    faults = () => trafficFaultsFor(name, this.#dependencies.store.activeEntries),
   ): Promise<void> {
     return syncTrafficFaults(this.#dependencies.calls, name, faults, (activities) =>
       this.#dependencies.onActivity(name, activities),
@@ -105,7 +105,7 @@ export class Reconciler {
   }
 
   #effects(): readonly Effect[] {
-    return this.#dependencies.store.active.flatMap(({ effects }) => effects);
+    return this.#dependencies.store.activeEntries.flatMap(({ effects }) => effects);
   }
 
   #desiredOf(name: string): DesiredFaults {
@@ -123,9 +123,9 @@ export class Reconciler {
 
   #planUpdate(name: string): Update {
     const { store } = this.#dependencies;
-    const entries = store.active.filter(({ effects }) => effects.some(({ at }) => at === name));
+    const entries = store.activeEntries.filter(({ effects }) => effects.some(({ at }) => at === name));
     const requireCurrent = (): void => {
-      const ids = new Set(store.active.map(({ record }) => record.id));
+      const ids = new Set(store.activeEntries.map(({ record }) => record.id));
       if (!entries.every(({ record }) => ids.has(record.id))) throw new OutdatedUpdate();
     };
     const setTraffic = (): Promise<void> =>

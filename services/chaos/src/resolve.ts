@@ -78,17 +78,17 @@ function hitsWholeNode(effect: Effect): boolean {
 async function rolesFor(
   calls: ComponentCalls,
   fault: Fault,
-): Promise<Pick<ClusterView, 'leader' | 'active'>> {
+): Promise<Pick<ClusterView, 'leader' | 'activeInstances'>> {
   const requested = JSON.stringify(fault);
-  const active = new Map<string, string>();
+  const activeInstances = new Map<string, string>();
   const leader = requested.includes('"leader"')
     ? await instanceWithRole(calls, 'etcd-raft', 'leader')
     : undefined;
   for (const kind of electedKinds.filter((name) => requested.includes(`"active ${name}"`))) {
     const name = await instanceWithRole(calls, kind, 'active');
-    if (name !== undefined) active.set(kind, name);
+    if (name !== undefined) activeInstances.set(kind, name);
   }
-  return { leader, active };
+  return { leader, activeInstances };
 }
 
 /**

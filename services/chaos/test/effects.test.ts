@@ -24,7 +24,7 @@ const cluster = {
     'dns-1',
   ],
   leader: 'etcd-raft-2',
-  active: new Map([['scheduler', 'scheduler-1']]),
+  activeInstances: new Map([['scheduler', 'scheduler-1']]),
 };
 const effectsFor = (fault: object) => effectsOf(parseFault(fault), cluster);
 /** Returns the links that a fault affects, each as `FROM>TO`. */

@@ -10,7 +10,7 @@ const fromCommand = { origin: 'command' } as const;
 
 function resolve(faultSpec: object, facts: Partial<NodeFacts> = {}) {
   const fault = parseFault(faultSpec);
-  const cluster = { instanceNames, active: new Map(), site: testSite(facts) };
+  const cluster = { instanceNames, activeInstances: new Map(), site: testSite(facts) };
   return { effects: effectsOf(fault, cluster), warnings: warningsOf(fault, cluster) };
 }
 

@@ -39,8 +39,8 @@ t.test(
     await cluster.create(jobKind, job({ parallelism: 2, completions: 5 }));
     let maxActive = 0;
     await cluster.waitUntil('complete', async () => {
-      const active = (await cluster.listPods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
-      maxActive = Math.max(maxActive, active);
+      const activeCount = (await cluster.listPods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
+      maxActive = Math.max(maxActive, activeCount);
       return (await condition(cluster, 'Complete')) !== undefined;
     });
     t.equal(maxActive, 2);

@@ -126,28 +126,28 @@ class PodEvents {
   #pendingPodChanged(pod: Pod, before: Pod | undefined): void {
     const { cache, nominator, statuses, queue } = this.#targets;
     const key = keyOf(pod);
-    const activeQueue = queue();
+    const schedulingQueue = queue();
     if (pod.metadata.deletionTimestamp !== undefined) {
-      activeQueue?.remove(key);
+      schedulingQueue?.remove(key);
       nominator.remove(key);
       statuses.drop(key);
       return;
     }
-    if (activeQueue === undefined) return;
+    if (schedulingQueue === undefined) return;
     const info = createPodInfo(pod);
     if (before !== undefined && before.status?.nominatedNodeName !== pod.status?.nominatedNodeName)
       // An assumed pod needs no nomination, because its resources already count on its node.
       nominator.set(info, cache.isAssumed(key) ? '' : (pod.status?.nominatedNodeName ?? ''));
-    if (before !== undefined && activeQueue.has(key)) activeQueue.update(info, targetPodEvents(before, pod));
+    if (before !== undefined && schedulingQueue.has(key)) schedulingQueue.update(info, targetPodEvents(before, pod));
     else if (!cache.isAssumed(key)) {
       nominator.set(info, pod.status?.nominatedNodeName ?? '');
-      activeQueue.add(info);
+      schedulingQueue.add(info);
     }
     // Retry a pod immediately if it lost its nominated node to a higher-priority pod. If a failed binding
     // cleared the nomination (SchedulerError), the pod waits for its back-off instead.
     const isDisplaced = before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName;
     if (isDisplaced && !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulerError'))
-      activeQueue.activate(key);
+      schedulingQueue.activate(key);
   }
 }
 

@@ -98,7 +98,7 @@ export class IncidentScene {
   }
 
   /** Returns the instance of this component that is the leader, or an empty string. */
-  active(kind: string): string {
+  leaderOf(kind: string): string {
     return (
       [0, 1].map((index) => `${kind}-${index}`).find((name) => this.cluster.role(name) === 'active') ?? ''
     );

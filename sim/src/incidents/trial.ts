@@ -120,7 +120,7 @@ export class Trial {
 
   async #hasRecovered(startMs: number): Promise<boolean> {
     const { scene } = this;
-    const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => scene.active(kind) !== '');
+    const hasLeaders = ['scheduler', 'controller-manager'].every((kind) => scene.leaderOf(kind) !== '');
     if (
       !hasLeaders ||
       !scene.cluster.isReady() ||
@@ -138,7 +138,7 @@ export class Trial {
       return store.members().filter((name) => (name === store.leader()) === (role === 'leader'));
     const podsOn = (name: string) => machines.get(name)?.runningSandboxes().length ?? 0;
     if (role === 'node') return ['node-1', 'node-2'].sort((a, b) => podsOn(b) - podsOn(a));
-    return [this.scene.active(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');
+    return [this.scene.leaderOf(role), `${role}-0`, `${role}-1`].filter((name) => name !== '');
   }
 
   async #injectAndRepair(fault: Fault): Promise<void> {

@@ -54,14 +54,14 @@ function checkDeployments(history: History): string[] {
   return history.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
     const sets = history.list<ReplicaSet>('ReplicaSet').filter((set) => ownerOf(set) === metadata.uid);
     const desiredReplicas = spec?.replicas ?? 1;
-    const active = sets.flatMap((set) => activePodsOf(history, set.metadata.uid));
+    const activePods = sets.flatMap((set) => activePodsOf(history, set.metadata.uid));
     // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
-    const updated = active.filter(
+    const updated = activePods.filter(
       (pod) => pod.metadata.annotations?.roll === spec?.template?.metadata?.annotations?.roll,
     );
     const name = `Deployment ${metadata.name}`;
-    if (active.length !== desiredReplicas || updated.length !== desiredReplicas)
-      return `${name} has ${active.length} pods, ${updated.length} of its template, not ${desiredReplicas}`;
+    if (activePods.length !== desiredReplicas || updated.length !== desiredReplicas)
+      return `${name} has ${activePods.length} pods, ${updated.length} of its template, not ${desiredReplicas}`;
     const { observedGeneration, readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = status ?? {};
     const countsMatch = [readyReplicas, updatedReplicas, replicas].every((count) => count === desiredReplicas);
     return countsMatch && observedGeneration === metadata.generation
@@ -73,11 +73,11 @@ function checkDeployments(history: History): string[] {
 function checkStatefulSets(history: History): string[] {
   return history.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
     const expectedNames = Array.from({ length: spec?.replicas ?? 1 }, (_, ordinal) => `${metadata.name}-${ordinal}`);
-    const active = activePodsOf(history, metadata.uid);
-    const podNames = active.map((pod) => pod.metadata.name).sort();
+    const activePods = activePodsOf(history, metadata.uid);
+    const podNames = activePods.map((pod) => pod.metadata.name).sort();
     if (podNames.join() !== expectedNames.join()) return `StatefulSet ${metadata.name} has [${podNames}], not [${expectedNames}]`;
     const roll = spec?.template?.metadata?.annotations?.roll;
-    const outdatedPods = active.filter((pod) => pod.metadata.annotations?.roll !== roll);
+    const outdatedPods = activePods.filter((pod) => pod.metadata.annotations?.roll !== roll);
     if (outdatedPods.length > 0) return `StatefulSet ${metadata.name} has ${outdatedPods.length} pods of an older template`;
     const { readyReplicas = 0, observedGeneration } = status ?? {};
     const isUpToDate = readyReplicas === expectedNames.length && observedGeneration === metadata.generation;

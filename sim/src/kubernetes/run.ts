@@ -217,11 +217,11 @@ class ClusterRun {
   #convergenceProblems(): string[] {
     const cluster = this.#cluster;
     const leaseProblems = (['controller-manager', 'scheduler'] as const).flatMap((name) => {
-      const active = [0, 1].map((index) => `${name}-${index}`).filter((host) => cluster.role(host) === 'active');
+      const activeInstances = [0, 1].map((index) => `${name}-${index}`).filter((host) => cluster.role(host) === 'active');
       const holder = holderOf(this.#history, `kube-${name}`);
-      return active.length === 1 && active[0] === holder
+      return activeInstances.length === 1 && activeInstances[0] === holder
         ? []
-        : [`the Lease kube-${name} is held by '${holder}', and [${active}] lead`];
+        : [`the Lease kube-${name} is held by '${holder}', and [${activeInstances}] lead`];
     });
     return [
       ...(cluster.isReady() ? [] : [`not ready: ${cluster.describeUnready()}`]),

@@ -36,9 +36,9 @@ export const serviceNames = (topology: Topology): string[] =>
 export function parseTopologyServices(baseTopology: FileTopology, text: string): TopologyServices {
   const listed = (key: string) => new RegExp(`^x-${key}: \\[(.*)\\]\\r?$`, 'm').exec(text)?.[1];
   const parseNames = (list: string | undefined) => list?.match(/[a-z][a-z-]*-\d+/g) ?? [];
-  const active = listed('active');
+  const activeList = listed('active');
   return {
-    active: active === undefined ? serviceNames(topologyOfFile(baseTopology)) : parseNames(active),
+    active: activeList === undefined ? serviceNames(topologyOfFile(baseTopology)) : parseNames(activeList),
     removed: parseNames(listed('removed')),
   };
 }
@@ -53,9 +53,9 @@ export function topologyFile(baseTopology: FileTopology, cluster: Instances, pre
   const topology = topologyOfFile({ ...founders, nodePorts: baseTopology.nodePorts });
   const base = new Map(componentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));
   const desiredServices = componentServices(topology);
-  const active = desiredServices.map(({ name }) => name);
-  const allNames = [...new Set([...base.keys(), ...previousServices.active, ...previousServices.removed, ...active])].sort();
-  const removed = allNames.filter((name) => !active.includes(name));
+  const activeNames = desiredServices.map(({ name }) => name);
+  const allNames = [...new Set([...base.keys(), ...previousServices.active, ...previousServices.removed, ...activeNames])].sort();
+  const removed = allNames.filter((name) => !activeNames.includes(name));
   // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
   // mounted, so this happens only when an instance with a new name is added.
   const volumes = allNames
@@ -71,7 +71,7 @@ export function topologyFile(baseTopology: FileTopology, cluster: Instances, pre
     ...removed.map((name) => removedService(name, base.has(name))),
   ];
   return `${fileHeader}
-x-active: [${active.join(', ')}]
+x-active: [${activeNames.join(', ')}]
 x-removed: [${removed.join(', ')}]
 
 ${anchors}

@@ -128,8 +128,8 @@ async function querySchedulers<T>(
     async (client, callOptions) =>
       (await client.request(method, { head: { ...head, allowsStandby }, payload: noBytes }, callOptions)).head as T;
   const results = schedulers.map((spec) => queries.one(spec, createQuery(false)));
-  const active = await firstSuccess(results);
-  if (active !== undefined) return [active.value];
+  const activeResponse = await firstSuccess(results);
+  if (activeResponse !== undefined) return [activeResponse.value];
 
   const failures = (await Promise.all(results)).filter((result) => 'reason' in result);
   if (failures.every(({ reason }) => reason === 'down'))

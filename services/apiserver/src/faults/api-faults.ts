@@ -59,7 +59,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   set(faults: readonly DesiredFault<ApiFault>[]): void {
-    for (const active of this.#desired) if (!faults.some(({ id }) => id === active.id)) this.#heal(active);
+    for (const activeFault of this.#desired) if (!faults.some(({ id }) => id === activeFault.id)) this.#heal(activeFault);
     const { log } = this.#context.telemetry;
     this.#desired = faults.map((desired) => {
       const existingFault = this.#faults.get(desired.id);
@@ -73,7 +73,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   list(): readonly FaultActivity[] {
-    return this.#desired.map((active) => this.#handleOf(active));
+    return this.#desired.map((activeFault) => this.#handleOf(activeFault));
   }
 
   service(): WireService {
@@ -82,7 +82,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
 
   /** Heals all faults, so that delayed requests continue and the server can complete its responses. */
   stop(): void {
-    for (const active of this.#faults.values()) this.#heal(active);
+    for (const activeFault of this.#faults.values()) this.#heal(activeFault);
     for (const timer of this.#removals.values()) timer.cancel();
   }
 
@@ -117,25 +117,25 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
       closed: () => this.#watches.delete(watch),
     });
     this.#watches.add(watch);
-    for (const active of this.#faults.values()) watch.offer(active);
+    for (const activeFault of this.#faults.values()) watch.offer(activeFault);
     return watch;
   }
 
   #activate({ id, fault }: DesiredFault<ApiFault>, shared: SharedCount | undefined): ActiveFault {
     // Any cache will do: each loaded cache knows the latest revision of the whole store.
     const { revision } = this.#storage.cache(namespaceKind);
-    const active = new ActiveFault({ id, fault, shared, revision, telemetry: this.#context.telemetry });
+    const activeFault = new ActiveFault({ id, fault, shared, revision, telemetry: this.#context.telemetry });
     this.#removals.get(id)?.cancel();
-    this.#faults.set(id, active);
-    for (const watch of this.#watches) watch.offer(active);
-    return active;
+    this.#faults.set(id, activeFault);
+    for (const watch of this.#watches) watch.offer(activeFault);
+    return activeFault;
   }
 
-  #heal(active: ActiveFault): void {
-    const { id, shared } = active;
-    if (this.#faults.get(id) !== active) return;
+  #heal(activeFault: ActiveFault): void {
+    const { id, shared } = activeFault;
+    if (this.#faults.get(id) !== activeFault) return;
     this.#faults.delete(id);
-    active.heal();
+    activeFault.heal();
     if (shared === undefined) return;
     const remove = () => {
       this.#removals.delete(id);
@@ -144,20 +144,20 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     this.#removals.set(id, this.#context.world.timers.setTimeout(remove, countRetentionMs));
   }
 
-  #handleOf(active: ActiveFault): ApiFaultHandle {
+  #handleOf(activeFault: ActiveFault): ApiFaultHandle {
     const kinds = () => this.#custom.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
-    const isAhead = () => active.staleRevision > this.#storage.cache(namespaceKind).revision;
+    const isAhead = () => activeFault.staleRevision > this.#storage.cache(namespaceKind).revision;
     return {
-      id: active.id,
+      id: activeFault.id,
       get hits() {
-        return active.hits;
+        return activeFault.hits;
       },
       get warnings() {
         if (isAhead())
-          return [`lists are current until the store has passed revision ${active.staleRevision}`];
-        return [...(active.hits === 0 ? resourceWarnings(active.fault, kinds()) : []), ...active.warnings];
+          return [`lists are current until the store has passed revision ${activeFault.staleRevision}`];
+        return [...(activeFault.hits === 0 ? resourceWarnings(activeFault.fault, kinds()) : []), ...activeFault.warnings];
       },
-      heal: () => this.#heal(active),
+      heal: () => this.#heal(activeFault),
     };
   }
 }

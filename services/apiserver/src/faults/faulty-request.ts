@@ -40,8 +40,8 @@ export class FaultyRequest {
   /** Called before the request is applied. Rejects with an ApiError if a fault fails the request. */
   async beforeRequest(): Promise<void> {
     for (const observer of this.#observers) observer.onRequest?.(this.request);
-    for (const active of this.#matching('delay'))
-      if (await active.match(this.#call, this.request)) await this.#delay(active);
+    for (const activeFault of this.#matching('delay'))
+      if (await activeFault.match(this.#call, this.request)) await this.#delay(activeFault);
     const failing = await this.#firstHit('fail');
     if (failing !== undefined) throw failureOf(failing, this.request);
     if (this.request.allowsStale) this.#stale = await this.#firstHit('staleList');
@@ -49,13 +49,13 @@ export class FaultyRequest {
   }
 
   async #consistentRead(): Promise<void> {
-    for (const active of this.#matching('staleList')) {
-      if (!active.fault.anyVersion)
-        active.warnings.add(
+    for (const activeFault of this.#matching('staleList')) {
+      if (!activeFault.fault.anyVersion)
+        activeFault.warnings.add(
           'reads without a resourceVersion were not affected: Kubernetes answers them with the latest state',
         );
-      else if (this.#stale === undefined && (await active.match(this.#call, this.request)))
-        this.#stale = active;
+      else if (this.#stale === undefined && (await activeFault.match(this.#call, this.request)))
+        this.#stale = activeFault;
     }
   }
 
@@ -98,8 +98,8 @@ export class FaultyRequest {
   }
 
   async #firstHit(effect: ApiEffect): Promise<ActiveFault | undefined> {
-    for (const active of this.#matching(effect))
-      if (await active.match(this.#call, this.request)) return active;
+    for (const activeFault of this.#matching(effect))
+      if (await activeFault.match(this.#call, this.request)) return activeFault;
     return undefined;
   }
 
@@ -107,11 +107,11 @@ export class FaultyRequest {
    * Delays the request until `delayMs` has passed or the fault is healed. Rejects with 504 if the request
    * times out or the client disconnects first.
    */
-  async #delay(active: ActiveFault): Promise<void> {
+  async #delay(activeFault: ActiveFault): Promise<void> {
     const { world, delayed } = this.#dependencies;
     const { signal, query } = this.#call;
     if (delayed.size >= delayedMax) throw tooManyRequests(1);
-    const { delayMs = 0 } = active.fault;
+    const { delayMs = 0 } = activeFault.fault;
     const waitMs = this.request.verb === 'watch' ? delayMs : Math.min(delayMs, readTimeoutMs(query));
     const cleanups: (() => void)[] = [];
     delayed.add(this);
@@ -123,7 +123,7 @@ export class FaultyRequest {
       cleanups.push(
         () => timer.cancel(),
         () => signal.removeEventListener('abort', leave),
-        active.onHeal(() => resolve(true)),
+        activeFault.onHeal(() => resolve(true)),
       );
     });
     delayed.delete(this);

@@ -47,17 +47,17 @@ export class FaultyWatch implements WatchGate {
   }
 
   /** Called once for each fault that is active during the watch. */
-  offer(active: ActiveFault): void {
-    const { fault } = active;
+  offer(activeFault: ActiveFault): void {
+    const { fault } = activeFault;
     if (fault.effect !== 'holdWatch' && fault.effect !== 'lagWatch') return;
     const request = this.#options.getRequest();
     if (!selectsRequest(fault, this.#options.call, request)) return;
     if (selectsObject(fault, request)) {
-      this.#match(active);
+      this.#match(activeFault);
       return;
     }
-    this.#armed.push(active);
-    this.#onHeal(active, () => this.#disarm(active));
+    this.#armed.push(activeFault);
+    this.#onHeal(activeFault, () => this.#disarm(activeFault));
   }
 
   change(change: WatchChange): void {
@@ -71,10 +71,10 @@ export class FaultyWatch implements WatchGate {
     const { type, stored, revision } = change;
     const event: ObservedEvent = { type, object: stored.object, revision };
     for (const observer of observers ?? []) observer.event?.(getRequest(), event);
-    for (const active of this.#armed) {
-      if (!selectsObject(active.fault, event.object.metadata)) continue;
-      this.#disarm(active);
-      this.#match(active);
+    for (const activeFault of this.#armed) {
+      if (!selectsObject(activeFault.fault, event.object.metadata)) continue;
+      this.#disarm(activeFault);
+      this.#match(activeFault);
     }
     this.#enqueue(stored.bytes, () => {
       outlet.send(change);
@@ -106,51 +106,51 @@ export class FaultyWatch implements WatchGate {
     return this.#holds.length + this.#lagMs + this.#undecided + this.#queue.length === 0;
   }
 
-  #disarm(active: ActiveFault): void {
-    this.#armed = this.#armed.filter((armed) => armed !== active);
+  #disarm(activeFault: ActiveFault): void {
+    this.#armed = this.#armed.filter((armed) => armed !== activeFault);
   }
 
-  #onHeal(active: ActiveFault, listener: () => void): void {
-    this.#cleanups.add(active.onHeal(listener));
+  #onHeal(activeFault: ActiveFault, listener: () => void): void {
+    this.#cleanups.add(activeFault.onHeal(listener));
   }
 
-  #match(active: ActiveFault): void {
-    const decision = active.match(this.#options.call, this.#options.getRequest());
-    if (decision === true) this.#applyFault(active);
+  #match(activeFault: ActiveFault): void {
+    const decision = activeFault.match(this.#options.call, this.#options.getRequest());
+    if (decision === true) this.#applyFault(activeFault);
     if (typeof decision === 'boolean') return;
     this.#undecided += 1;
     void decision.then((isHit) => {
       this.#undecided -= 1;
-      if (isHit && !this.#isClosed) this.#applyFault(active);
+      if (isHit && !this.#isClosed) this.#applyFault(activeFault);
       this.#flush();
     });
   }
 
-  #applyFault(active: ActiveFault): void {
-    const { effect, delayMs } = active.fault;
+  #applyFault(activeFault: ActiveFault): void {
+    const { effect, delayMs } = activeFault.fault;
     if (effect === 'lagWatch') {
       this.#lagMs += delayMs ?? 0;
-      this.#onHeal(active, () => {
+      this.#onHeal(activeFault, () => {
         this.#lagMs -= delayMs ?? 0;
         this.#flush();
       });
       return;
     }
-    this.#holds.push(active);
+    this.#holds.push(activeFault);
     this.#clearQueue();
     if (delayMs !== undefined) {
-      const timer = this.#options.world.timers.setTimeout(() => this.#release(active), delayMs);
+      const timer = this.#options.world.timers.setTimeout(() => this.#release(activeFault), delayMs);
       this.#cleanups.add(() => timer.cancel());
     }
-    this.#onHeal(active, () => this.#release(active));
+    this.#onHeal(activeFault, () => this.#release(activeFault));
   }
 
   /**
    * Expires the watch only when the last hold is released. An earlier 410 would make the client relist, and
    * see changes that another fault still withholds.
    */
-  #release(active: ActiveFault): void {
-    this.#holds = this.#holds.filter((hold) => hold !== active);
+  #release(activeFault: ActiveFault): void {
+    this.#holds = this.#holds.filter((hold) => hold !== activeFault);
     if (this.#holds.length === 0) this.#expire();
   }
 

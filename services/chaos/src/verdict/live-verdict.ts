@@ -83,7 +83,7 @@ export class LiveVerdict {
   #checkers: RunningCheckers | undefined;
   #lastReport: VerdictReport = offReport;
   #polling: Timer | undefined;
-  readonly #active = new Set<string>();
+  readonly #activeFaultIds = new Set<string>();
   /** Monotonic time of the last injection or healing. */
   #faultChangedMs = Number.NEGATIVE_INFINITY;
   /** Number of reports that are being made. */
@@ -200,9 +200,9 @@ export class LiveVerdict {
   /** Must be called whenever a fault changes. */
   faultChanged({ id, state }: Pick<FaultRecord, 'id' | 'state'>): void {
     const isActive = state === 'injecting' || state === 'active';
-    if (isActive === this.#active.has(id)) return;
-    if (isActive) this.#active.add(id);
-    else this.#active.delete(id);
+    if (isActive === this.#activeFaultIds.has(id)) return;
+    if (isActive) this.#activeFaultIds.add(id);
+    else this.#activeFaultIds.delete(id);
     this.#faultChangedMs = this.#dependencies.context.world.clock.monotonicMs();
     this.#poll();
   }
@@ -315,7 +315,7 @@ export class LiveVerdict {
     // All operations that started during a fault have been checked.
     const isJudged =
       report.store.linearizable === true && clock.nowMs() - report.store.checkedTo < sinceFaultMs;
-    const hasNoFaults = this.#active.size === 0;
+    const hasNoFaults = this.#activeFaultIds.size === 0;
     const { converged } = report.controllers;
     if (hasNoFaults && isJudged && converged && isServed && report.watch.events > 0) return 'clean';
     const runningForMs = clock.nowMs() - report.sinceMs;
@@ -330,7 +330,7 @@ export class LiveVerdict {
   #poll(): void {
     if (this.#polling !== undefined || this.#closed) return;
     const { clock, timers } = this.#dependencies.context.world;
-    const isNearFault = this.#active.size > 0 || clock.monotonicMs() - this.#faultChangedMs < fastPollingMs;
+    const isNearFault = this.#activeFaultIds.size > 0 || clock.monotonicMs() - this.#faultChangedMs < fastPollingMs;
     if (!isNearFault && this.#checkers === undefined && this.#reporting === 0) return;
     const sample = async () => {
       try {

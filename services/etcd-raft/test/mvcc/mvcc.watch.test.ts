@@ -362,14 +362,14 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
 
 t.test('cancelled watches get no further events; closing the store cancels all watches', async (t) => {
   const { store, dispose } = memoryBackend.open();
-  const [gone, active] = [new Reader(), new Reader()];
+  const [gone, activeReader] = [new Reader(), new Reader()];
   store.hub.watch(everything, gone).cancel();
-  store.hub.watch(everything, active);
+  store.hub.watch(everything, activeReader);
   store.txn(txnRequest(put('a', '1')), undefined);
   store.commit(1);
   await dispose();
   t.strictSame([gone.responses.length, gone.canceledWith.length], [0, 0]);
-  t.strictSame(active.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
+  t.strictSame(activeReader.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
 });
 
 t.test('watches continue after a restored snapshot', async (t) => {

@@ -13,11 +13,11 @@ export async function diagnoseRejectedPods(
   pods: readonly Pod[],
 ): Promise<Finding | undefined> {
   for (const owner of owners) {
-    const active = pods.filter(
+    const activePods = pods.filter(
       (pod) =>
         controllerOf(pod)?.uid === owner.metadata.uid && !pod.metadata.deletionTimestamp && !isFinished(pod),
     );
-    if (active.length >= desiredPodCount(owner)) continue;
+    if (activePods.length >= desiredPodCount(owner)) continue;
     const warning = await warningOf(evidence, owner, /^FailedCreate$/);
     const condition = conditionOf(owner, 'ReplicaFailure');
     const message = (warning ?? condition)?.message?.replace(/^.{0,40}Error creating: /, '');
@@ -31,7 +31,7 @@ export async function diagnoseRejectedPods(
     if (isOutdated) continue;
     const diagnosis = await rejectionFinding(evidence, owner, { objectLabel: 'pods', message });
     // A Job that has some active pods still makes progress, so it does not count as broken.
-    const isSlowed = owner.kind === 'Job' && active.length > 0 && diagnosis.state === 'broken';
+    const isSlowed = owner.kind === 'Job' && activePods.length > 0 && diagnosis.state === 'broken';
     return isSlowed ? { ...diagnosis, state: 'doubtful' } : diagnosis;
   }
   return undefined;

@@ -76,19 +76,19 @@ export function faultTable(input: FaultTableInput): NftTable {
     for (const bit of ports === undefined ? [] : slotBits) {
       addSet(`slot${bit}v`, ofFamily([...senders].flatMap(([slot, address]) => (slot & bit ? address : []))));
     }
-    for (const active of [...filters, ...delays])
+    for (const fault of [...filters, ...delays])
       for (const side of ['from', 'to'] as const)
-        addSet(`${chainOf(active)}${side}`, ofFamily(active[side].addresses));
+        addSet(`${chainOf(fault)}${side}`, ofFamily(fault[side].addresses));
   }
-  for (const active of filters)
+  for (const fault of filters)
     chains.set(
-      chainOf(active),
-      families.flatMap((family) => filterRules(active, family, input.podCidrs)),
+      chainOf(fault),
+      families.flatMap((family) => filterRules(fault, family, input.podCidrs)),
     );
   const hairpinRules = families.map(
     ({ ip, version }) => `${ip} saddr . ${ip} daddr @itself${version} accept`,
   );
-  addHook('forward', [...hairpinRules, ...filters.map((active) => `jump ${chainOf(active)}`)]);
+  addHook('forward', [...hairpinRules, ...filters.map((fault) => `jump ${chainOf(fault)}`)]);
   if (ports === undefined) return { sets, chains, hooks };
   chains.set('delay', markRules());
   addHook('prerouting', [...hairpinRules, ...delays.flatMap(delayRules)]);
@@ -97,18 +97,18 @@ export function faultTable(input: FaultTableInput): NftTable {
 }
 
 /** Returns the matches for packets from `from` to `to`, and for those on the way back. */
-function directions(active: ActivePodFault, { ip, version }: Family): [forth: string, back: string] {
-  const [from, to] = [`@${chainOf(active)}from${version}`, `@${chainOf(active)}to${version}`];
+function directions(fault: ActivePodFault, { ip, version }: Family): [forth: string, back: string] {
+  const [from, to] = [`@${chainOf(fault)}from${version}`, `@${chainOf(fault)}to${version}`];
   return [`${ip} saddr ${from} ${ip} daddr ${to}`, `${ip} saddr ${to} ${ip} daddr ${from}`];
 }
 
-function filterRules(active: ActivePodFault, family: Family, podCidrs: readonly string[]): string[] {
+function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly string[]): string[] {
   const { ip, version } = family;
   const podCidr = podCidrs.find((cidr) => cidr.includes(':') === (version === 6));
   if (podCidr === undefined) return [];
-  if (active.segment.blocks !== 'connections') return linkRules(active, family, podCidr);
-  const [forward, reverse] = directions(active, family);
-  const blocked = active.segment.oneWay
+  if (fault.segment.blocks !== 'connections') return linkRules(fault, family, podCidr);
+  const [forward, reverse] = directions(fault, family);
+  const blocked = fault.segment.oneWay
     ? [
         `${forward} meta l4proto != tcp`,
         `${forward} meta l4proto tcp ct direction original`,
@@ -118,7 +118,7 @@ function filterRules(active: ActivePodFault, family: Family, podCidrs: readonly 
   // A pod whose address is not in the API yet may belong to either side.
   const unknown = ['from', 'to'].map(
     (side) =>
-      `${ip} saddr ${podCidr} ${ip} saddr != @known${version} ${ip} daddr @${chainOf(active)}${side}${version} drop`,
+      `${ip} saddr ${podCidr} ${ip} saddr != @known${version} ${ip} daddr @${chainOf(fault)}${side}${version} drop`,
   );
   // Skip packets that involve no local pod. If nodes share a network, this table sees other nodes' traffic
   // too.
@@ -130,27 +130,27 @@ function filterRules(active: ActivePodFault, family: Family, podCidrs: readonly 
  * Returns the rules for packet loss and TCP resets. They match only on the sending pod's node, so that the
  * loss rate applies once.
  */
-function linkRules(active: ActivePodFault, family: Family, podCidr: string): string[] {
-  const { lossRate, reset } = active.segment;
+function linkRules(fault: ActivePodFault, family: Family, podCidr: string): string[] {
+  const { lossRate, reset } = fault.segment;
   const lost = Math.ceil(lossRate * lossScale);
   const sample = lost < lossScale ? `numgen random mod ${lossScale} < ${lost} ` : '';
   const verdicts = [
     ...(lost > 0 ? [`${sample}counter drop`] : []),
     ...(reset ? ['tcp flags & psh != 0 counter reject with tcp reset'] : []),
   ];
-  const [forward, reverse] = directions(active, family);
+  const [forward, reverse] = directions(fault, family);
   // A packet between two pods that both sides of the fault select matches in both directions, so return after
   // the first match.
-  return (active.segment.oneWay ? [forward] : [forward, reverse]).flatMap((match) =>
+  return (fault.segment.oneWay ? [forward] : [forward, reverse]).flatMap((match) =>
     [...verdicts, 'return'].map((verdict) => `${family.ip} saddr ${podCidr} ${match} ${verdict}`),
   );
 }
 
 /** Only the node of the receiving pod delays a packet. */
-function delayRules(active: ActivePodFault): string[] {
+function delayRules(fault: ActivePodFault): string[] {
   return families.flatMap((family) =>
-    directions(active, family)
-      .slice(0, active.segment.oneWay ? 1 : 2)
+    directions(fault, family)
+      .slice(0, fault.segment.oneWay ? 1 : 2)
       .map((match) => `${family.ip} daddr @attached${family.version} ${match} goto delay`),
   );
 }

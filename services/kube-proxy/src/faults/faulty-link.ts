@@ -59,12 +59,12 @@ export class FaultyLink implements Link {
   hold(direction: TrafficDirection, bytes: number): () => number {
     const holds = this.#faultsOf(direction)
       .filter(({ isBlocking }) => !isBlocking)
-      .map((active) => ({
-        active,
-        ...active.shaper.chunkDelays(this.#dependencies.world, this.#transfer(direction, bytes)),
+      .map((fault) => ({
+        fault,
+        ...fault.shaper.chunkDelays(this.#dependencies.world, this.#transfer(direction, bytes)),
       }));
     return () => {
-      const activeHolds = holds.filter(({ active }) => !active.isHealed);
+      const activeHolds = holds.filter(({ fault }) => !fault.isHealed);
       // The faults' bandwidth queues drain in parallel, so only the longest queue time counts.
       const slowestMs = Math.max(0, ...activeHolds.map(({ queueMs }) => queueMs));
       return activeHolds.reduce((sum, { randomMs }) => sum + randomMs, slowestMs);
@@ -107,21 +107,21 @@ export class FaultyLink implements Link {
 
   /** Returns the faults in this direction, and counts their hits. */
   #faultsOf(direction: TrafficDirection): ActivePodFault[] {
-    const matchingFaults = this.#dependencies.faults().filter((active) => this.#isAffected(active, direction));
-    for (const active of matchingFaults.filter((candidate) => !this.#hitBy.has(candidate))) {
-      this.#hitBy.add(active);
-      this.#dependencies.hit(active, this.#connection);
+    const matchingFaults = this.#dependencies.faults().filter((fault) => this.#isAffected(fault, direction));
+    for (const fault of matchingFaults.filter((candidate) => !this.#hitBy.has(candidate))) {
+      this.#hitBy.add(fault);
+      this.#dependencies.hit(fault, this.#connection);
     }
     return matchingFaults;
   }
 
-  #isAffected(active: ActivePodFault, direction: TrafficDirection): boolean {
+  #isAffected(fault: ActivePodFault, direction: TrafficDirection): boolean {
     const { backend, protocol } = this.#connection;
-    if (!active.from.has(backend.host) && !active.to.has(backend.host)) return false;
-    if (protocol !== 'TCP' || !active.isBlocking) return active.affects(this.#pathOf(direction));
+    if (!fault.from.has(backend.host) && !fault.to.has(backend.host)) return false;
+    if (protocol !== 'TCP' || !fault.isBlocking) return fault.affects(this.#pathOf(direction));
     // A blocked TCP connection stops in both directions.
-    if (active.affects(this.#pathOf('toBackend'))) return true;
-    return active.segment.blocks === 'packets' && active.affects(this.#pathOf('toClient'));
+    if (fault.affects(this.#pathOf('toBackend'))) return true;
+    return fault.segment.blocks === 'packets' && fault.affects(this.#pathOf('toClient'));
   }
 
   #pathOf(direction: TrafficDirection): Path {

@@ -97,8 +97,8 @@ export class PacketFaults {
     await this.#removeDetour();
     this.#relay = await openPacketRelay(log, (packet, send) => {
       const transfer = { ...packet, source: this.#senders.get(packet.slot) ?? packet.source };
-      const faults = this.#delays.filter((active) => !active.isHealed && active.affects(transfer));
-      for (const active of faults) active.hits += 1;
+      const faults = this.#delays.filter((fault) => !fault.isHealed && fault.affects(transfer));
+      for (const fault of faults) fault.hits += 1;
       datagrams.add(faults, transfer, send);
     });
     this.#mayHaveDevice = true;
@@ -116,15 +116,15 @@ export class PacketFaults {
   async #countDrops(filters: readonly ActivePodFault[]): Promise<void> {
     const args = ['--terse', 'list', 'table', 'inet', this.#device.name];
     const chains = (await networkCommand(this.#options.world, 'nft', args)).split('\tchain ');
-    for (const active of filters) {
-      const rules = chains.find((text) => text.startsWith(chainOf(active))) ?? '';
+    for (const fault of filters) {
+      const rules = chains.find((text) => text.startsWith(chainOf(fault))) ?? '';
       const dropped = [...rules.matchAll(/counter packets (\d+)/g)].reduce(
         (sum, [, count]) => sum + Number(count),
         0,
       );
       // The counters are reset when the whole table is rewritten.
-      active.hits += Math.max(0, dropped - (this.#dropped.get(active) ?? 0));
-      this.#dropped.set(active, dropped);
+      fault.hits += Math.max(0, dropped - (this.#dropped.get(fault) ?? 0));
+      this.#dropped.set(fault, dropped);
     }
   }
 }

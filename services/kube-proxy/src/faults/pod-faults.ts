@@ -82,7 +82,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       owners: new SocketOwners(world.clock),
       datagrams: new LateDatagrams(world),
       waiters: new Set(),
-      hit: (active, connection) => this.#recordHit(active, connection),
+      hit: (activeFault, connection) => this.#recordHit(activeFault, connection),
     };
     // The first sync also removes the rules of a kube-proxy that was killed.
     nodes.handle({
@@ -98,9 +98,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
    * `durationMs`.
    */
   async add(id: string, fault: PodNetworkFault): Promise<PodFaultHandle> {
-    const active = new ActivePodFault({ id, fault });
-    await this.#applyChange({ added: [active], healed: [] });
-    return this.#handleOf(active);
+    const activeFault = new ActivePodFault({ id, fault });
+    await this.#applyChange({ added: [activeFault], healed: [] });
+    return this.#handleOf(activeFault);
   }
 
   set(faults: readonly DesiredFault<PodNetworkFault>[]): Promise<void> {
@@ -109,13 +109,13 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       (desired) => previousFaults.find(({ id }) => id === desired.id) ?? new ActivePodFault(desired),
     );
     return this.#applyChange({
-      added: this.#desired.filter((active) => !previousFaults.includes(active)),
-      healed: previousFaults.filter((active) => !this.#desired.includes(active)),
+      added: this.#desired.filter((activeFault) => !previousFaults.includes(activeFault)),
+      healed: previousFaults.filter((activeFault) => !this.#desired.includes(activeFault)),
     });
   }
 
   list(): readonly FaultActivity[] {
-    return this.#desired.map((active) => this.#handleOf(active));
+    return this.#desired.map((activeFault) => this.#handleOf(activeFault));
   }
 
   service(): WireService {
@@ -137,9 +137,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
 
   #applyChange({ added, healed }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
     if (this.#isStopped || added.length + healed.length === 0) return this.#changeApplied;
-    for (const active of healed) {
-      active.isHealed = true;
-      this.#links.datagrams.release(active);
+    for (const activeFault of healed) {
+      activeFault.isHealed = true;
+      this.#links.datagrams.release(activeFault);
     }
     const faults = [...this.#faults, ...added].filter(({ isHealed }) => !isHealed);
     this.#faults = faults.sort((a, b) => Number(b.isBlocking) - Number(a.isBlocking));
@@ -229,17 +229,17 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       this.#resync = world.timers.setTimeout(() => void this.#sync(), resyncMs);
   }
 
-  #handleOf(active: ActivePodFault): PodFaultHandle {
-    const warnings = () => (active.isHealed || active.isProxyOnly ? [] : this.#warnings(active));
+  #handleOf(activeFault: ActivePodFault): PodFaultHandle {
+    const warnings = () => (activeFault.isHealed || activeFault.isProxyOnly ? [] : this.#warnings(activeFault));
     return {
-      id: active.id,
+      id: activeFault.id,
       get hits() {
-        return active.hits;
+        return activeFault.hits;
       },
       get warnings() {
         return warnings();
       },
-      heal: () => this.#applyChange({ added: [], healed: [active] }),
+      heal: () => this.#applyChange({ added: [], healed: [activeFault] }),
     };
   }
 
@@ -261,19 +261,19 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     return [...warnings];
   }
 
-  #recordHit(active: ActivePodFault, { client, backend, protocol }: ProxiedConnection): void {
+  #recordHit(activeFault: ActivePodFault, { client, backend, protocol }: ProxiedConnection): void {
     const { messages } = this.#options.telemetry;
-    const verb = active.isBlocking ? 'blocked' : 'delayed';
-    active.hits += 1;
+    const verb = activeFault.isBlocking ? 'blocked' : 'delayed';
+    activeFault.hits += 1;
     messages.record({
       timeMs: messages.nowMs(),
       direction: 'send',
       from: client.address,
       to: backend.host,
-      kind: `${protocol.toLowerCase()} ${active.segment.reset ? 'reset' : verb} by a fault`,
+      kind: `${protocol.toLowerCase()} ${activeFault.segment.reset ? 'reset' : verb} by a fault`,
       // The chaos service may split a fault `f3` into the partitions `f3_0` and `f3_1`. Record the original
       // ID.
-      key: active.id.replace(/_\d+$/, ''),
+      key: activeFault.id.replace(/_\d+$/, ''),
       bytes: 0,
       trace: undefined,
     });

@@ -68,7 +68,7 @@ interface InFlight {
  */
 export class SchedulingQueue {
   readonly #options: QueueOptions;
-  readonly #active: KeyedHeap<WaitingPod>;
+  readonly #activeQueue: KeyedHeap<WaitingPod>;
   readonly #backoff = new KeyedHeap<WaitingPod>((a, b) => this.#backoffEndMs(a) - this.#backoffEndMs(b));
   /** The pods of `#backoff` that may be tried early. */
   readonly #early: KeyedHeap<WaitingPod>;
@@ -84,7 +84,7 @@ export class SchedulingQueue {
 
   constructor(options: QueueOptions) {
     this.#options = options;
-    this.#active = new KeyedHeap<WaitingPod>(options.compare);
+    this.#activeQueue = new KeyedHeap<WaitingPod>(options.compare);
     const readySecond = (waitingPod: WaitingPod) => Math.floor(this.#backoffEndMs(waitingPod) / 1_000);
     this.#early = new KeyedHeap<WaitingPod>(
       (a, b) => readySecond(a) - readySecond(b) || options.compare(a, b),
@@ -98,7 +98,7 @@ export class SchedulingQueue {
   get sizes(): QueueSizes {
     const gated = [...this.#unschedulable.values()].filter(({ isGated }) => isGated).length;
     return {
-      active: this.#active.size,
+      active: this.#activeQueue.size,
       backoff: this.#backoff.size,
       unschedulable: this.#unschedulable.size - gated,
       gated,
@@ -109,7 +109,7 @@ export class SchedulingQueue {
   has(key: string): boolean {
     return (
       this.#inFlight.has(key) ||
-      this.#active.get(key) !== undefined ||
+      this.#activeQueue.get(key) !== undefined ||
       this.#backoff.get(key) !== undefined ||
       this.#unschedulable.has(key)
     );
@@ -123,8 +123,8 @@ export class SchedulingQueue {
   /** Updates a waiting pod. `events` are the changes that may matter to the plugins that rejected it. */
   update(info: PodInfo, events: readonly ClusterEvent[]): void {
     const { key } = info;
-    const active = this.#active.get(key);
-    if (active !== undefined) this.#active.put(key, { ...active, info });
+    const activePod = this.#activeQueue.get(key);
+    if (activePod !== undefined) this.#activeQueue.put(key, { ...activePod, info });
     const backoff = this.#backoff.get(key);
     if (backoff !== undefined) this.#backOff({ ...backoff, info });
     const inFlight = this.#inFlight.get(key);
@@ -138,7 +138,7 @@ export class SchedulingQueue {
   }
 
   remove(key: string): void {
-    this.#active.remove(key);
+    this.#activeQueue.remove(key);
     this.#endBackoff(key);
     this.#removeUnschedulable(key);
     this.#inFlight.delete(key);
@@ -180,12 +180,12 @@ export class SchedulingQueue {
 
   /** Returns the next pod, or undefined if there is none at the moment. */
   tryTake(): QueuedPod | undefined {
-    while (this.#active.size === 0) {
+    while (this.#activeQueue.size === 0) {
       const early = this.#early.take();
       if (early === undefined) break;
       this.activate(early.info.key);
     }
-    const nextPod = this.#closed ? undefined : this.#active.take();
+    const nextPod = this.#closed ? undefined : this.#activeQueue.take();
     if (nextPod === undefined) return undefined;
     const queued = { info: nextPod.info, addedMs: nextPod.addedMs, attempts: nextPod.attempts + 1 };
     this.#inFlight.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#events.length });
@@ -283,7 +283,7 @@ export class SchedulingQueue {
       this.#options.gated(info, status);
       return;
     }
-    this.#active.put(info.key, waitingPod);
+    this.#activeQueue.put(info.key, waitingPod);
     this.#wake?.();
   }
 

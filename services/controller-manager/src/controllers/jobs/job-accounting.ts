@@ -85,7 +85,7 @@ export function totalOf(status: JobStatus, field: 'succeeded' | 'failed'): numbe
 function countIndexes(
   job: Job,
   finished: readonly Pod[],
-  active: readonly Pod[],
+  activePods: readonly Pod[],
 ): Pick<PodAccounting, 'status' | 'retried'> {
   const { completions = 0, backoffLimitPerIndex: limit } = job.spec ?? {};
   const completed = parseIndexes(job.status?.completedIndexes, completions);
@@ -103,7 +103,7 @@ function countIndexes(
     else retried.set(index, pod);
   }
   for (const index of completed) failedIndexes.delete(index);
-  for (const index of [...completed, ...failedIndexes, ...active.flatMap((pod) => indexOf(pod) ?? [])])
+  for (const index of [...completed, ...failedIndexes, ...activePods.flatMap((pod) => indexOf(pod) ?? [])])
     retried.delete(index);
   return { status: { ...status, failedIndexes: formatIndexes(failedIndexes) }, retried };
 }

@@ -100,7 +100,7 @@ class ReplicaManager<T extends Replicated> {
     const waitMs = this.#expectations.waitMs(key, world.clock.monotonicMs());
     const settled = waitMs === 0;
     if (!settled) this.#queue.addAfter(key, waitMs);
-    const active = await claimObjects<Pod>(
+    const activePods = await claimObjects<Pod>(
       this.#context,
       {
         owner: set,
@@ -112,12 +112,12 @@ class ReplicaManager<T extends Replicated> {
       callContext,
     );
     const adjusts = settled && set.metadata.deletionTimestamp === undefined;
-    const failure = adjusts ? await this.#manageReplicas(key, set, active, callContext) : undefined;
+    const failure = adjusts ? await this.#manageReplicas(key, set, activePods, callContext) : undefined;
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const nowMs = world.clock.nowMs();
-    const availabilities = active.map((pod) => availability(pod, minReadySeconds, nowMs));
+    const availabilities = activePods.map((pod) => availability(pod, minReadySeconds, nowMs));
     const available = availabilities.filter((state) => state.available).length;
-    await this.#writeStatus(set, { active, available, failure, adjusts }, callContext);
+    await this.#writeStatus(set, { activePods, available, failure, adjusts }, callContext);
     const availableInMs = availabilities.flatMap((state) => state.inMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
@@ -128,13 +128,13 @@ class ReplicaManager<T extends Replicated> {
   async #manageReplicas(
     key: string,
     set: T,
-    active: readonly Pod[],
+    activePods: readonly Pod[],
     callContext: CallContext,
   ): Promise<ApiError | undefined> {
     const context = this.#context;
     const expectations = this.#expectations;
     const { kind } = this.#replicated;
-    const diff = active.length - (set.spec?.replicas ?? 1);
+    const diff = activePods.length - (set.spec?.replicas ?? 1);
     const nowMs = context.world.clock.monotonicMs();
     if (diff === 0) return undefined;
     if (diff < 0) {
@@ -144,7 +144,7 @@ class ReplicaManager<T extends Replicated> {
       const create = (pod: Pod, podCall: CallContext) => createPod(context, set, pod, podCall);
       return slowStart(pods, callContext, create, () => expectations.created(key));
     }
-    const toDelete = deletionOrder(active, deletionCosts(this.#related(set))).slice(
+    const toDelete = deletionOrder(activePods, deletionCosts(this.#related(set))).slice(
       0,
       Math.min(diff, burstMax),
     );
@@ -172,17 +172,17 @@ class ReplicaManager<T extends Replicated> {
 
   async #writeStatus(
     set: T,
-    observedState: { active: readonly Pod[]; available: number; failure: ApiError | undefined; adjusts: boolean },
+    observedState: { activePods: readonly Pod[]; available: number; failure: ApiError | undefined; adjusts: boolean },
     callContext: CallContext,
   ): Promise<void> {
-    const { active, available, failure, adjusts } = observedState;
+    const { activePods, available, failure, adjusts } = observedState;
     const labels = Object.entries(set.spec?.template?.metadata?.labels ?? {});
     const isFullyLabeled = (pod: Pod) => labels.every(([key, value]) => pod.metadata.labels?.[key] === value);
-    const conditions = this.#conditions(set, active.length, failure, adjusts);
+    const conditions = this.#conditions(set, activePods.length, failure, adjusts);
     const status: ReplicaSetStatus = {
-      replicas: active.length,
-      fullyLabeledReplicas: active.filter(isFullyLabeled).length,
-      readyReplicas: active.filter(isReady).length,
+      replicas: activePods.length,
+      fullyLabeledReplicas: activePods.filter(isFullyLabeled).length,
+      readyReplicas: activePods.filter(isReady).length,
       availableReplicas: available,
       ...this.#terminating(set),
       observedGeneration: set.metadata.generation ?? 0,

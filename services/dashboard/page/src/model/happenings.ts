@@ -43,7 +43,7 @@ export class ActivityLog {
   #snapshots: ReadonlyMap<string, ComponentSnapshot> = new Map();
   readonly #outages = new Map<string, ActivityEntry>();
   /** The active instance of each kind. A brief pause of that instance is not reported as a takeover. */
-  readonly #active = new Map<string, string>();
+  readonly #activeByKind = new Map<string, string>();
   /** The latest term that had a leader. */
   #term = 0;
   readonly #members = new Map<string, Member>();
@@ -78,12 +78,12 @@ export class ActivityLog {
     this.#snapshots = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]));
     const kindOf = (name: string) => name.replace(/-\d+$/, '');
     this.#findCutOff(atMs);
-    const active = snapshots.filter(({ role }) => role === 'active').map(({ name }) => name);
-    for (const name of active) {
+    const activeNames = snapshots.filter(({ role }) => role === 'active').map(({ name }) => name);
+    for (const name of activeNames) {
       // If two instances claim to be active, one claim is stale. The next update shows which.
-      if (active.some((other) => other !== name && kindOf(other) === kindOf(name))) continue;
-      const previousActive = this.#active.get(kindOf(name)) ?? name;
-      this.#active.set(kindOf(name), name);
+      if (activeNames.some((other) => other !== name && kindOf(other) === kindOf(name))) continue;
+      const previousActive = this.#activeByKind.get(kindOf(name)) ?? name;
+      this.#activeByKind.set(kindOf(name), name);
       if (previousActive !== name)
         this.add({ atMs, name, text: `takes over from ${previousActive}`, tone: 'accent', step: 'lease.acquired' });
     }
@@ -160,7 +160,7 @@ export class ActivityLog {
     const happening = {
       atMs: earlier?.happening.atMs ?? atMs,
       name: nodes.from,
-      scheduler: this.#active.get('scheduler'),
+      scheduler: this.#activeByKind.get('scheduler'),
       text,
       tone: 'accent',
     } as const;

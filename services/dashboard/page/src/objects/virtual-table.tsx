@@ -27,7 +27,7 @@ export interface VirtualTableProps {
 export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: VirtualTableProps) {
   const body = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ top: 0, height: 600 });
-  const [active, setActive] = useState('');
+  const [activeKey, setActive] = useState('');
   useLayoutEffect(() => {
     const element = body.current;
     if (element === null) return;
@@ -41,7 +41,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
   const endIndex = Math.min(rows.length, Math.ceil((view.top + view.height) / rowPixels) + overscan);
   const now = nowMs.value;
   const template = useTemplate(columns, rows, now);
-  const activeIndex = rows.findIndex(({ key }) => key === active);
+  const activeIndex = rows.findIndex(({ key }) => key === activeKey);
   const onKeyDown = (event: KeyboardEvent) => {
     // Ignore keys that are pressed on the sort buttons.
     if (event.target !== event.currentTarget) return;
@@ -65,7 +65,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
       aria-label={label}
       aria-rowcount={rows.length + 1}
       aria-colcount={columns.length}
-      aria-activedescendant={activeIndex >= firstIndex && activeIndex < endIndex ? `row-${active}` : undefined}
+      aria-activedescendant={activeIndex >= firstIndex && activeIndex < endIndex ? `row-${activeKey}` : undefined}
       tabIndex={0}
       onKeyDown={onKeyDown}
     >
@@ -91,7 +91,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
               columns={columns}
               template={template}
               now={now}
-              active={row.key === active}
+              isActive={row.key === activeKey}
               href={linkOf(row)}
               onChoose={() => setActive(row.key)}
             />
@@ -108,18 +108,18 @@ function GridRow(props: {
   readonly columns: readonly Column[];
   readonly template: string;
   readonly now: number;
-  readonly active: boolean;
+  readonly isActive: boolean;
   readonly href: string;
   readonly onChoose: () => void;
 }) {
-  const { row, index, columns, template, now, active, href } = props;
+  const { row, index, columns, template, now, isActive, href } = props;
   return (
     <div
       class={`o-grid-row${row.deleting ? ' o-deleting' : ''}`}
       role="row"
       id={`row-${row.key}`}
       aria-rowindex={index + 2}
-      aria-selected={active}
+      aria-selected={isActive}
       style={{ gridTemplateColumns: template, transform: `translateY(${index * rowPixels}px)` }}
       onClick={props.onChoose}
       onDblClick={() => {

@@ -9,7 +9,7 @@ export function CollapsibleFilters(props: {
   readonly children: ComponentChildren;
 }) {
   const [isOpen, setOpen] = useState(false);
-  const active = props.values.filter(Boolean).length;
+  const activeCount = props.values.filter(Boolean).length;
   return (
     <>
       {isPhone.value ? (
@@ -19,7 +19,7 @@ export function CollapsibleFilters(props: {
           aria-expanded={isOpen}
           onClick={() => setOpen(!isOpen)}
         >
-          Filters{active === 0 ? '' : ` (${active})`} <span aria-hidden="true">{isOpen ? '▾' : '▸'}</span>
+          Filters{activeCount === 0 ? '' : ` (${activeCount})`} <span aria-hidden="true">{isOpen ? '▾' : '▸'}</span>
         </button>
       ) : null}
       <div class="filters" hidden={isPhone.value && !isOpen}>

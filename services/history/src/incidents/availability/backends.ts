@@ -59,8 +59,8 @@ export function backendHealthOf(
   const allDisturbed: Span[] = [];
   const disturbed: PodDisturbance[] = [];
   for (const [index, { timeMs, pods, nodes }] of backends.entries()) {
-    const active = clipped(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
-    const disturbancesAt = (place: string) => active.filter(({ places }) => places.includes(place));
+    const activeDisturbances = clipped(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
+    const disturbancesAt = (place: string) => activeDisturbances.filter(({ places }) => places.includes(place));
     for (const places of [pods, nodes]) {
       disturbed.push(...places.flatMap(disturbancesAt));
       allDisturbed.push(...sharedBy(places.map(disturbancesAt)));

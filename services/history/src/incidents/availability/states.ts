@@ -35,14 +35,14 @@ export function statesFrom(observations: readonly StateObservation[]): StateSpan
       ]),
     )
     .sort((a, b) => a.atMs - b.atMs);
-  const active = new Set<StateObservation>();
+  const activeObservations = new Set<StateObservation>();
   const spans: StateSpan[] = [];
   let fromMs = 0;
   for (const { claim: observation, atMs, begins } of edges) {
-    if (atMs > fromMs) spans.push({ fromMs, toMs: atMs, ...verdictOf([...active]) });
+    if (atMs > fromMs) spans.push({ fromMs, toMs: atMs, ...verdictOf([...activeObservations]) });
     fromMs = Math.max(fromMs, atMs);
-    if (begins) active.add(observation);
-    else active.delete(observation);
+    if (begins) activeObservations.add(observation);
+    else activeObservations.delete(observation);
   }
   return coalesced(fromMs === forever ? spans : [...spans, { fromMs, toMs: forever, ...notObserved }]);
 }

@@ -99,8 +99,8 @@ export class Admission {
     if (shortageOf(requests, allAllocations, allocatable) === undefined) return undefined;
     // Pods that have terminated or were deleted keep their allocation until they are
     // cleaned up, but no longer count.
-    const active = allAllocations.filter(({ key, uid }) => this.#activePod(key, uid) !== undefined);
-    return shortageOf(requests, active, allocatable);
+    const activeAllocations = allAllocations.filter(({ key, uid }) => this.#activePod(key, uid) !== undefined);
+    return shortageOf(requests, activeAllocations, allocatable);
   }
 
   #areHostPortsFree(pod: Pod): boolean {

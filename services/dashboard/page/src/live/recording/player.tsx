@@ -56,12 +56,12 @@ export function Player({ playback }: { readonly playback: Playback }) {
   const selected = useSignal('');
   const states = playback.statesAt(t.value);
   const faults = playback.faults(t.value);
-  const active = faults.filter(({ state }) => state === 'active' || state === 'injecting');
+  const activeFaults = faults.filter(({ state }) => state === 'active' || state === 'injecting');
   const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
   const links = useMemo(() => linksOf(playback, t.value), [playback, Math.round(t.value / 100)]);
   const broken = useMemo(
-    () => active.flatMap(({ fault, injectedAtMs }) => faultOrNone(fault, playback.elected(injectedAtMs))),
-    [active.map(({ id, state }) => `${id} ${state}`).join()],
+    () => activeFaults.flatMap(({ fault, injectedAtMs }) => faultOrNone(fault, playback.elected(injectedAtMs))),
+    [activeFaults.map(({ id, state }) => `${id} ${state}`).join()],
   );
   return (
     <>
@@ -78,9 +78,9 @@ export function Player({ playback }: { readonly playback: Playback }) {
           </button>
         ))}
       </fieldset>
-      {active.length === 0 ? null : (
+      {activeFaults.length === 0 ? null : (
         <p class="recording-faults">
-          {active.map(({ id, text }) => (
+          {activeFaults.map(({ id, text }) => (
             <span class="badge badge-bad" key={id}>
               {text}
             </span>

@@ -8,10 +8,10 @@ const world = createRealWorld({ host: 'test' });
 
 export function serverOf(kubeconfig: string): Server {
   const text = readFileSync(kubeconfig, 'utf8');
-  const field = (name: string) => new RegExp(`${name}"?: "?([^"\\s]+)`).exec(text)?.[1] ?? '';
-  const pem = (name: string) => Buffer.from(field(`${name}-data`), 'base64').toString();
+  const readField = (name: string) => new RegExp(`${name}"?: "?([^"\\s]+)`).exec(text)?.[1] ?? '';
+  const pem = (name: string) => Buffer.from(readField(`${name}-data`), 'base64').toString();
   return {
-    url: field('server'),
+    url: readField('server'),
     tls: { caPem: pem('authority'), certPem: pem('certificate'), keyPem: pem('key') },
   };
 }

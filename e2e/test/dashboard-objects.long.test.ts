@@ -94,7 +94,7 @@ async function apply(...objects: readonly object[]): Promise<void> {
   }
 }
 
-async function field(kind: string, name: string, path: string): Promise<unknown> {
+async function readField(kind: string, name: string, path: string): Promise<unknown> {
   return (await cluster.kubectl().json('get', kind, name)).at(path);
 }
 
@@ -107,7 +107,7 @@ t.test('the cluster starts, and the dashboard opens', { timeout: 360_000 }, asyn
   await cluster.up('--hollow-nodes', '12');
   await apply(...manifests);
   dashboard = await openDashboard(cluster);
-  await until('pods run', async () => (await field('sts', 'db', 'status.readyReplicas')) === 1, waitOptions);
+  await until('pods run', async () => (await readField('sts', 'db', 'status.readyReplicas')) === 1, waitOptions);
   await until(
     `${podCount} pods exist`,
     async () => {
@@ -210,7 +210,7 @@ t.test(
     await edit('\n  unheardOf: 1', '');
     await page.getByRole('button', { name: 'Check' }).click();
     await page.locator('.o-line-added', { hasText: 'replicas: 2' }).waitFor();
-    t.equal(await field('deployment', 'web', 'spec.replicas'), 3, 'checking stores nothing');
+    t.equal(await readField('deployment', 'web', 'spec.replicas'), 3, 'checking stores nothing');
 
     await cluster.kubectl()('annotate', 'deployment', 'web', 'note=faster');
     await page.getByRole('button', { name: 'Apply' }).click();
@@ -221,7 +221,7 @@ t.test(
     await page.locator('.o-line-added', { hasText: 'replicas: 2' }).waitFor();
     await page.getByRole('button', { name: 'Apply' }).click();
     await page.getByText('View the trace').waitFor();
-    t.equal(await field('deployment', 'web', 'spec.replicas'), 2);
+    t.equal(await readField('deployment', 'web', 'spec.replicas'), 2);
 
     await page.getByRole('tab', { name: 'YAML' }).focus();
     await page.keyboard.press('ArrowRight');
@@ -238,13 +238,13 @@ t.test('users who cannot list namespaces can type a namespace name', { timeout: 
     route.fulfill({ status: 403, json: { message: 'namespaces is forbidden' } });
   await page.route('**/api/v1/namespaces', refuse);
   await navigate('#/workloads');
-  const field = page.getByRole('textbox', { name: 'Namespace' });
-  await field.fill('crowd');
+  const namespaceInput = page.getByRole('textbox', { name: 'Namespace' });
+  await namespaceInput.fill('crowd');
   await cluster.kubectl()('create', 'deployment', 'meanwhile', '--image=kubelab/echo', '--replicas=0');
   await page.locator('[data-workload="Deployment/default/meanwhile"]').waitFor();
-  t.equal(await field.inputValue(), 'crowd', 'the text stays when the view is drawn again');
+  t.equal(await namespaceInput.inputValue(), 'crowd', 'the text stays when the view is drawn again');
   await cluster.kubectl()('delete', 'deployment', 'meanwhile');
-  await field.press('Enter');
+  await namespaceInput.press('Enter');
   await page.waitForURL(/ns=crowd/);
   await page.locator('[data-workload="Deployment/crowd/crowd"]').waitFor();
   t.equal(await page.locator('[data-workload^="Deployment/default"]').count(), 0);
@@ -259,7 +259,7 @@ t.test('deletions need a confirmation, and missing objects are reported', { time
   const dialog = page.getByRole('dialog', { name: 'Delete ConfigMap short-lived?' });
   await page.keyboard.press('Escape');
   await dialog.waitFor({ state: 'detached' });
-  t.equal(await field('configmap', 'short-lived', 'data.a'), 'b', 'Escape cancels the deletion');
+  t.equal(await readField('configmap', 'short-lived', 'data.a'), 'b', 'Escape cancels the deletion');
   await page.getByRole('button', { name: 'Delete' }).click();
   await dialog.getByRole('button', { name: 'Delete' }).click();
   await page.waitForURL(/#\/objects\/configmaps\?ns=default/);
@@ -337,7 +337,7 @@ t.test(
     await page.getByRole('dialog').getByRole('button', { name: 'Undo' }).click();
     await card.getByText('Revision 3').waitFor();
     t.notOk(
-      await field('deployment', 'web', 'spec.template.metadata.annotations'),
+      await readField('deployment', 'web', 'spec.template.metadata.annotations'),
       'the rollback removes the restart annotation',
     );
     await page.locator('[data-workload="Job/default/sum"]').getByText('2 pods succeeded').waitFor();
@@ -357,7 +357,7 @@ t.test('the nodes view shows capacity, and cordons and uncordons a node', { time
   t.match(await card.locator('meter').first().getAttribute('aria-label'), /CPU: .* requested/);
   await page.getByRole('button', { name: 'Cordon hollow-3' }).click();
   await card.getByText('cordoned').waitFor();
-  t.equal(await field('node', 'hollow-3', 'spec.unschedulable'), true);
+  t.equal(await readField('node', 'hollow-3', 'spec.unschedulable'), true);
   await page.getByRole('button', { name: 'Uncordon hollow-3' }).click();
   await card.getByText('Ready', { exact: true }).waitFor();
 });
@@ -404,7 +404,7 @@ t.test(
     const { page, open: navigate } = currentDashboard();
     const kubectl = cluster.kubectl();
     await kubectl('create', 'configmap', 'witness');
-    const uid = await field('configmap', 'witness', 'metadata.uid');
+    const uid = await readField('configmap', 'witness', 'metadata.uid');
     const involvedObject = { kind: 'ConfigMap', namespace: 'default', name: 'witness', uid };
     const event = {
       apiVersion: 'v1',

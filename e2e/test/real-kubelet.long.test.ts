@@ -50,7 +50,7 @@ END`;
 const cluster = testCluster({ port: 12_443, nodes: 1, config: unreplicated });
 const kubectl = cluster.kubectl(join(programs[0], 'kubectl'));
 const execInPod = (pod: string, line: string) => kubectl('exec', pod, '--', 'sh', '-c', line);
-const field = (object: string, path: string) => kubectl('get', object, '-o', `jsonpath={${path}}`);
+const readField = (object: string, path: string) => kubectl('get', object, '-o', `jsonpath={${path}}`);
 const fetchFromPod = (pod: string, url: string) =>
   until(`${pod} gets ${url}`, () => execInPod(pod, `timeout 5 wget -qO- ${url}`), waitOptions);
 
@@ -120,7 +120,7 @@ t.test('kubeadm joins with the printed commands', async (t) => {
     () => kubectl('wait', '--for=condition=Ready', 'pod/real', 'pod/own'),
     waitOptions,
   );
-  t.match(await field('node/real-1', '.spec.podCIDR'), /^10\.\d+\.128\.0\/24$/);
+  t.match(await readField('node/real-1', '.spec.podCIDR'), /^10\.\d+\.128\.0\/24$/);
 });
 
 t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', async (t) => {
@@ -137,9 +137,9 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
   );
 
   await node.shell(renewalScript);
-  const isSigned = () => field('csr/renewal', '.status.certificate').then((text) => text !== '');
+  const isSigned = () => readField('csr/renewal', '.status.certificate').then((text) => text !== '');
   await until('the certificate is renewed', isSigned, waitOptions);
-  t.match(await field('csr/renewal', '.status.conditions[0].message'), 'self kubelet client');
+  t.match(await readField('csr/renewal', '.status.conditions[0].message'), 'self kubelet client');
 });
 
 t.test('logs, exec and attach', async (t) => {
@@ -190,8 +190,8 @@ t.test('port-forward and proxies', async (t) => {
 t.test('pods reach the API, DNS, and the pods and Services of the other node', async (t) => {
   t.equal(await fetchFromPod('real', 'http://own'), 'own\n');
   t.equal(await fetchFromPod('own', 'http://real'), 'real\n');
-  t.equal(await fetchFromPod('real', `http://${await field('pod/own', '.status.podIP')}:8080`), 'own\n');
-  t.equal(await fetchFromPod('own', `http://${await field('pod/real', '.status.podIP')}:8080`), 'real\n');
+  t.equal(await fetchFromPod('real', `http://${await readField('pod/own', '.status.podIP')}:8080`), 'own\n');
+  t.equal(await fetchFromPod('own', `http://${await readField('pod/real', '.status.podIP')}:8080`), 'real\n');
   // busybox has no usable TLS, so the node's curl runs in the network of the pod.
   const [token, address] = (
     await execInPod('real', `cat ${serviceAccountPath}/token; echo; echo $KUBERNETES_SERVICE_HOST`)

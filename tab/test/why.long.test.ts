@@ -151,9 +151,9 @@ t.test('`kubelab why` reports faults and failed components', async (t) => {
 });
 
 t.test('`kubelab why` names the failed node behind a Service, with or without a selector', async (t) => {
-  const field = (path: string) => mustSucceed(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
-  const subsets = [{ addresses: [{ ip: await field('status.podIP') }], ports: [{ port: 8_080 }] }];
-  const node = await field('spec.nodeName');
+  const getPodField = (path: string) => mustSucceed(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
+  const subsets = [{ addresses: [{ ip: await getPodField('status.podIP') }], ports: [{ port: 8_080 }] }];
+  const node = await getPodField('spec.nodeName');
   await mustSucceed(
     [
       'K label pods -l app=web role=primary',

@@ -76,22 +76,22 @@ class HeapGraph {
     this.#edgeWidth = data.snapshot.meta.edge_fields.length;
     let position = 0;
     for (let node = 0; node < data.nodes.length / this.#nodeFields.length; node += 1) {
-      position += this.#field(node, 'edge_count') * this.#edgeWidth;
+      position += this.#readNodeField(node, 'edge_count') * this.#edgeWidth;
       this.#edgeOffsets.push(position);
     }
   }
 
   typeOf(node: number): string {
-    return this.#data.snapshot.meta.node_types[0][this.#field(node, 'type')] ?? '';
+    return this.#data.snapshot.meta.node_types[0][this.#readNodeField(node, 'type')] ?? '';
   }
 
   bytesOf(node: number): number {
-    return this.#field(node, 'self_size');
+    return this.#readNodeField(node, 'self_size');
   }
 
   /** Returns `Class.property`, or undefined if the node has no specific class. */
   fieldName(node: number, property: string): string | undefined {
-    const className = this.#data.strings[this.#field(node, 'name')] ?? '';
+    const className = this.#data.strings[this.#readNodeField(node, 'name')] ?? '';
     const isInstance = this.typeOf(node) === 'object' && !genericClass.test(className);
     return isInstance ? `${className}.${property}` : undefined;
   }
@@ -106,7 +106,7 @@ class HeapGraph {
     }
   }
 
-  #field(node: number, name: string): number {
+  #readNodeField(node: number, name: string): number {
     return this.#data.nodes[node * this.#nodeFields.length + this.#nodeFields.indexOf(name)] ?? 0;
   }
 }

@@ -45,7 +45,7 @@ export function selectorScript(pick: RandomChoice): string {
       pick('=', '==', '!=', '>', '<', ' = ') + pickWord(),
       `${pick(' in ', ' notin')}(${repeat(pick(1, 2, 3, 4), pickWord)}${pick(')', ')', ')', '')}`,
     );
-  const field = () =>
+  const pickFieldTerm = () =>
     pick('metadata.name', 'metadata.name', 'type', 'a!b', '') +
     noise() +
     pick('=', '==', '!=', '!=', '') +
@@ -54,7 +54,7 @@ export function selectorScript(pick: RandomChoice): string {
     const [parameterName, term] = pick<[string, () => string]>(
       ['labelSelector', label],
       ['labelSelector', label],
-      ['fieldSelector', field],
+      ['fieldSelector', pickFieldTerm],
     );
     return `GET v1/secrets?${parameterName}=${encodeURIComponent(repeat(pick(1, 1, 2), () => term() + noise()).join(','))}`;
   };

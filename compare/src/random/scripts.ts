@@ -40,7 +40,7 @@ export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readon
 
 /** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
 export function crdScript(pick: RandomChoice): ScriptMaker {
-  const fields = (name: string) =>
+  const schemaFields = (name: string) =>
     `${name}: {type: string}, size: {type: integer}, tags: {type: array, items: {type: string}}`;
   const target = () => `$NS.io/${pick('v1', 'v2')}/things/${pick('a', 'b')}`;
   const patch = () =>
@@ -72,7 +72,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
     respond: renameAddress,
     setupSteps: joinSteps([
       define(
-        `${version('v2', fields('host'))}, ${version('v1', fields('address'))}`,
+        `${version('v2', schemaFields('host'))}, ${version('v1', schemaFields('address'))}`,
         pick(webhookConversion, webhookConversion, ''),
       ),
       `POST ${things} {${thing('a')}, spec: {address: a, size: 5, tags: [a, a]}}`,

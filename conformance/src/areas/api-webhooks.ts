@@ -339,8 +339,8 @@ const conversions: readonly Behaviour[] = [
     expect((await lab.list('labs')).items, [{ size: 'one' }, { size: 'two' }]);
   }),
   check('fields of converted custom resources can be selected by', async (lab) => {
-    const fields = (jsonPath: string) => ({ selectableFields: [{ jsonPath }] });
-    const versions = twoVersions(fields('.size'), fields('.spec.size'));
+    const selectableBy = (jsonPath: string) => ({ selectableFields: [{ jsonPath }] });
+    const versions = twoVersions(selectableBy('.size'), selectableBy('.spec.size'));
     await define(lab, versions, { conversion: conversion(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'big' });
     await lab.create('labs', { metadata: { name: 'two' }, size: 'small' });

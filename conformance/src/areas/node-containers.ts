@@ -79,7 +79,7 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
 const resources = { requests: { cpu: '250m', memory: '32Mi' }, limits: { cpu: '1250m', memory: '64Mi' } };
 const megabyte = 1_048_576;
 
-function field(name: string, fieldPath: string): object {
+function fieldRefEnv(name: string, fieldPath: string): object {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
 }
 
@@ -103,19 +103,19 @@ const downward: readonly Behaviour[] = [
     await expectEnv(lab, { env }, [/^CPU_LIMIT=[1-9]\d*$/, /^MEMORY_LIMIT=[1-9]\d{6,}$/]);
   }),
   check("a variable has the host's address", async (lab) => {
-    await expectEnv(lab, { env: [field('HOST', 'status.hostIP')] }, [/^HOST=[\da-f.:]+$/]);
+    await expectEnv(lab, { env: [fieldRefEnv('HOST', 'status.hostIP')] }, [/^HOST=[\da-f.:]+$/]);
   }),
   check("a variable has the host's addresses", async (lab) => {
-    await expectEnv(lab, { env: [field('HOSTS', 'status.hostIPs')] }, [/^HOSTS=[\da-f.:,]+$/]);
+    await expectEnv(lab, { env: [fieldRefEnv('HOSTS', 'status.hostIPs')] }, [/^HOSTS=[\da-f.:,]+$/]);
   }),
   check("a variable has the pod's UID", async (lab) => {
-    await expectEnv(lab, { env: [field('ID', 'metadata.uid')] }, [/^ID=[\da-f-]{36}$/]);
+    await expectEnv(lab, { env: [fieldRefEnv('ID', 'metadata.uid')] }, [/^ID=[\da-f-]{36}$/]);
   }),
   check("variables have the pod's name, namespace and address", async (lab) => {
     const env = [
-      field('NAME', 'metadata.name'),
-      field('SPACE', 'metadata.namespace'),
-      field('IP', 'status.podIP'),
+      fieldRefEnv('NAME', 'metadata.name'),
+      fieldRefEnv('SPACE', 'metadata.namespace'),
+      fieldRefEnv('IP', 'status.podIP'),
     ];
     await expectEnv(lab, { env }, ['NAME=pod', `SPACE=${lab.id}`, /^IP=[\da-f.:]+$/]);
   }),

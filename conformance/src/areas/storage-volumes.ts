@@ -32,7 +32,7 @@ function modeOf(lab: Lab, volume: object, path: string): Promise<string> {
 }
 
 /** Fields of a volume's source. */
-interface Fields {
+interface SourceFields {
   readonly defaultMode?: number;
   readonly items?: readonly object[];
   readonly optional?: boolean;
@@ -42,7 +42,7 @@ interface VolumeType {
   readonly title: string;
   readonly plural: 'configmaps' | 'secrets';
   /** Returns a volume for the named ConfigMap or Secret. */
-  readonly volume: (name: string, fields?: Fields) => object;
+  readonly volume: (name: string, fields?: SourceFields) => object;
 }
 
 const volumeTypes: readonly VolumeType[] = [
@@ -69,7 +69,7 @@ const volumeTypes: readonly VolumeType[] = [
 ];
 
 /** In a projected volume, defaultMode is set on the volume, and the other fields on the source. */
-function projected(source: string, name: string, { defaultMode, ...fields }: Fields) {
+function projected(source: string, name: string, { defaultMode, ...fields }: SourceFields) {
   return {
     projected: {
       sources: [{ [source]: { name, ...fields } }],
@@ -110,7 +110,7 @@ const item = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
 const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
   const createSettings = (lab: Lab) => lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
-  const checkAsNonRoot = (lab: Lab, fields: Fields, path: string) =>
+  const checkAsNonRoot = (lab: Lab, fields: SourceFields, path: string) =>
     createSettings(lab).then(async () => {
       const spec = {
         volumes: [{ name: 'lab', ...volume('settings', fields) }],

@@ -58,9 +58,9 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
       const deadlineMs = performance.now() + settleMs;
       for (;;) {
         const { outcome, text, isJson } = await perform(call);
-        const fields = isJson ? jsonFacts(parseOutput(text), call) : [];
+        const fieldFacts = isJson ? jsonFacts(parseOutput(text), call) : [];
         const printed = [...new Set(call.prints && text.match(call.prints))].sort();
-        const facts = [outcome, ...fields, ...printed.map((match) => `prints ${match}`)];
+        const facts = [outcome, ...fieldFacts, ...printed.map((match) => `prints ${match}`)];
         const isSettled = (call.repeatUntil?.test(text) ?? true) && lostFacts(expected, facts).length === 0;
         if (isSettled || call.once) return facts;
         if (performance.now() > deadlineMs) {

@@ -120,15 +120,15 @@ export function applyCase(random: Random, caseNumber: number): Case {
 function template(random: Random): string {
   const { pick } = choices(random);
   const pickWord = (words: string) => pick(...words.split(' '));
-  const field = () =>
+  const pickField = () =>
     pickWord(String.raw`.a .a .m .n .s .f .b .odd ['a'] ['n','s'] .k\.e/y ['k\.e/y'] ['k.e/y'] .9`);
   const bound = () => pickWord('  0 1 2 3 -1 -2 -4');
   const filter = () =>
-    `[?(@${field()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
+    `[?(@${pickField()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
   const subscript = () =>
     pick('[*]', `[${bound()}]`, `[${bound()}:${bound()}]`, `[::${bound()}]`, '[0,2]', filter(), filter());
   const pickPathSteps = () =>
-    Array.from({ length: random.int(3) }, () => pick(field(), field(), subscript())).join('');
+    Array.from({ length: random.int(3) }, () => pick(pickField(), pickField(), subscript())).join('');
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
   // affect the order of the results, but not which values are selected.
   const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${pickPathSteps()}`;

@@ -46,11 +46,11 @@ export const createRegistrySecret: Verb = {
         'either --from-file or the combination of --docker-username, --docker-password and --docker-server is required',
       );
     const auth = Buffer.from(`${username}:${password}`).toString('base64');
-    const fields = Object.entries({ username, password, email, auth }).flatMap(([key, value]) =>
+    const jsonFields = Object.entries({ username, password, email, auth }).flatMap(([key, value]) =>
       value ? `"${key}":${goJson(value)}` : [],
     );
     const data = toBase64Data([
-      ['.dockerconfigjson', Buffer.from(`{"auths":{${goJson(server)}:{${fields}}}}`)],
+      ['.dockerconfigjson', Buffer.from(`{"auths":{${goJson(server)}:{${jsonFields}}}}`)],
     ]);
     await session
       .createNamed(secretKind, { type: 'kubernetes.io/dockerconfigjson', data })

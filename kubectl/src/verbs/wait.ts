@@ -48,7 +48,7 @@ async function untilCreated(session: Session, deadlineMs: number): Promise<void>
 }
 
 function parseCondition(text: string): (object: KubeObject) => boolean {
-  if (text.startsWith('jsonpath=')) return fieldCondition(text.slice('jsonpath='.length));
+  if (text.startsWith('jsonpath=')) return parseJsonPathCondition(text.slice('jsonpath='.length));
   if (text.toLowerCase() === 'create') return () => true;
   const [, type, expected = 'true'] = /^condition=([^=]+)(?:=(.+))?$/.exec(text.toLowerCase()) ?? [];
   if (type === undefined) throw new KubectlError(`unrecognized condition: "${text}"`);
@@ -63,7 +63,7 @@ function parseCondition(text: string): (object: KubeObject) => boolean {
   };
 }
 
-function fieldCondition(text: string): (object: KubeObject) => boolean {
+function parseJsonPathCondition(text: string): (object: KubeObject) => boolean {
   const example = "--for=jsonpath='{.status.readyReplicas}'";
   const [path, quoted, extraPart] = text.split(/(?<!=)=(?!=)/);
   if (extraPart !== undefined) throw new KubectlError(`jsonpath wait format must be ${example}=3 or ${example}`);

@@ -132,14 +132,14 @@ class Decoder {
       const fieldPath = path === '' ? name : `${path}.${name}`;
       if (field === undefined) this.unknownFields.push(fieldPath);
       else if (rawValue !== null && rawValue !== undefined) {
-        const decoded = this.#field(typeName, field, rawValue, fieldPath);
+        const decoded = this.#decodeField(typeName, field, rawValue, fieldPath);
         if (decoded !== undefined) result[name] = decoded;
       }
     }
     return result;
   }
 
-  #field(typeName: string, field: Field, value: unknown, path: string): unknown {
+  #decodeField(typeName: string, field: Field, value: unknown, path: string): unknown {
     try {
       const isUnion = typeName === schemaOfSchemas && schemaUnions.has(field.name);
       return isUnion ? this.#union(field, value, path) : this.#decodeValue(field.type, value, path);

@@ -15,7 +15,7 @@ export interface FaultArguments {
    * Converts the positional arguments after the fault kind, and the options, to the input of `parseFault`.
    * Throws ArgumentError.
    */
-  fields(positionals: readonly string[], options: FaultOptions): object;
+  toFields(positionals: readonly string[], options: FaultOptions): object;
 }
 
 export class ArgumentError extends Error {}

@@ -58,13 +58,13 @@ function labelOf(payload: Uint8Array): Label {
  * Finds `kind` and `metadata.name` in possibly truncated JSON. It tracks the nesting depth, because owner
  * references, annotations and the data of a Secret may have a `name` too.
  */
-function scanKindAndName(fields: string): { kind: string; name: string } {
+function scanKindAndName(json: string): { kind: string; name: string } {
   const kindAndName = { kind: '', name: '' };
   const tokens = /"((?:[^"\\]|\\.)*)"?(:?)|[{}]/g;
   let [depth, outer, field] = [0, '', ''];
   while (depth >= 0 && (kindAndName.kind === '' || kindAndName.name === '')) {
-    const [token, text = '', colon] = tokens.exec(fields) ?? [];
-    if (token === undefined || tokens.lastIndex === fields.length) break;
+    const [token, text = '', colon] = tokens.exec(json) ?? [];
+    if (token === undefined || tokens.lastIndex === json.length) break;
     if (token === '{') depth += 1;
     else if (token === '}') depth -= 1;
     else if (colon === ':') [outer, field] = [depth === 0 ? text : outer, text];

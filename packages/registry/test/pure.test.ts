@@ -29,8 +29,8 @@ t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
     'new',
     'old',
   ]);
-  const fields = secret({ 'r.io': { username: 'u', password: 'p' } });
-  t.strictSame(credentialsFor(parseReference('r.io/x'), [fields]), [{ username: 'u', password: 'p' }]);
+  const passwordSecret = secret({ 'r.io': { username: 'u', password: 'p' } });
+  t.strictSame(credentialsFor(parseReference('r.io/x'), [passwordSecret]), [{ username: 'u', password: 'p' }]);
   const legacySecret = { '.dockercfg': JSON.stringify({ 'r.io': auth('cfg') }) };
   t.strictSame(usersFor('r.io/x', legacySecret), ['cfg']);
   t.throws(() => usersFor('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);

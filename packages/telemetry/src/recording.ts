@@ -331,9 +331,9 @@ function isKind(kind: string | undefined): kind is Kind {
 /* ---------------------------------------------------------------- shapes */
 
 type FieldType = 'string' | 'number' | 'boolean' | 'number|null' | 'string|null' | 'object' | 'array';
-type Fields = Readonly<Record<string, FieldType>>;
+type FieldTypes = Readonly<Record<string, FieldType>>;
 
-const messageFields: Fields = {
+const messageFields: FieldTypes = {
   timeMs: 'number',
   direction: 'string',
   from: 'string',
@@ -342,7 +342,7 @@ const messageFields: Fields = {
   key: 'string',
   bytes: 'number',
 };
-const statusFields: Fields = {
+const statusFields: FieldTypes = {
   name: 'string',
   kind: 'string',
   state: 'string',
@@ -354,7 +354,7 @@ const statusFields: Fields = {
   memoryBytes: 'number|null',
   lastError: 'string|null',
 };
-const raftFields: Fields = {
+const raftFields: FieldTypes = {
   name: 'string',
   role: 'string',
   term: 'number',
@@ -365,7 +365,7 @@ const raftFields: Fields = {
   lastIndex: 'number',
   firstIndex: 'number',
 };
-const spanFields: Fields = {
+const spanFields: FieldTypes = {
   traceId: 'string',
   spanId: 'string',
   parentSpanId: 'string',
@@ -379,7 +379,7 @@ const spanFields: Fields = {
   links: 'array',
   error: 'string',
 };
-const faultFields: Fields = {
+const faultFields: FieldTypes = {
   id: 'string',
   text: 'string',
   origin: 'string',
@@ -414,13 +414,13 @@ function raftDetailsError(members: unknown): string {
   return '';
 }
 
-function fieldsError(value: unknown, fields: Fields): string {
+function fieldsError(value: unknown, fields: FieldTypes): string {
   if (!isRecord(value)) return ': must be an object';
   const wrong = Object.entries(fields).find(([name, type]) => !isOfType(value[name], type));
   return wrong === undefined ? '' : `.${wrong[0]}: must be ${wrong[1]}, not ${formatValue(value[wrong[0]])}`;
 }
 
-function listError(value: unknown, fields: Fields): string {
+function listError(value: unknown, fields: FieldTypes): string {
   if (!Array.isArray(value)) return ': must be a list';
   for (const [index, item] of value.entries()) {
     const wrong = fieldsError(item, fields);
@@ -429,7 +429,7 @@ function listError(value: unknown, fields: Fields): string {
   return '';
 }
 
-function isListOf(value: unknown, fields: Fields): value is readonly Record<string, unknown>[] {
+function isListOf(value: unknown, fields: FieldTypes): value is readonly Record<string, unknown>[] {
   return listError(value, fields) === '';
 }
 

@@ -112,19 +112,19 @@ export class ClientSession {
     pending.carrier = { session: this, id };
     const { method, message, label } = pending;
     const deadlineMs = pending.deadlineAtMs - this.#context.world.clock.monotonicMs();
-    const fields = { id, method, message, deadlineMs, trace: label.trace };
+    const frameFields = { id, method, message, deadlineMs, trace: label.trace };
     this.#session.sweepBy(pending.deadlineAtMs);
     this.#session.expectResponse();
     try {
       if ('end' in pending) {
         this.#streams.set(id, pending);
-        this.#session.send({ type: 'streamOpen', ...fields }, label);
+        this.#session.send({ type: 'streamOpen', ...frameFields }, label);
         const describe = (sent: Message, trace: string | undefined) =>
           labelOf(this.#describe, method, sent, trace);
         pending.end.attach(streamPort(this.#session, id, describe));
       } else {
         this.#requests.set(id, pending);
-        this.#session.send({ type: 'request', ...fields }, label);
+        this.#session.send({ type: 'request', ...frameFields }, label);
       }
     } catch (error) {
       if (!(error instanceof WireError)) throw error;

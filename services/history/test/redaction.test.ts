@@ -14,11 +14,11 @@ const longValue = `${secretValue} "x"/&horse-battery-staple`;
 const leak = /Zebra|battery|WmVicm/;
 const metadata = { name: 'web', namespace: 'shop', uid: '1', creationTimestamp: '2026-01-01T00:00:10Z' };
 
-const createObject = (kind: string, fields: object): KubeObject => ({
+const createObject = (kind: string, fieldCases: object): KubeObject => ({
   apiVersion: 'v1',
   kind,
   metadata,
-  ...fields,
+  ...fieldCases,
 });
 const podWith = (container: object, spec: object = {}) =>
   createObject('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });

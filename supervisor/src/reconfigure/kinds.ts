@@ -7,7 +7,7 @@ export interface ScalableKind {
   /** The kind's name in `kubelab add` and in messages. */
   readonly displayName: string;
   /** The kind's field in the file of `up --config`. */
-  readonly field: string;
+  readonly configField: string;
   readonly min: number;
   /**
    * The maximum number of instances, which is limited by the ports and addresses reserved for the kind
@@ -19,14 +19,14 @@ export interface ScalableKind {
 }
 
 export const scalableKinds: readonly ScalableKind[] = [
-  { kind: 'kubelet', displayName: 'node', field: 'nodes', min: 1, max: nodesMax, takes: 'node' },
-  { kind: 'etcd-raft', displayName: 'member', field: 'members', min: 1, max: membersMax },
-  { kind: 'apiserver', displayName: 'apiserver', field: 'apiservers', min: 1, max: 10 },
-  { kind: 'scheduler', displayName: 'scheduler', field: 'schedulers', min: 0, max: 10, takes: 'program' },
+  { kind: 'kubelet', displayName: 'node', configField: 'nodes', min: 1, max: nodesMax, takes: 'node' },
+  { kind: 'etcd-raft', displayName: 'member', configField: 'members', min: 1, max: membersMax },
+  { kind: 'apiserver', displayName: 'apiserver', configField: 'apiservers', min: 1, max: 10 },
+  { kind: 'scheduler', displayName: 'scheduler', configField: 'schedulers', min: 0, max: 10, takes: 'program' },
   {
     kind: 'controller-manager',
     displayName: 'controller-manager',
-    field: 'controllerManagers',
+    configField: 'controllerManagers',
     min: 0,
     max: 10,
     takes: 'program',

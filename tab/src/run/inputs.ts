@@ -48,7 +48,7 @@ const isText: Check = (value) => typeof value === 'string';
 const isTextOrNull: Check = (value) => value === null || isText(value);
 const wireCall = { component: isText, method: isText, head: isObject };
 
-const fieldsByType = new Map<unknown, Readonly<Record<string, Check>>>(
+const checksByType = new Map<unknown, Readonly<Record<string, Check>>>(
   Object.entries<Record<string, Check>>({
     command: { line: isText },
     edited: { of: isCount, text: isTextOrNull },
@@ -69,7 +69,7 @@ const fieldsByType = new Map<unknown, Readonly<Record<string, Check>>>(
 
 export function isInput(value: unknown): value is Input {
   if (!isObject(value)) return false;
-  const fields = fieldsByType.get(value.type);
+  const fields = checksByType.get(value.type);
   return fields !== undefined && Object.entries(fields).every(([name, check]) => check(value[name]));
 }
 

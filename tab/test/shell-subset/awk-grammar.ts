@@ -55,7 +55,7 @@ class AwkGrammar {
       () =>
         `{ y = ${choose.word('sub gsub')}(${this.#regex()}, "${choose.one('', 'X', '<&>', '\\\\&')}"${choose.maybe(', $1')}); print y, $0, NF }`,
       () =>
-        `{ y = split(${this.#field()}, parts${choose.one('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
+        `{ y = split(${this.#randomField()}, parts${choose.one('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
       () =>
         `{ ${choose.one('delete list[$1]', 'delete list', 'list[NR, 1]', 'y = list[$2]')}; y = 0; for (key in list) y++; print y }`,
       () => `if (${this.#condition(1)}) ${choose.one(jumps, jumps, 'exit 3')}`,
@@ -72,7 +72,7 @@ class AwkGrammar {
     );
   }
 
-  #field(): string {
+  #randomField(): string {
     return this.#choose.word('$0 $1 $1 $2 $2 $3 $NF $(NF+1)');
   }
 
@@ -94,7 +94,7 @@ class AwkGrammar {
     const leaf = () =>
       choose.one(
         () => choose.word('NR NF FNR 0 1 2 10 0.1 2.5 1e2 unset "3x" length($1)'),
-        () => `(${this.#field()} % 1000)`,
+        () => `(${this.#randomField()} % 1000)`,
       );
     if (depth === 0) return leaf();
     const operand = () => this.#randomNumber(depth - 1);
@@ -103,7 +103,7 @@ class AwkGrammar {
       () => `(${operand()} ${choose.word('+ - *')} ${leaf()} ${choose.word('+ - / %')} 3 + 0)`,
       () => `(-${leaf()} ^ 2 + 0)`,
       () => `(int(${operand()}) + 0)`,
-      () => `index(${this.#field()}, "${choose.word('a b ab :')}")`,
+      () => `index(${this.#randomField()}, "${choose.word('a b ab :')}")`,
       'sqrt(NR)',
     );
   }
@@ -112,7 +112,7 @@ class AwkGrammar {
     const choose = this.#choose;
     const leaf = () =>
       choose.one(
-        () => this.#field(),
+        () => this.#randomField(),
         () => choose.word('x y unset NR 1.10 "a" "" "10" "1.1" "a\\tb" list[1]'),
       );
     if (depth === 0) return leaf();
@@ -133,10 +133,10 @@ class AwkGrammar {
     const choose = this.#choose;
     const simple = [
       () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
-      () => `${this.#field()} ${choose.word('~ !~')} ${choose.one(() => this.#regex(), '"^a"')}`,
+      () => `${this.#randomField()} ${choose.word('~ !~')} ${choose.one(() => this.#regex(), '"^a"')}`,
       () =>
         `${choose.maybe('!')}${choose.one(
-          () => this.#field(),
+          () => this.#randomField(),
           () => this.#regex(),
         )}`,
       () => `(${this.#key()}) in list`,

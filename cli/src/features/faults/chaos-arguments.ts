@@ -24,7 +24,7 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
   if (kind !== 'api') refuseApiOptions(options);
   try {
     const type = findFaultType(faultName);
-    const fields = { kind: type.kind, ...type.command.fields(faultArgs, options), duration: options.duration };
+    const fields = { kind: type.kind, ...type.command.toFields(faultArgs, options), duration: options.duration };
     const definedFields = Object.entries(fields).filter(([, value]) => value !== undefined);
     return parseFault(Object.fromEntries(definedFields), type.kind === kind ? kind : 'fault');
   } catch (error) {
@@ -43,7 +43,7 @@ export function ignoredFlags(words: readonly string[], options: FaultOptions): s
   const { command } = findFaultType(faultName);
   const isolatesNodes = fault.kind === 'isolate' && parsePlacementTarget(fault.target)?.is !== 'pods';
   const implied = ['duration', ...(isolatesNodes || fault.kind === 'powerOff' ? ['wholeNode'] : [])];
-  const fieldsWith = (given: FaultOptions) => JSON.stringify(command.fields(faultArgs, given));
+  const fieldsWith = (given: FaultOptions) => JSON.stringify(command.toFields(faultArgs, given));
   const flags = Object.entries(options)
     .filter(([name, value]) => value !== undefined && !implied.includes(name))
     .filter(([name, value]) => fieldsWith({ [name]: value }) === fieldsWith({}))

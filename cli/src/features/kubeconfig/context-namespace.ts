@@ -41,15 +41,15 @@ export function selectNamespace(kubectlConfigs: readonly unknown[], clusterKubec
 
 /** If several files have an entry, the first file takes precedence. */
 function currentContextOf(configs: readonly unknown[]) {
-  const field = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined);
+  const fieldOf = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined);
   const entry = (type: string, name: unknown) =>
-    field(
-      configs.flatMap((config) => field(config, `${type}s`)).find((item) => field(item, 'name') === name),
+    fieldOf(
+      configs.flatMap((config) => fieldOf(config, `${type}s`)).find((item) => fieldOf(item, 'name') === name),
       type,
     );
-  const context = entry('context', configs.map((config) => field(config, 'current-context')).find(Boolean));
+  const context = entry('context', configs.map((config) => fieldOf(config, 'current-context')).find(Boolean));
   return {
-    namespace: field(context, 'namespace'),
-    server: field(entry('cluster', field(context, 'cluster')), 'server'),
+    namespace: fieldOf(context, 'namespace'),
+    server: fieldOf(entry('cluster', fieldOf(context, 'cluster')), 'server'),
   };
 }

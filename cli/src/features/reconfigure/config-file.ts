@@ -56,11 +56,11 @@ export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig 
     if (valueNode !== undefined && textOf(valueNode, name) !== expectedValue)
       throw errorAt(valueNode, `${name} must be ${expectedValue}; this file is for another program`);
   }
-  const allowedFields = [...scalableKinds.map(({ field }) => field), 'without', ...optionFields];
+  const allowedFields = [...scalableKinds.map(({ configField }) => configField), 'without', ...optionFields];
   const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...allowedFields]);
   const instances: Record<string, InstanceSettings[]> = {};
   for (const scaling of scalableKinds) {
-    const node = fields.get(scaling.field)?.node;
+    const node = fields.get(scaling.configField)?.node;
     if (node !== undefined) instances[scaling.kind] = parseInstances(node, scaling, folder);
   }
   const without = itemsOf(fields.get('without')?.node, 'without').map((item) => {
@@ -86,14 +86,14 @@ export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig 
 
 function parseInstances(
   node: YamlNode,
-  { field, min, max, takes }: ScalableKind,
+  { configField, min, max, takes }: ScalableKind,
   folder: string,
 ): InstanceSettings[] {
   const isList = node.is === 'list' && takes !== undefined;
   const count = isList ? node.items.length : node.is === 'scalar' ? node.value : undefined;
   if (typeof count !== 'number' || !Number.isInteger(count) || count < min || count > max) {
     const orList = takes === undefined ? '' : ', or a list of that length';
-    throw errorAt(node, `${field} must be a number from ${min} to ${max}${orList}`);
+    throw errorAt(node, `${configField} must be a number from ${min} to ${max}${orList}`);
   }
   if (!isList) return Array.from({ length: count }, () => ({}));
   return node.items.map((item) =>

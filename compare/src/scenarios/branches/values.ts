@@ -53,8 +53,8 @@ function schedule(random: Random): string {
   const range = () =>
     pickWeighted(random, `*|*|?|${pickValue()}|1-${pickValue()}`, `${pickValue()}-${pickValue()}|*-2|1-2-3|`);
   const pickPart = () => range() + pickWeighted(random, '|||/2', '/0|/|/-1|/+2|/100|/jan|/1/2');
-  const field = () => pickWeighted(random, `*|${pickPart()}`, `${pickPart()},${pickPart()}|,`);
-  const fields = repeat(Number(pickWeighted(random, '5', '0|4|6')), field).join(
+  const pickField = () => pickWeighted(random, `*|${pickPart()}`, `${pickPart()},${pickPart()}|,`);
+  const fields = repeat(Number(pickWeighted(random, '5', '0|4|6')), pickField).join(
     pickWeighted(random, ' ', '  |\t|\u00a0|\ufeff'),
   );
   return (

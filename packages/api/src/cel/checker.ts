@@ -155,11 +155,11 @@ class Checker {
     const isLocal = this.#locals.some(([localName]) => localName === name?.split('.')[0]);
     const namedType = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
     if (namedType !== undefined) return namedType;
-    const type = this.#field(expr.at, expr.operand, expr.field);
+    const type = this.#checkField(expr.at, expr.operand, expr.field);
     return expr.isTest ? types.bool : this.mapping.resolve(type);
   }
 
-  #field(at: number, operand: Expr, field: string, isOptionalSelection = false): Type {
+  #checkField(at: number, operand: Expr, field: string, isOptionalSelection = false): Type {
     const actual = this.mapping.resolve(this.typeOf(operand));
     const wasOptional = isOptional(actual);
     const target = wasOptional ? (actual.params[0] ?? types.dyn) : actual;
@@ -190,7 +190,7 @@ class Checker {
     if (name === '_?._') {
       const [operand, field] = args;
       const fieldName = field?.node === 'const' ? String(field.value) : '';
-      return operand === undefined ? types.error : this.#field(at, operand, fieldName, true);
+      return operand === undefined ? types.error : this.#checkField(at, operand, fieldName, true);
     }
     if (name === 'format') for (const arg of args) this.#mixed.add(arg);
     const actual = args.map((arg) => this.typeOf(arg));

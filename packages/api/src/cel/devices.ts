@@ -12,7 +12,7 @@ const costMax = 1_000_000;
 const typeName = 'kubernetes.DRADevice';
 
 const byDomainOf = (type: Type) => mapOf(types.string, mapOf(types.string, type));
-const fields = Object.entries({
+const deviceFields = Object.entries({
   driver: types.string,
   attributes: byDomainOf(types.dyn),
   capacity: byDomainOf(opaque('kubernetes.Quantity')),
@@ -20,7 +20,7 @@ const fields = Object.entries({
 
 /** Compiles a selector of a DeviceClass or ResourceClaim (KEP-4381). Throws CompileError. */
 export function compileDeviceSelector(source: string): CelProgram {
-  return new CelEnvironment({ variables: { device: structOf(typeName, new Map(fields)) } }).compile(source);
+  return new CelEnvironment({ variables: { device: structOf(typeName, new Map(deviceFields)) } }).compile(source);
 }
 
 /**

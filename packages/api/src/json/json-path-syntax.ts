@@ -29,7 +29,7 @@ const namePattern = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
 const letter = String.raw`[\p{L}\p{Nd}_]`;
 const quoted = String.raw`"(?:[^"\n]|(?<=\\)")*(?<!\\)"|'(?:[^'\n]|(?<=\\)')*(?<!\\)'`;
 const sticky = (source: string) => new RegExp(source, 'uy');
-const field = (text: string): Step =>
+const fieldStep = (text: string): Step =>
   text === '*' ? { is: 'children' } : { is: 'field', name: text.replaceAll('\\', '') };
 
 /**
@@ -45,9 +45,9 @@ const kubernetesRules: readonly Rule[] = [
   [/\.\.[ $@]*\.\./y, () => fail('invalid multiple recursive descent')],
   [
     sticky(String.raw`\.\.(${letter}${namePattern})?`),
-    (text) => [{ is: 'descendants' }, ...(text ? [field(text)] : [])],
+    (text) => [{ is: 'descendants' }, ...(text ? [fieldStep(text)] : [])],
   ],
-  [sticky(String.raw`\.(${namePattern})`), (text) => [field(text)]],
+  [sticky(String.raw`\.(${namePattern})`), (text) => [fieldStep(text)]],
   [sticky(`(${quoted})`), (text) => [{ is: 'constant', value: unquoted(text) }]],
   [/["']/y, () => fail('unterminated quoted string')],
   [/([-+\d][\d.]*)/y, parseNumber],
@@ -68,7 +68,7 @@ const forgivingRules: readonly Rule[] = [
     (text) => [{ is: 'field', name: text.slice(1, -1).replace(/\\(.)/g, '$1') }],
   ],
   [/\[\*\]/y, () => [{ is: 'children' }]],
-  [/\.([\w-]*\$[\w$-]*)/y, (text) => [field(text)]],
+  [/\.([\w-]*\$[\w$-]*)/y, (text) => [fieldStep(text)]],
   ...kubernetesRules,
 ];
 

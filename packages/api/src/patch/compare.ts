@@ -33,7 +33,7 @@ export function compareObjects(typeName: string, before: JsonObject, after: Json
     was: metadataOf(before),
     is: metadataOf(after),
   });
-  comparison.fields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
+  comparison.compareFields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
   return comparison;
 }
 
@@ -55,7 +55,7 @@ class Comparison implements Changes {
   readonly changed: Record<string, FieldSet> = {};
   readonly removed: Record<string, FieldSet> = {};
 
-  fields(type: FieldType, before: JsonObject, after: JsonObject): void {
+  compareFields(type: FieldType, before: JsonObject, after: JsonObject): void {
     const fields = type.is === 'object' ? elementsOf(type.name) : undefined;
     const defaultType = type.is === 'map' ? type.of : deducedType;
     const compare = (name: string, was: unknown, is: unknown) => {
@@ -82,7 +82,7 @@ class Comparison implements Changes {
     }
     const nestedChanges = new Comparison();
     if (type.is === 'list' && field !== undefined) nestedChanges.#items(type.of, field, { was, is });
-    else nestedChanges.fields(type, isObject(was) ? was : {}, isObject(is) ? is : {});
+    else nestedChanges.compareFields(type, isObject(was) ? was : {}, isObject(is) ? is : {});
     // A value without a schema may change between a map and a scalar. Null counts as an empty container.
     if (wasLeaf !== becomesLeaf && was !== null && is !== null)
       this.changed[element] = isEmpty(nestedChanges.changed) ? emptySet : { [self]: emptySet, ...nestedChanges.changed };

@@ -6,11 +6,11 @@ export type NodeMatcher = (node: Node) => boolean;
 /** A node matches if it fulfils all requirements of a term. An empty term matches no node. */
 export function compileNodeTerm(term: NodeSelectorTerm): NodeMatcher {
   const labels = requirementsOf({ matchExpressions: term.matchExpressions ?? [] }) ?? [];
-  const fields = requirementsOf({ matchExpressions: term.matchFields ?? [] }) ?? [];
-  if (labels.length + fields.length === 0) return () => false;
+  const fieldRequirements = requirementsOf({ matchExpressions: term.matchFields ?? [] }) ?? [];
+  if (labels.length + fieldRequirements.length === 0) return () => false;
   return ({ metadata }) =>
     matchesAll(labels, metadata.labels) &&
-    (fields.length === 0 || matchesAll(fields, { 'metadata.name': metadata.name }));
+    (fieldRequirements.length === 0 || matchesAll(fieldRequirements, { 'metadata.name': metadata.name }));
 }
 
 export function compileNodeTerms(terms: readonly NodeSelectorTerm[]): NodeMatcher {

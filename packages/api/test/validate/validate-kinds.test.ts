@@ -168,7 +168,7 @@ t.test("validation of the load balancer addresses in a Service's status", async 
     });
     return errorsOf(serviceKind, serviceWithIngress(ingress), serviceWithIngress(old), 'status').map(shorten);
   };
-  const field = 'status.loadBalancer.ingress';
+  const ingressPath = 'status.loadBalancer.ingress';
   t.strictSame(
     ingressErrors([{ ip: '127.0.0.9', ipMode: 'VIP' }, { ip: 'fd00::1' }, { hostname: 'a.example' }]),
     [],
@@ -176,15 +176,15 @@ t.test("validation of the load balancer addresses in a Service's status", async 
   t.strictSame(
     ingressErrors([{ ip: 'x', ipMode: 'Other' }, { hostname: '10.0.0.1', ipMode: 'VIP' }, { hostname: 'A' }]),
     [
-      `${field}[0].ip: Invalid value: "x": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)`,
-      `${field}[0].ipMode: Unsupported value: "Other": supported values: "Proxy", "VIP"`,
-      `${field}[1].ipMode: Forbidden: may not be specified when \`ip\` is not set`,
-      `${field}[1].hostname: Invalid value: "10.0.0.1": must be a DNS name, not an IP address`,
-      `${field}[2].hostname: Invalid value: "A": a lowercase RFC 1123 subdomain`,
+      `${ingressPath}[0].ip: Invalid value: "x": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)`,
+      `${ingressPath}[0].ipMode: Unsupported value: "Other": supported values: "Proxy", "VIP"`,
+      `${ingressPath}[1].ipMode: Forbidden: may not be specified when \`ip\` is not set`,
+      `${ingressPath}[1].hostname: Invalid value: "10.0.0.1": must be a DNS name, not an IP address`,
+      `${ingressPath}[2].hostname: Invalid value: "A": a lowercase RFC 1123 subdomain`,
     ],
   );
   t.strictSame(ingressErrors([{ ip: '127.0.0.9' }], { type: 'ClusterIP' }), [
-    `${field}: Forbidden: may only be used when \`spec.type\` is 'LoadBalancer'`,
+    `${ingressPath}: Forbidden: may only be used when \`spec.type\` is 'LoadBalancer'`,
   ]);
   t.strictSame(
     ingressErrors([{ ip: 'x' }], { old: [{ ip: 'x' }] }),

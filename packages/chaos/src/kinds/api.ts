@@ -84,7 +84,7 @@ export const api: FaultType<ApiFault> = {
       'api lag-watch --user system:kube-scheduler --resource pods --delay 5s',
     ],
     // The option --name chooses the cluster, so the field `name` comes from --object-name.
-    fields(positionals, { objectName, ...otherOptions }) {
+    toFields(positionals, { objectName, ...otherOptions }) {
       const effect = canonicalName(apiEffects, positionals.join(' '));
       if (!apiEffects.some((candidate) => candidate === effect))
         throw new ArgumentError(`api needs one effect after it: ${apiEffects.map(hyphenated).join(', ')}`);

@@ -20,7 +20,7 @@ export const certificate: FaultType<CertificateFault> = {
     examples: ['certificate apiserver-0'],
     // This fault does not support --whole-node. The flag is passed to the parser, which rejects it instead of
     // silently ignoring it.
-    fields: (positionals, { wholeNode }) => ({ target: positionals.join(' '), wholeNode }),
+    toFields: (positionals, { wholeNode }) => ({ target: positionals.join(' '), wholeNode }),
   },
   form: {
     title: 'Certificate',

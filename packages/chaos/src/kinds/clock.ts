@@ -46,7 +46,7 @@ export const clock: FaultType<ClockFault> = {
   command: {
     options: [['--skew <time>', 'clock: offset, such as 10s (ahead) or -10s (behind)']],
     examples: ['clock etcd-raft-1 --skew -10s'],
-    fields: (positionals, { skew }) => ({ target: positionals.join(' '), skew }),
+    toFields: (positionals, { skew }) => ({ target: positionals.join(' '), skew }),
   },
   form: {
     title: 'Clock',

@@ -46,7 +46,7 @@ export const disk: FaultType<DiskFault> = {
       ['--full', 'disk: fail writes as if the disk were full'],
     ],
     examples: ['disk leader --fsync-delay 1s'],
-    fields: (positionals, { fsyncDelay, full }) => ({ target: positionals.join(' '), fsyncDelay, full }),
+    toFields: (positionals, { fsyncDelay, full }) => ({ target: positionals.join(' '), fsyncDelay, full }),
   },
   form: {
     title: 'Disk',

@@ -78,7 +78,7 @@ export const dns: FaultType<DnsFault> = {
       ['--names <names>', 'dns: only for these names: db,api.example.com', 'list'],
     ],
     examples: ['dns dns --answer none --names db'],
-    fields: (positionals, { delay, answer, names }) => ({ target: positionals.join(' '), delay, answer, names }),
+    toFields: (positionals, { delay, answer, names }) => ({ target: positionals.join(' '), delay, answer, names }),
   },
   form: {
     title: 'DNS',

@@ -55,7 +55,7 @@ export const isolate: FaultType<IsolateFault> = {
   command: {
     options: [['--from <peer>', "isolate: 'api' blocks only access to the Kubernetes API"]],
     examples: ['isolate node-1', 'isolate role=primary --from api'],
-    fields: (positionals, { from, oneWay }) => ({ target: positionals.join(' '), from, oneWay }),
+    toFields: (positionals, { from, oneWay }) => ({ target: positionals.join(' '), from, oneWay }),
   },
   form: {
     title: 'Isolate',

@@ -103,7 +103,7 @@ export const link: FaultType<LinkFault> = {
       "link etcd-raft-0 '*' --drop AppendEntries",
       'link apiserver node-1 --messages "watch pods" --delay 2s',
     ],
-    fields(positionals, { drop, messages, block, delay, jitter, bandwidth, loss, duplicate, reorder }) {
+    toFields(positionals, { drop, messages, block, delay, jitter, bandwidth, loss, duplicate, reorder }) {
       const [from, to] = splitTargets(positionals.join(' '));
       const rates = { lossRate: loss, duplicateRate: duplicate, reorderRate: reorder };
       const blocked = drop !== undefined || block === true;

@@ -106,7 +106,7 @@ export const partition: FaultType<PartitionFault> = {
       ['--one-way', 'partition, isolate, faults between pods: affect only traffic sent by the first side'],
     ],
     examples: ['partition leader / etcd-raft --duration 10s', "partition zone=a / '*'"],
-    fields: (positionals, { oneWay, wholeNode }) => ({ groups: parseGroups(positionals.join(' ')), oneWay, wholeNode }),
+    toFields: (positionals, { oneWay, wholeNode }) => ({ groups: parseGroups(positionals.join(' ')), oneWay, wholeNode }),
   },
   form: {
     title: 'Partition',

@@ -55,7 +55,7 @@ export const podKill: FaultType<PodFault> = {
     options: [['--count <n>', 'pod: number of pods to delete; api: number of requests to affect', 'whole']],
     examples: ['pod default/app=web --count 2'],
     /** Pods are written as `default/app=web`, `web-0` or `prod/web-0`. */
-    fields(positionals, { count }) {
+    toFields(positionals, { count }) {
       const [, namespace = 'default', nameOrSelector = ''] = /^(?:([^/=]+)\/)?(.*)$/.exec(positionals.join(' ')) ?? [];
       return { namespace, [podNamePattern.test(nameOrSelector) ? 'name' : 'selector']: nameOrSelector, count };
     },

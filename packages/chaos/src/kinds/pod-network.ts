@@ -42,7 +42,7 @@ export const podPartition: FaultType<PodNetworkFault> = {
   ],
   command: {
     examples: ['pod-partition db-0 app=db --duration 30s'],
-    fields: (positionals, options) => argumentFields('pod-partition', positionals, options),
+    toFields: (positionals, options) => argumentFields('pod-partition', positionals, options),
   },
   form: {
     title: 'Pod partition',
@@ -66,7 +66,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
   ],
   command: {
     examples: ['pod-delay shop/app=web shop/app=db --delay 200ms'],
-    fields(positionals, options) {
+    toFields(positionals, options) {
       // With an option that only podLink supports, the command injects a podLink fault instead.
       const isLink = ['loss', 'jitter', 'bandwidth', 'reset'].some((name) => options[name] !== undefined);
       return { ...argumentFields('pod-delay', positionals, options), ...(isLink ? { kind: 'podLink' } : {}) };
@@ -118,7 +118,7 @@ export const podLink: FaultType<PodNetworkFault> = {
   command: {
     options: [['--reset', 'pod-link: reset TCP connections when they send data']],
     examples: ['pod-link role=primary app=db --loss 10% --jitter 50ms'],
-    fields: (positionals, options) =>
+    toFields: (positionals, options) =>
       argumentFields(
         'pod-link',
         positionals.map((argument) => argument.replace(/^pod\//, '')),

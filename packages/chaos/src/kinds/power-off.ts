@@ -50,7 +50,7 @@ export const powerOff: FaultType<PowerOffFault> = {
   ],
   command: {
     examples: ['power-off node-of/role=primary --duration 1m', 'power-off zone=a'],
-    fields: (positionals) => ({ target: positionals.join(' ') }),
+    toFields: (positionals) => ({ target: positionals.join(' ') }),
   },
   form: {
     title: 'Power off',

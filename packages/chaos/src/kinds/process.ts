@@ -62,7 +62,7 @@ const command: FaultType<ProcessFault>['command'] = {
     'pause pod/db-0',
     'kill role=primary',
   ],
-  fields: (positionals, { wholeNode }) => ({ target: positionals.join(' '), wholeNode }),
+  toFields: (positionals, { wholeNode }) => ({ target: positionals.join(' '), wholeNode }),
 };
 
 export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault> => ({

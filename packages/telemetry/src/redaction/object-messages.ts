@@ -25,15 +25,15 @@ export function redactMessages<T extends object>(object: T, source: OutputSource
   return { ...object, message: redactMessage(message, valueAt(object, 'reason'), source) };
 }
 
-function redactNested(value: unknown, field: string, source: OutputSource): unknown {
-  if (Array.isArray(value)) return value.map((item) => redactNested(item, field, source));
+function redactNested(value: unknown, parentField: string, source: OutputSource): unknown {
+  if (Array.isArray(value)) return value.map((item) => redactNested(item, parentField, source));
   if (!isRecord(value)) return value;
   const entries = Object.entries(value).map(([name, fieldValue]) => {
     if (name !== 'message' || typeof fieldValue !== 'string') return [name, redactNested(fieldValue, name, source)];
     // A termination message is written by the container, so it is always treated as program output.
     return [
       name,
-      field === 'terminated' ? redactOutput(fieldValue, source) : redactMessage(fieldValue, value.reason, source),
+      parentField === 'terminated' ? redactOutput(fieldValue, source) : redactMessage(fieldValue, value.reason, source),
     ];
   });
   return Object.fromEntries(entries);

@@ -20,7 +20,7 @@ export function parseAuditPolicy(source: string, text: string): AuditRule[] {
 function parseRules(text: string): AuditRule[] {
   const [root] = yamlNodes(text, { firstOnly: true });
   if (root === undefined) throw new UserFileError({}, 'there is no audit Policy');
-  const policy = new Fields(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...shared]);
+  const policy = new FieldReader(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...shared]);
   policy.oneOf('apiVersion', [auditApiVersion]);
   policy.oneOf('kind', ['Policy']);
   const rules = policy.readList('rules');
@@ -29,8 +29,8 @@ function parseRules(text: string): AuditRule[] {
   return rules.map((rule) => parseRule(rule, policy));
 }
 
-function parseRule(node: YamlNode, policy: Fields): AuditRule {
-  const rule = new Fields(node, 'a rule', ['level', ...selectors, ...shared]);
+function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
+  const rule = new FieldReader(node, 'a rule', ['level', ...selectors, ...shared]);
   const resources = rule.readList('resources').map(parseResources);
   const namespaces = rule.readStrings('namespaces');
   const nonResourceURLs = rule.readStrings('nonResourceURLs');
@@ -54,7 +54,7 @@ function parseRule(node: YamlNode, policy: Fields): AuditRule {
 }
 
 function parseResources(node: YamlNode): GroupResources {
-  const fields = new Fields(node, 'an item of resources', ['group', 'resources', 'resourceNames']);
+  const fields = new FieldReader(node, 'an item of resources', ['group', 'resources', 'resourceNames']);
   const group = fields.readString('group');
   const resources = fields.readStrings('resources');
   const resourceNames = fields.readStrings('resourceNames');
@@ -69,7 +69,7 @@ function parseResources(node: YamlNode): GroupResources {
  * Typed access to the fields of a YAML map. Unknown fields are rejected, because a misspelled selector would
  * select everything.
  */
-class Fields {
+class FieldReader {
   readonly #node: YamlNode;
   readonly #values = new Map<string, YamlNode>();
 

@@ -28,13 +28,13 @@ export async function encodeSwaggerPart(
   turn: Turn,
 ): Promise<Uint8Array> {
   const encoded = async (
-    field: number,
+    fieldNumber: number,
     entries: readonly [string, unknown][],
     pieces: (value: unknown) => EncodedField[],
   ) => {
     const encodedEntries: EncodedField[] = [];
     for (const [name, value] of entries) {
-      encodedEntries.push(namedEntry(field, name, pieces(value)));
+      encodedEntries.push(namedEntry(fieldNumber, name, pieces(value)));
       if (encodedEntries.length % entriesPerTurn === 0) await turn();
     }
     return encodedEntries;
@@ -46,17 +46,17 @@ export async function encodeSwaggerPart(
 }
 
 /** An entry of a map, which gnostic calls NamedX. */
-function namedEntry(field: number, name: string, value: readonly EncodedField[]): EncodedField {
-  return messageField(field, [textField(1, name), messageField(2, value)]);
+function namedEntry(fieldNumber: number, name: string, value: readonly EncodedField[]): EncodedField {
+  return messageField(fieldNumber, [textField(1, name), messageField(2, value)]);
 }
 
 const methods: Readonly<Record<string, number>> = { get: 2, put: 3, post: 4, delete: 5, patch: 8 };
 
 function pathItem(item: unknown): EncodedField[] {
   if (!isObject(item)) return [];
-  const operations = Object.entries(methods).flatMap(([method, field]) => {
+  const operations = Object.entries(methods).flatMap(([method, fieldNumber]) => {
     const found = item[method];
-    return isObject(found) ? [messageField(field, operation(found))] : [];
+    return isObject(found) ? [messageField(fieldNumber, operation(found))] : [];
   });
   return [
     ...operations,
@@ -131,10 +131,10 @@ function schema(value: unknown): EncodedField[] {
   ];
 }
 
-function extensions(field: number, value: Record<string, unknown>): EncodedField[] {
+function extensions(fieldNumber: number, value: Record<string, unknown>): EncodedField[] {
   return Object.entries(value)
     .filter(([name]) => name.startsWith('x-'))
-    .map(([name, extension]) => namedEntry(field, name, any(extension)));
+    .map(([name, extension]) => namedEntry(fieldNumber, name, any(extension)));
 }
 
 /** Any { yaml = 2 }: the value is written as JSON, which is valid YAML. */
@@ -142,9 +142,9 @@ function any(value: unknown): EncodedField[] {
   return [textField(2, `${jsonText(value)}\n`)];
 }
 
-function textFields(field: number, value: unknown): EncodedField[] {
+function textFields(fieldNumber: number, value: unknown): EncodedField[] {
   return (typeof value === 'string' ? [value] : asArray(value).filter((entry) => typeof entry === 'string')).map(
-    (text) => textField(field, text),
+    (text) => textField(fieldNumber, text),
   );
 }
 

@@ -51,16 +51,16 @@ const primitives: Readonly<Record<string, Type>> = {
 };
 
 function parseType(json: unknown): Type {
-  const field = (path: string) => pick(json, path);
-  const simple = primitives[String(field('primitive') ?? field('wellKnown') ?? field('wrapper'))];
-  if (simple !== undefined) return field('wrapper') === undefined ? simple : { ...simple, isNullable: true };
-  if (field('listType') !== undefined) return listOf(parseType(field('listType.elemType')));
-  if (field('mapType') !== undefined)
-    return mapOf(parseType(field('mapType.keyType')), parseType(field('mapType.valueType')));
-  if (field('messageType') !== undefined) throw new NotApplicable();
-  const params = field('abstractType.parameterTypes');
-  if (field('abstractType') === undefined) return types.dyn;
-  return opaque(String(field('abstractType.name')), ...(Array.isArray(params) ? params.map(parseType) : []));
+  const fieldAt = (path: string) => pick(json, path);
+  const simple = primitives[String(fieldAt('primitive') ?? fieldAt('wellKnown') ?? fieldAt('wrapper'))];
+  if (simple !== undefined) return fieldAt('wrapper') === undefined ? simple : { ...simple, isNullable: true };
+  if (fieldAt('listType') !== undefined) return listOf(parseType(fieldAt('listType.elemType')));
+  if (fieldAt('mapType') !== undefined)
+    return mapOf(parseType(fieldAt('mapType.keyType')), parseType(fieldAt('mapType.valueType')));
+  if (fieldAt('messageType') !== undefined) throw new NotApplicable();
+  const params = fieldAt('abstractType.parameterTypes');
+  if (fieldAt('abstractType') === undefined) return types.dyn;
+  return opaque(String(fieldAt('abstractType.name')), ...(Array.isArray(params) ? params.map(parseType) : []));
 }
 
 const listAt = (json: unknown, path: string): unknown[] => {

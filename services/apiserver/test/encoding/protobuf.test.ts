@@ -23,7 +23,7 @@ const tag = (number: number, wireType: number) => {
   return value < 128 ? [value] : [(value & 127) | 128, value >> 7];
 };
 /** Encodes a field: a number as a varint, and a string or buffer as length-delimited bytes. */
-const field = (number: number, value: string | Buffer | number): Buffer => {
+const encodeField = (number: number, value: string | Buffer | number): Buffer => {
   if (typeof value === 'number') return Buffer.from([...tag(number, 0), value]);
   const bytes = Buffer.from(value);
   const length = bytes.length < 128 ? [bytes.length] : [(bytes.length & 127) | 128, bytes.length >> 7];
@@ -32,15 +32,15 @@ const field = (number: number, value: string | Buffer | number): Buffer => {
 const message = (...fields: Buffer[]) => Buffer.concat(fields);
 /** Wraps a message in Kubernetes' envelope: the magic prefix and a runtime.Unknown. */
 const body = (apiVersion: string, kind: string, raw: Buffer) =>
-  message(Buffer.from('k8s\0'), field(1, message(field(1, apiVersion), field(2, kind))), field(2, raw));
+  message(Buffer.from('k8s\0'), encodeField(1, message(encodeField(1, apiVersion), encodeField(2, kind))), encodeField(2, raw));
 
 t.test('a protobuf body is decoded to the same object as its JSON', async (t) => {
-  const metadata = field(
+  const metadata = encodeField(
     1,
-    message(field(1, 'web'), field(2, ''), field(8, ''), field(11, message(field(1, 'a'), field(2, 'b')))),
+    message(encodeField(1, 'web'), encodeField(2, ''), encodeField(8, ''), encodeField(11, message(encodeField(1, 'a'), encodeField(2, 'b')))),
   );
-  const data = message(field(1, 'key'), field(2, Buffer.from([1, 2, 3])));
-  t.strictSame(decodeProtobuf(body('v1', 'Secret', message(metadata, field(2, data), field(3, 'Opaque')))), {
+  const data = message(encodeField(1, 'key'), encodeField(2, Buffer.from([1, 2, 3])));
+  t.strictSame(decodeProtobuf(body('v1', 'Secret', message(metadata, encodeField(2, data), encodeField(3, 'Opaque')))), {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'web', labels: { a: 'b' } },
@@ -50,11 +50,11 @@ t.test('a protobuf body is decoded to the same object as its JSON', async (t) =>
 });
 
 t.test('Go pointer fields keep zero values, and embedded structs are inlined in their parent', async (t) => {
-  const volume = message(field(1, 'v'), field(2, field(2, '')));
-  const spec = field(2, field(1, volume));
+  const volume = message(encodeField(1, 'v'), encodeField(2, encodeField(2, '')));
+  const spec = encodeField(2, encodeField(1, volume));
   const pod = decodeProtobuf(body('v1', 'Pod', spec));
   t.strictSame(pod.spec, { volumes: [{ name: 'v', emptyDir: {} }] });
-  const deployment = decodeProtobuf(body('apps/v1', 'Deployment', field(2, field(1, 0))));
+  const deployment = decodeProtobuf(body('apps/v1', 'Deployment', encodeField(2, encodeField(1, 0))));
   t.strictSame(deployment.spec, { replicas: 0 });
 });
 
@@ -65,7 +65,7 @@ t.test('invalid messages are refused', async (t) => {
 });
 
 t.test('every served kind has a protobuf message that begins with its metadata', async (t) => {
-  const metadata = field(1, field(1, 'x'));
+  const metadata = encodeField(1, encodeField(1, 'x'));
   for (const kind of [...kinds, ...viewKinds]) {
     const decoded = decodeProtobuf(body(groupVersionOf(kind), kind.kind, metadata));
     t.strictSame(decoded, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: 'x' } });
@@ -74,16 +74,16 @@ t.test('every served kind has a protobuf message that begins with its metadata',
 
 t.test('union types of schemas are decoded to their JSON form', async (t) => {
   const schema = message(
-    field(5, 'object'),
-    field(30, field(1, 1)),
-    field(24, field(1, field(5, 'string'))),
-    field(20, field(1, '"a"')),
-    field(20, field(1, '1')),
+    encodeField(5, 'object'),
+    encodeField(30, encodeField(1, 1)),
+    encodeField(24, encodeField(1, encodeField(5, 'string'))),
+    encodeField(20, encodeField(1, '"a"')),
+    encodeField(20, encodeField(1, '1')),
     Buffer.concat([Buffer.from([9 * 8 + 1]), Buffer.from(new Float64Array([2.5]).buffer)]),
   );
-  const version = message(field(1, 'v1'), field(4, field(1, schema)));
+  const version = message(encodeField(1, 'v1'), encodeField(4, encodeField(1, schema)));
   const definition = decodeProtobuf(
-    body('apiextensions.k8s.io/v1', 'CustomResourceDefinition', field(2, field(7, version))),
+    body('apiextensions.k8s.io/v1', 'CustomResourceDefinition', encodeField(2, encodeField(7, version))),
   );
   const openAPIV3Schema = {
     type: 'object',

@@ -206,12 +206,12 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       metadata: { name: 'owned', ownerReferences },
     });
     const controlled = ownedBy({ ...owner, controller: true });
-    const fields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
+    const ownerFields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
     await post(deployments, { ...deployment('owned'), ...controlled });
-    await setEntry(path, 'Apply', { 'f:metadata': fields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
+    await setEntry(path, 'Apply', { 'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
     const applied = await apply(path, 'old', ownedBy(owner));
     t.strictSame(applied.at('metadata.ownerReferences'), [owner]);
-    t.strictSame(applied.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': fields({}) });
+    t.strictSame(applied.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': ownerFields({}) });
     t.match((await apply(path, 'other', controlled)).at('message'), /ownerReferences\[uid="u"\]$/);
     t.equal((await apply(path, 'old', ownedBy())).at('metadata.ownerReferences'), undefined);
   });

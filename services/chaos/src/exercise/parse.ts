@@ -15,7 +15,7 @@ import type { Condition, Step } from '../scenario/scenario.js';
 import { plainValue } from '../scenario/values.js';
 import { type Exercise, type Goal, isExerciseNamespace, type SetUpStep } from './exercise.js';
 
-const fields = [
+const exerciseFields = [
   'title',
   'topic',
   'level',
@@ -38,7 +38,7 @@ const goalMsMax = 10_000;
 /** Parses an exercise (docs/course/teachers.md). Throws a ScenarioError that includes the line number. */
 export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise {
   const root = parseRootMap(text);
-  rejectUnknownFields(root, fields, 'an exercise');
+  rejectUnknownFields(root, exerciseFields, 'an exercise');
   const parser = new StepParser(files, { namespace: exerciseNamespace });
   const steps = itemsOf(root, 'steps', stepsMax).map((node) => setUpStep(node, parser));
   const needsCommandLine = steps.some((step) => step.do === 'backup');

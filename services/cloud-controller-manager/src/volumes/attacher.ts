@@ -33,11 +33,11 @@ export async function reconcileAttachment(
     return isDeleted ? undefined : recheck;
   } catch (error) {
     const message = failureMessageOf(error);
-    const field = isDeleted ? 'detachError' : 'attachError';
+    const errorField = isDeleted ? 'detachError' : 'attachError';
     const status = { attached: isDeleted && attachment.status?.attached === true };
     const time = timestamp(context.world.clock.nowMs());
-    if (attachment.status?.[field]?.message !== message)
-      await writeStatus(context, attachment, { ...status, [field]: { message, time } }, callContext);
+    if (attachment.status?.[errorField]?.message !== message)
+      await writeStatus(context, attachment, { ...status, [errorField]: { message, time } }, callContext);
     return retry;
   }
 }

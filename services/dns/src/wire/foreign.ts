@@ -40,13 +40,13 @@ export function readUpstreamResponse(
   const recordCount = [6, 8, 10].reduce((sum, position) => sum + message.readUInt16BE(position), 0);
   for (let recordIndex = 0; recordIndex < recordCount; recordIndex += 1) {
     // Ten fixed bytes follow a record's name: type (2), class (2), TTL (4) and data length (2).
-    const fields = endOfName(message, offset);
-    if (fields === undefined || fields + 10 > message.length) return undefined;
-    if (message.readUInt16BE(fields) !== optionType) {
-      lifetimes.push(fields + 4);
-      ttlSeconds = Math.min(ttlSeconds ?? Number.POSITIVE_INFINITY, message.readUInt32BE(fields + 4));
+    const fieldsOffset = endOfName(message, offset);
+    if (fieldsOffset === undefined || fieldsOffset + 10 > message.length) return undefined;
+    if (message.readUInt16BE(fieldsOffset) !== optionType) {
+      lifetimes.push(fieldsOffset + 4);
+      ttlSeconds = Math.min(ttlSeconds ?? Number.POSITIVE_INFINITY, message.readUInt32BE(fieldsOffset + 4));
     }
-    offset = fields + 10 + message.readUInt16BE(fields + 8);
+    offset = fieldsOffset + 10 + message.readUInt16BE(fieldsOffset + 8);
   }
   if (offset > message.length) return undefined;
   return { message, rcode: flags & 15, isTruncated: (flags & 0x0200) !== 0, lifetimes, ttlSeconds };

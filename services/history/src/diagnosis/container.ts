@@ -77,7 +77,7 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
   const text = `cannot pull the image ${image}${volume ? ` of its volume ${volume.name}` : ''} (${reason}): ${details}`;
   const suspect = volume
     ? { ...source, fields: new RegExp(`volumes\\[${volume.name}\\]\\.image`) }
-    : suspectFields(context, 'image');
+    : containerSuspect(context, 'image');
   const only: Suspect['only'] = (change) =>
     !/\.(image|reference)$/.test(change.field) || change.new === JSON.stringify(image);
   return finding('broken', refOf(pod), text, await blame(evidence, { ...suspect, only }));
@@ -87,7 +87,7 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
  * Matches edits to the given fields of this container. `ontainers` covers both `containers` and
  * `initContainers`. The name is a DNS label, so it needs no escaping.
  */
-function suspectFields({ source, container }: ContainerCase, fields: string): Suspect {
+function containerSuspect({ source, container }: ContainerCase, fields: string): Suspect {
   return { ...source, fields: new RegExp(`ontainers\\[${container.name}\\]\\.(${fields})`) };
 }
 
@@ -113,7 +113,7 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
       output.length > logLineLengthMax ? `${output.slice(0, logLineLengthMax)}...` : output || undefined,
   });
   const inferredSuspect = (fields: string, clearedAfterMs = steadyMs) => ({
-    ...suspectFields(context, fields),
+    ...containerSuspect(context, fields),
     clearedAfterMs,
     isInferred: true,
   });
@@ -155,7 +155,7 @@ async function diagnoseInit(context: ContainerCase, startedMs: number): Promise<
   if (evidence.nowMs - startedMs <= startupGraceMs)
     return markExpected(finding('waiting', refOf(pod), text), status.restartCount === 0);
   const changes = await blame(evidence, {
-    ...suspectFields(context, programFields),
+    ...containerSuspect(context, programFields),
     creation: 'never',
     isInferred: true,
   });
@@ -185,7 +185,7 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
       : waitingFinding;
   }
   const text = `is not ready (container ${container.name}): ${warning.message}`;
-  const suspect = suspectFields(
+  const suspect = containerSuspect(
     context,
     `${isStarting ? 'startup' : 'readiness'}Probe|ports|${programFields}`,
   );

@@ -61,11 +61,11 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   const [failure] = nodes.filter(admits).flatMap((node) => diagnoseNotReady(node) ?? []);
   // The pod might fit on the node that has failed, so no change is blamed.
   if (failure !== undefined) return because(ref, text, failure);
-  const fields = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
+  const fieldPattern = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
   const workloadChanges =
-    fields === ''
+    fieldPattern === ''
       ? []
-      : await blame(evidence, { ...source, fields: new RegExp(fields), only: isNotScaleDown });
+      : await blame(evidence, { ...source, fields: new RegExp(fieldPattern), only: isNotScaleDown });
   if (workloadChanges.length > 0) return finding('broken', ref, text, workloadChanges);
   const excludedNodes = nodes.filter((node) => !admits(node)).slice(0, nodesMax);
   const did = becameTrue((state) => !admits(state));

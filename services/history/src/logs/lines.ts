@@ -60,12 +60,12 @@ export function lineAt(origin: Origin, body: Buffer, start: number): LogLine {
 }
 
 /** A field such as `"traceId":"ID"` or `trace_id=ID`, or a traceparent of W3C Trace Context. */
-const traceField =
+const traceIdPattern =
   /trace[_.-]?id["']? ?[=:] ?["']?([0-9a-f]{32})\b|\b00-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}\b/i;
 
 /** Returns the first trace ID in a line. An all-zero ID counts as absent. */
 export function findTraceId(text: string): string | undefined {
-  const match = traceField.exec(text);
+  const match = traceIdPattern.exec(text);
   const id = match?.[1] ?? match?.[2];
   return id === undefined || /^0+$/.test(id) ? undefined : id.toLowerCase();
 }

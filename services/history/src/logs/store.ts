@@ -23,7 +23,7 @@ const burstShare = 1 / 256;
 /** The approximate size of a block header, which counts toward a pod's log rate. */
 const headBytes = 160;
 /** The fields with which the logger begins each line. */
-const loggerFields = /^\{"level":"\w+","time":"([^"]+)"/;
+const loggerPrefixPattern = /^\{"level":"\w+","time":"([^"]+)"/;
 
 export interface LogPart {
   /** The source of the stored logs. */
@@ -116,7 +116,7 @@ export class LogStore {
     let lines = '';
     for (const text of new TextDecoder().decode(body).split('\n')) {
       if (text === '') continue;
-      const [, time = ''] = loggerFields.exec(text) ?? [];
+      const [, time = ''] = loggerPrefixPattern.exec(text) ?? [];
       const timeMs = Date.parse(time) || head.toMs;
       fromMs = Math.min(fromMs, timeMs);
       toMs = Math.max(toMs, timeMs);

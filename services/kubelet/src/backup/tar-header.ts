@@ -28,7 +28,7 @@ const flags = {
   pax: 'x',
 } as const;
 /** The start and the length of each number in a header. */
-const fields = { mode: [100, 8], uid: [108, 8], gid: [116, 8], size: [124, 12], mtime: [136, 12] } as const;
+const numericFields = { mode: [100, 8], uid: [108, 8], gid: [116, 8], size: [124, 12], mtime: [136, 12] } as const;
 
 export const padding = (bytes: number): Buffer =>
   Buffer.alloc((blockBytes - (bytes % blockBytes)) % blockBytes);
@@ -82,11 +82,11 @@ function blockOf(
 ): Buffer {
   const block = Buffer.alloc(blockBytes);
   block.write(path, 0, nameBytes, 'latin1');
-  writeNumber(block, fields.mode, mode & 0o7777);
-  writeNumber(block, fields.uid, uid);
-  writeNumber(block, fields.gid, gid);
-  writeNumber(block, fields.size, sizeBytes);
-  writeNumber(block, fields.mtime, Math.floor(mtimeSeconds));
+  writeNumber(block, numericFields.mode, mode & 0o7777);
+  writeNumber(block, numericFields.uid, uid);
+  writeNumber(block, numericFields.gid, gid);
+  writeNumber(block, numericFields.size, sizeBytes);
+  writeNumber(block, numericFields.mtime, Math.floor(mtimeSeconds));
   // The checksum field at offset 148 counts as spaces in the checksum. The type flag follows it.
   block.write(`${' '.repeat(8)}${flags[type]}`, 148, 'latin1');
   block.write(target, 157, nameBytes, 'latin1');
@@ -121,6 +121,6 @@ export function attributesOf(header: Buffer): Attributes {
     if (block[start] === 0x80) return valueBytes.reduce((value, byte) => value * 256 + byte, 0);
     return Number.parseInt(block.toString('latin1', start, start + length), 8) || 0;
   };
-  const [uid, gid] = [readNumber(fields.uid), readNumber(fields.gid)];
-  return { mode: readNumber(fields.mode) & 0o7777, uid, gid, mtimeSeconds: readNumber(fields.mtime) };
+  const [uid, gid] = [readNumber(numericFields.uid), readNumber(numericFields.gid)];
+  return { mode: readNumber(numericFields.mode) & 0o7777, uid, gid, mtimeSeconds: readNumber(numericFields.mtime) };
 }

@@ -32,36 +32,36 @@ interface LogOptions {
 }
 
 export function parseLogOptions(head: unknown, nowMs: number): LogOptions {
-  const field = (name: string): string | undefined => {
+  const readField = (name: string): string | undefined => {
     const value = propertiesOf(head)[name];
     return value === undefined || value === null || value === '' ? undefined : String(value);
   };
-  const flag = (name: string) => ['true', '1'].includes(field(name) ?? '');
+  const flag = (name: string) => ['true', '1'].includes(readField(name) ?? '');
   const readInteger = (name: string): number | undefined => {
-    const text = field(name);
+    const text = readField(name);
     if (text !== undefined && !/^\d+$/.test(text))
       throw new WireError('invalidArgument', `${name}: "${text}" is not a whole number`);
     return text === undefined ? undefined : Number(text);
   };
   const sinceSeconds = readInteger('sinceSeconds');
-  const sinceTime = field('sinceTime');
+  const sinceTime = readField('sinceTime');
   if (sinceSeconds !== undefined && sinceTime !== undefined)
     throw new WireError('invalidArgument', 'at most one of `sinceTime` or `sinceSeconds` may be specified');
   const sinceTimeMs = sinceTime === undefined ? undefined : Date.parse(sinceTime);
   if (Number.isNaN(sinceTimeMs))
     throw new WireError('invalidArgument', `sinceTime: "${sinceTime}" is not a time`);
   return {
-    namespace: field('namespace') ?? '',
-    pod: field('pod') ?? '',
-    uid: field('uid') ?? '',
-    container: field('container') ?? '',
+    namespace: readField('namespace') ?? '',
+    pod: readField('pod') ?? '',
+    uid: readField('uid') ?? '',
+    container: readField('container') ?? '',
     follow: flag('follow'),
     previous: flag('previous'),
     timestamps: flag('timestamps'),
     sinceMs: sinceSeconds === undefined ? sinceTimeMs : nowMs - sinceSeconds * 1000,
     tailLines: readInteger('tailLines'),
     limitBytes: readInteger('limitBytes') ?? Number.POSITIVE_INFINITY,
-    stream: ({ Stdout: 'stdout', Stderr: 'stderr' } as const)[field('stream') ?? ''],
+    stream: ({ Stdout: 'stdout', Stderr: 'stderr' } as const)[readField('stream') ?? ''],
   };
 }
 

@@ -121,7 +121,7 @@ export const clientFormat = section({
 const nodeFormat = section(each(['zone', 'cpu', 'memory', 'labels', 'taints'], unparsed()));
 export const clusterFormat = section({
   ...each(
-    ['apiVersion', 'kind', 'without', ...scalableKinds.map(({ field }) => field), ...optionFields],
+    ['apiVersion', 'kind', 'without', ...scalableKinds.map(({ configField }) => configField), ...optionFields],
     unparsed(),
   ),
   nodes: unparsed({ type: ['integer', 'array'], items: nodeFormat.schema('A node.') }),

@@ -49,14 +49,14 @@ function autoscalerChanges({ target, spec: { replicas } }: Change, manifests: Ma
   if (typeof replicas !== 'number') return [];
   return manifests.objects.flatMap((object) => {
     const id = { kind: 'HorizontalPodAutoscaler', namespace: target.namespace, name: object.metadata.name };
-    const field = (...path: string[]): unknown => valueAt(object, 'spec', ...path);
+    const specValueAt = (...path: string[]): unknown => valueAt(object, 'spec', ...path);
     const scales =
-      field('scaleTargetRef', 'kind') === target.kind && field('scaleTargetRef', 'name') === target.name;
-    if (!scales || findManifest(manifests, id) !== object || Number(field('minReplicas')) >= replicas)
+      specValueAt('scaleTargetRef', 'kind') === target.kind && specValueAt('scaleTargetRef', 'name') === target.name;
+    if (!scales || findManifest(manifests, id) !== object || Number(specValueAt('minReplicas')) >= replicas)
       return [];
     return {
       target: id,
-      spec: { minReplicas: replicas, maxReplicas: Math.max(replicas, Number(field('maxReplicas'))) },
+      spec: { minReplicas: replicas, maxReplicas: Math.max(replicas, Number(specValueAt('maxReplicas'))) },
     };
   });
 }

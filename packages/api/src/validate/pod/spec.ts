@@ -158,11 +158,11 @@ function checkGates(gates: Cursor<PodSchedulingGate[]>): void {
 
 /** A pod with a user namespace shares no other namespace with its node. */
 function checkUserNamespace(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
-  const fields = [
+  const forbiddenFields = [
     spec.ifSet('hostNetwork'),
     spec.ifSet('hostPID')?.reportedAt(spec, '.HostPID'),
     spec.ifSet('hostIPC')?.reportedAt(spec, '.HostIPC'),
     ...containers.map((container) => container.ifSet('volumeDevices')),
   ];
-  for (const field of fields) field?.forbidden('when `hostUsers` is false');
+  for (const field of forbiddenFields) field?.forbidden('when `hostUsers` is false');
 }

@@ -136,9 +136,9 @@ function checkKeyFile(file: Cursor<KeyToPath>): void {
 
 function checkDownwardFile(file: Cursor<DownwardAPIVolumeFile>): void {
   checkFilePath(file.at('path'));
-  const [field, resource] = [file.ifSet('fieldRef'), file.ifSet('resourceFieldRef')];
-  if (field !== undefined) {
-    checkFieldReference(field, 'file');
+  const [fieldRef, resource] = [file.ifSet('fieldRef'), file.ifSet('resourceFieldRef')];
+  if (fieldRef !== undefined) {
+    checkFieldReference(fieldRef, 'file');
     if (resource !== undefined)
       file.invalid('fieldRef and resourceFieldRef can not be specified simultaneously', 'resource');
   } else if (resource === undefined) file.required('one of fieldRef and resourceFieldRef is required');

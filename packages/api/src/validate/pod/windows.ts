@@ -87,7 +87,7 @@ export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly
   if (os.fields.name !== 'windows') return;
   const podContextFields = (...names: (keyof PodSecurityContext)[]) =>
     names.map((name) => context.ifSet(name));
-  const fields = [
+  const forbiddenFields = [
     ...podContextFields('appArmorProfile', 'seLinuxOptions'),
     spec.ifSet('hostUsers'),
     spec.ifSet('hostPID'),
@@ -103,5 +103,5 @@ export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly
     ),
     ...contexts.flatMap((containerContext) => linuxFields.map((name) => containerContext.ifSet(name))),
   ];
-  for (const field of fields) field?.forbidden('cannot be set for a windows pod');
+  for (const field of forbiddenFields) field?.forbidden('cannot be set for a windows pod');
 }

@@ -3,7 +3,7 @@ import { counted } from '../model/format.js';
 import { diffLines, fold } from './model/line-diff.js';
 
 /** Splits a YAML line into its indentation, its key with the colon, and its value. */
-const field = /^(\s*(?:- )*)((?:"[^"]*"|[^\s"'#][^:]*?):)(?= |$)(.*)$/;
+const yamlFieldPattern = /^(\s*(?:- )*)((?:"[^"]*"|[^\s"'#][^:]*?):)(?= |$)(.*)$/;
 
 /** Shows YAML with different colours for keys and values, and with line numbers. */
 export function YamlText({ text }: { readonly text: string }) {
@@ -26,7 +26,7 @@ export function YamlText({ text }: { readonly text: string }) {
 }
 
 export function YamlLine({ line }: { readonly line: string }) {
-  const [, indent, key, value = ''] = field.exec(line) ?? [];
+  const [, indent, key, value = ''] = yamlFieldPattern.exec(line) ?? [];
   if (key === undefined) return <>{line}</>;
   return (
     <>

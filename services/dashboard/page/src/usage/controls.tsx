@@ -30,7 +30,7 @@ const moves = [
   ['Zoom in', '+', [0.25, -0.25]],
   ['Later', '›', [0.5, 0.5]],
 ] as const;
-const fields = {
+const filterFieldsByScope = {
   nodes: [['node', 'Node']],
   pods: [
     ['namespace', 'Namespace'],
@@ -104,7 +104,7 @@ export function Filters({ address }: Props) {
   const { scope } = address;
   return (
     <search class="g-filters">
-      {fields[scope].map(([name, label]) => (
+      {filterFieldsByScope[scope].map(([name, label]) => (
         // biome-ignore lint/a11y/noLabelWithoutControl: DraftInput is the control
         <label class="field" key={name}>
           {label}

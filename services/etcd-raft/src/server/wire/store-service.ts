@@ -140,11 +140,11 @@ class WireCaller implements Caller {
 }
 
 function parseCompactRequest(head: unknown): { readonly revision: number; readonly physical: boolean } {
-  const field = (name: string): unknown => propertiesOf(head)[name];
-  const revision = field('revision');
+  const readField = (name: string): unknown => propertiesOf(head)[name];
+  const revision = readField('revision');
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
     throw storeError('invalidArgument', { detail: 'revision is a whole number from 1 on' });
-  return { revision, physical: field('physical') === true };
+  return { revision, physical: readField('physical') === true };
 }
 
 /** `leader` tells the client which member to contact instead. */

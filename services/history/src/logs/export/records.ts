@@ -32,7 +32,7 @@ const severities = new Map(
   Object.entries({ trace: 1, debug: 5, info: 9, warn: 13, warning: 13, error: 17, fatal: 21, panic: 21 }),
 );
 /** A field of JSON or logfmt, such as `"level":"warn"` or `level=warn`. */
-const levelField = /(?:^|[\s{,])"?(?:level|severity)"? ?[=:] ?"?([a-z]+)\b/i;
+const levelPattern = /(?:^|[\s{,])"?(?:level|severity)"? ?[=:] ?"?([a-z]+)\b/i;
 /** The kinds of controllers for which the semantic conventions have an attribute. */
 const workloadKinds = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'job'];
 
@@ -51,7 +51,7 @@ export function resourceLogsOf(lines: FollowResult['lines']): ResourceLogs[] {
 }
 
 function recordOf({ timeMs, text, stream, partial, traceId }: LogLine): LogRecord {
-  const level = levelField.exec(text)?.[1];
+  const level = levelPattern.exec(text)?.[1];
   const severityNumber = severities.get(level?.toLowerCase() ?? '');
   return {
     timeUnixNano: `${timeMs}000000`,

@@ -120,10 +120,10 @@ export class ImageCatalogue {
 }
 
 function parseImage(value: unknown, path: string, expand: (text: string) => string): Image {
-  const field = (name: string): unknown => propertiesOf(value)[name];
-  const env = field('env') ?? {};
+  const readField = (name: string): unknown => propertiesOf(value)[name];
+  const env = readField('env') ?? {};
   const stringList = (name: string): string[] => {
-    const list = field(name) ?? [];
+    const list = readField(name) ?? [];
     if (!Array.isArray(list)) throw new Error(`${path} is not a valid image: ${name} must be a list`);
     return list.map((part) => expand(String(part)));
   };
@@ -134,6 +134,6 @@ function parseImage(value: unknown, path: string, expand: (text: string) => stri
     cmd: stringList('cmd'),
     optionsTo: stringList('optionsTo'),
     env: Object.fromEntries(Object.entries(env).map(([key, text]) => [key, expand(String(text))])),
-    workingDir: expand(String(field('workingDir') ?? '')),
+    workingDir: expand(String(readField('workingDir') ?? '')),
   };
 }

@@ -92,14 +92,14 @@ export function statFields(text: string): (fieldNumber: number) => number {
 
 export function parseStat(text: string): ProcessRow | undefined {
   if (!text.includes(')')) return undefined;
-  const field = statFields(text);
+  const fieldAt = statFields(text);
   // Fields 14 to 17 are utime, stime, cutime and cstime.
-  const ticks = field(14) + field(15) + field(16) + field(17);
+  const ticks = fieldAt(14) + fieldAt(15) + fieldAt(16) + fieldAt(17);
   return {
     pid: Number.parseInt(text, 10),
-    parent: field(4),
-    session: field(6),
+    parent: fieldAt(4),
+    session: fieldAt(6),
     cpuNanoSeconds: ticks * tickNanos,
-    rssBytes: field(24) * pageBytes,
+    rssBytes: fieldAt(24) * pageBytes,
   };
 }

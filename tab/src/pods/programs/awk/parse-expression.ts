@@ -149,7 +149,7 @@ export class ExpressionParser {
 
   #primary(): Expression {
     const source = this.#source;
-    if (source.has(/\$/y)) return source.nested(() => this.#field());
+    if (source.has(/\$/y)) return source.nested(() => this.#parseField());
     if (source.has(/\(/y)) return { kind: 'group', items: this.enclosed(/\)/y) };
     if (source.sees(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
     const number = source.token(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
@@ -170,7 +170,7 @@ export class ExpressionParser {
     return { kind: 'element', array: name, subscripts: this.enclosed(/\]/y) };
   }
 
-  #field(): Target {
+  #parseField(): Target {
     return { kind: 'field', index: this.#source.has(/(?=\+\+|--)/y) ? this.#update() : this.#primary() };
   }
 

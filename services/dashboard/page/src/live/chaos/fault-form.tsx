@@ -34,8 +34,8 @@ export function FaultForm() {
     typed.value = { ...typed.value, [key(name)]: text };
   };
   const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(getFieldValue);
-  const fields = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
-  const collectValues = () => Object.fromEntries(fields.map((field) => [field.name, getFieldValue(field)]));
+  const visibleFields = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
+  const collectValues = () => Object.fromEntries(visibleFields.map((field) => [field.name, getFieldValue(field)]));
   const submit = async (event: Event) => {
     event.preventDefault();
     busy.value = true;
@@ -51,7 +51,7 @@ export function FaultForm() {
         <KindChoice selectedKind={choice.kind} choose={(chosen) => (kind.value = chosen)} />
         <p class="muted">{choice.about}</p>
         <div class="fault-fields" data-kind={choice.kind}>
-          {fields.map((field) => (
+          {visibleFields.map((field) => (
             <Field
               key={key(field.name)}
               field={field}

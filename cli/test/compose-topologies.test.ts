@@ -218,13 +218,13 @@ async function mockCliContainer(t: Test, variables: object = {}) {
     state: { 'file-shape.json': serializeTopology(baseTopology) },
     mountinfo: '1 2 0:1 /var/lib/docker/volumes/my_lab_state/_data /state ro - ext4 /dev/a rw\n',
   });
-  const places = {
+  const paths = {
     checkout: `${root}/checkout`,
     machineCopy: `${root}/copy`,
     mountInfo: `${root}/mountinfo`,
   };
-  mkdirSync(`${places.machineCopy}/pki`, { recursive: true });
-  writeFileSync(`${places.machineCopy}/pki/ca.crt`, tls.caPem);
+  mkdirSync(`${paths.machineCopy}/pki`, { recursive: true });
+  writeFileSync(`${paths.machineCopy}/pki/ca.crt`, tls.caPem);
   const cluster = { ...defaults, dataDirectory: `${root}/state` };
   await writeCluster(world, cluster);
   const printed: string[] = [];
@@ -251,18 +251,18 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   const knownCluster = { cluster: (await readCluster(world, cluster.dataDirectory)) ?? cluster, tls };
   return {
     cluster,
-    places,
+    places: paths,
     terminal,
-    openDockerSteps: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, knownCluster, places),
-    readCheckoutFile: (path: string) => readFileSync(`${places.checkout}/${path}`, 'utf8'),
+    openDockerSteps: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, knownCluster, paths),
+    readCheckoutFile: (path: string) => readFileSync(`${paths.checkout}/${path}`, 'utf8'),
   };
 }
 
 t.test('the steps for Docker are repeated until the wrapper has run them', async (t) => {
-  const { cluster, places, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
+  const { cluster, places: paths, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
   const docker = await openDockerSteps();
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
-  t.strictSame(readdirSync(places.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
+  t.strictSame(readdirSync(paths.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
 
   await writeCluster(world, applyChanges(cluster, addChange('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {
@@ -282,7 +282,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
     { services: {} },
     'other projects keep their topology',
   );
-  t.strictSame((await readCluster(world, places.machineCopy))?.numbers, { kubelet: [2, 3] });
+  t.strictSame((await readCluster(world, paths.machineCopy))?.numbers, { kubelet: [2, 3] });
 });
 
 t.test('a change continues if the response of the supervisor is lost', async (t) => {

@@ -19,11 +19,11 @@ const spanId = (id: number) => String(id).padStart(16, '0');
  * creation.
  */
 function makeRecord(revision: number, previous: number, overrides: Partial<ChangeRecord> = {}): ChangeRecord {
-  const place = { group: '', resource: 'pods', namespace: 'default', name: 'web', kind: 'Pod', uid: 'u' };
+  const identity = { group: '', resource: 'pods', namespace: 'default', name: 'web', kind: 'Pod', uid: 'u' };
   const author = { user: 'ada', manager: 'kubectl', verb: 'patch', subresource: '', instance: 'apiserver-0' };
   const type = previous === 0 ? 'created' : 'updated';
   const timeMs = revision * 1_000 + 1;
-  return { ...place, ...author, revision, previous, type, timeMs, object: { step: revision }, ...overrides };
+  return { ...identity, ...author, revision, previous, type, timeMs, object: { step: revision }, ...overrides };
 }
 
 /**

@@ -313,9 +313,9 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
     const hasText = `${id} ·`;
     if (healedBy !== undefined) {
       const activeFault = page.locator('.fault-active', { hasText });
-      const place = healedBy === 'Heal' ? activeFault : page;
+      const buttonScope = healedBy === 'Heal' ? activeFault : page;
       await activeFault.waitFor();
-      await place.getByRole('button', { name: healedBy }).click();
+      await buttonScope.getByRole('button', { name: healedBy }).click();
     }
     await page.locator('.fault-past', { hasText }).locator('.dot-good').waitFor();
   }

@@ -87,10 +87,10 @@ export async function loadPodRules(disk: Disk, rules: string | readonly PodRule[
         (name) => `${name} names '${file}', which cannot be read: ${error.message}`,
       );
     if (!(error instanceof UserFileError)) throw error;
-    const place = file === undefined ? {} : { file, line: error.line };
+    const location = file === undefined ? {} : { file, line: error.line };
     throw new NamedOptionError(
       'podRules',
-      (name) => `${name}: ${new UserFileError(place, error.reason).message}`,
+      (name) => `${name}: ${new UserFileError(location, error.reason).message}`,
     );
   }
 }

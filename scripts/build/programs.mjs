@@ -106,7 +106,7 @@ const modulePaths = {
     filter: { id: /\.ts$/, code: 'import.meta.url' },
     handler(source, path) {
       const compiled = compiledPath(path);
-      const url = (place) => `new URL(${JSON.stringify(rootMark + place)}, import.meta.url)`;
+      const url = (projectPath) => `new URL(${JSON.stringify(rootMark + projectPath)}, import.meta.url)`;
       const code = source
         .replaceAll(siblingProgram, (text, file) => {
           const program = programOf.get(resolve(root, dirname(compiled), file));

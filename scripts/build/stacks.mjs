@@ -32,6 +32,6 @@ function sourceOf(file, line) {
 Error.prepareStackTrace = (error, frames) =>
   [String(error), ...frames.map((frame) => `    at ${frame}`)]
     .join('\n')
-    .replaceAll(/(file:[^\s()]+\.[cm]js):(\d+):\d+/g, (place, file, line) =>
-      file.startsWith(programs.href) ? sourceOf(file, Number(line)) : place,
+    .replaceAll(/(file:[^\s()]+\.[cm]js):(\d+):\d+/g, (location, file, line) =>
+      file.startsWith(programs.href) ? sourceOf(file, Number(line)) : location,
     );

@@ -39,8 +39,8 @@ export function objectOfKind(
   { name, namespace }: { readonly name: string; readonly namespace: string },
 ): NamedObject {
   const { group } = kind.storedAs ?? kind;
-  const place = { group, resource: kind.resource, namespace: kind.namespaced ? namespace : '', name };
-  return { kind, name, namespace: place.namespace, key: keyOf(place) };
+  const location = { group, resource: kind.resource, namespace: kind.namespaced ? namespace : '', name };
+  return { kind, name, namespace: location.namespace, key: keyOf(location) };
 }
 
 async function kindOf(context: WireContext, cluster: KnownCluster, kindName: string): Promise<KindInfo> {

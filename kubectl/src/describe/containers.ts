@@ -130,8 +130,8 @@ function envText(
   }
   const source = secretKeyRef ?? configMapKeyRef;
   if (source === undefined) return value.replaceAll('\n', '\n\t');
-  const place = secretKeyRef ? 'in secret' : 'of config map';
-  return `<set to the key '${source.key}' ${place} '${source.name}'>\tOptional: ${source.optional ?? false}`;
+  const sourceText = secretKeyRef ? 'in secret' : 'of config map';
+  return `<set to the key '${source.key}' ${sourceText} '${source.name}'>\tOptional: ${source.optional ?? false}`;
 }
 
 function envSourceLine({ configMapRef, secretRef, prefix }: EnvFromSource): string {

@@ -43,7 +43,7 @@ export function requireTargetOf(value: unknown, path: string, accepted: readonly
     const expectedText = accepted.map((category) => forms[category]).join('; or ');
     throw new FaultError(path, `must be ${expectedText}, not ${show(value)}`);
   }
-  const place = parsePlacementTarget(target);
-  if (place !== undefined && 'pods' in place) parsePodSet(place.pods, path);
+  const placement = parsePlacementTarget(target);
+  if (placement !== undefined && 'pods' in placement) parsePodSet(placement.pods, path);
   return target;
 }

@@ -42,10 +42,10 @@ function explain(error: unknown, url: URL, host: RegistryHost): string {
   // Adding a CA would not fix a wrong hostname or an expired certificate.
   if (!/SIGNATURE|SELF_SIGNED|ISSUER|UNTRUSTED/.test(code)) return message;
   const { directory, section } = host;
-  const place = section === undefined ? 'at the top of' : `below ${section} in`;
+  const filePosition = section === undefined ? 'at the top of' : `below ${section} in`;
   // Recommend copying the certificate, because a node that runs under docker compose cannot read other
   // folders of the user's machine.
-  return `its certificate is not trusted (${message}); copy its CA certificate to ${directory}/ca.crt, and write ${place} ${directory}/hosts.toml: ca = "ca.crt"`;
+  return `its certificate is not trusted (${message}); copy its CA certificate to ${directory}/ca.crt, and write ${filePosition} ${directory}/hosts.toml: ca = "ca.crt"`;
 }
 
 function plainHttpAdvice({ url, directory, section, namespace }: RegistryHost): string {

@@ -119,10 +119,10 @@ export class LinkSender {
       exchange,
       alone: fault === undefined ? predecessor?.alone === true : alone,
     };
-    const place = this.#delayed.findLastIndex((queued) => queued.atMs <= atMs) + 1;
-    this.#delayed.splice(place, 0, item);
+    const insertIndex = this.#delayed.findLastIndex((queued) => queued.atMs <= atMs) + 1;
+    this.#delayed.splice(insertIndex, 0, item);
     this.#delayedBytes += bytes;
-    if (place === 0) this.#scheduleRelease(atMs);
+    if (insertIndex === 0) this.#scheduleRelease(atMs);
   }
 
   #scheduleRelease(atMs: number): void {

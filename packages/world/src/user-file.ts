@@ -22,8 +22,8 @@ export class UserFileError extends Error {
   readonly reason: string;
 
   constructor({ file, line }: FileLocation, reason: string, options?: ErrorOptions) {
-    const place = [file, line === undefined ? undefined : `line ${line}`].filter(Boolean).join(', ');
-    super(place === '' ? reason : `${place}: ${reason}`, options);
+    const location = [file, line === undefined ? undefined : `line ${line}`].filter(Boolean).join(', ');
+    super(location === '' ? reason : `${location}: ${reason}`, options);
     this.file = file;
     this.line = line;
     this.reason = reason;

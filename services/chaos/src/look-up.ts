@@ -83,15 +83,15 @@ async function resolveTarget(
   target: string,
   kubelets: readonly string[],
 ): Promise<{ pods: FaultPod[]; nodes: string[] }> {
-  const place = parsePlacementTarget(target);
-  if (place === undefined) {
+  const placement = parsePlacementTarget(target);
+  if (placement === undefined) {
     return { pods: [], nodes: kubelets.filter((name) => [name, 'kubelet', '*'].includes(target)) };
   }
-  if (place.is !== 'zone') {
-    const pods = await findPods(client, place.pods);
-    return { pods: place.is === 'pods' ? pods : [], nodes: [...new Set(pods.map(({ node }) => node))] };
+  if (placement.is !== 'zone') {
+    const pods = await findPods(client, placement.pods);
+    return { pods: placement.is === 'pods' ? pods : [], nodes: [...new Set(pods.map(({ node }) => node))] };
   }
-  const labelSelector = `topology.kubernetes.io/zone=${place.zone}`;
+  const labelSelector = `topology.kubernetes.io/zone=${placement.zone}`;
   const { items } = await client.for<Node>(nodeKind).list({ labelSelector });
   if (items.length === 0) throw new WireError('invalidArgument', `no node has the label ${labelSelector}`);
   return { pods: [], nodes: items.map(({ metadata }) => metadata.name) };

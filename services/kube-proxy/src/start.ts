@@ -73,7 +73,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const { services, slices } = feed;
   const hosts = nodeHosts(config);
   const watch = new TableWatch({ world, log });
-  const policies = new NodePolicies({ world, log, client, slices, nodes, watch, place: config });
+  const policies = new NodePolicies({ world, log, client, slices, nodes, watch, localNode: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
   const followPods = () => new Informer<Pod>(client, podKind, { world, log });
   const planeHooks = {
@@ -233,15 +233,15 @@ function addressesToAssign(
 }
 
 function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {
-  const place = node === undefined ? undefined : topologyOf(node);
+  const topology = node === undefined ? undefined : topologyOf(node);
   const { internalIps } = nodeHosts(config);
   const isShared = config.network === 'loopback';
   const { loadBalancerIps = [] } = config;
   return {
-    zone: place?.zone,
+    zone: topology?.zone,
     balancerSources: loadBalancerIps.length === 0 ? undefined : hostCidrs(loadBalancerIps),
     ownHosts: isShared ? internalIps : undefined,
-    insideSources: [...(place?.sources ?? []), ...(isShared ? [] : hostCidrs(internalIps))],
+    insideSources: [...(topology?.sources ?? []), ...(isShared ? [] : hostCidrs(internalIps))],
   };
 }
 

@@ -25,7 +25,7 @@ export type Action =
    * Delivers the message or finishes the write at this position. Position 0 of the queue preserves FIFO
    * order; any other position is a reordering.
    */
-  | { readonly type: 'next'; readonly place: number }
+  | { readonly type: 'next'; readonly queueIndex: number }
   /** The oldest message is lost. */
   | { readonly type: 'lose' };
 
@@ -99,14 +99,14 @@ export class RaftGroup {
    */
   enabled(): Action[] {
     if (this.#remaining.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
-    const actions: Action[] = this.#pending.length > 0 ? [{ type: 'next', place: 0 }] : [];
+    const actions: Action[] = this.#pending.length > 0 ? [{ type: 'next', queueIndex: 0 }] : [];
     for (const [at, { raft }] of this.#members.entries()) {
       if (this.#remaining.campaign > 0 && raft.role !== 'leader') actions.push({ type: 'campaign', at });
       if (this.#remaining.propose > 0 && raft.role === 'leader') actions.push({ type: 'propose', at });
       if (this.#remaining.crash > 0) actions.push({ type: 'crash', at });
     }
     if (this.#remaining.deviate === 0) return actions;
-    for (let place = 1; place < this.#pending.length; place += 1) actions.push({ type: 'next', place });
+    for (let queueIndex = 1; queueIndex < this.#pending.length; queueIndex += 1) actions.push({ type: 'next', queueIndex });
     if (this.#pending[0]?.type === 'message') actions.push({ type: 'lose' });
     return actions;
   }
@@ -121,7 +121,7 @@ export class RaftGroup {
       case 'crash':
         return `${memberNames[action.at]} crashes and starts again`;
       case 'next':
-        return describePending(this.#pending[action.place], 'comes');
+        return describePending(this.#pending[action.queueIndex], 'comes');
       case 'lose':
         return describePending(this.#pending[0], 'is lost');
       default:
@@ -149,7 +149,7 @@ export class RaftGroup {
         this.#crash(action.at);
         return;
       case 'next':
-        this.#deliver(action.place);
+        this.#deliver(action.queueIndex);
         return;
       case 'lose':
         this.#remaining.deviate -= 1;

@@ -32,7 +32,7 @@ export async function traceObject(
   const cluster = await clusterOf(host, dataDirectory);
   const withCommands = (line: string) => adaptQuotedCommands(host, dataDirectory, line);
   // `before` and `after` are notices about revisions that are missing at either end of the history.
-  const { place, states, before, after, spans } = await withHistory(host, dataDirectory, (history) =>
+  const { location, states, before, after, spans } = await withHistory(host, dataDirectory, (history) =>
     readTimeline({ host, cluster, options, history }),
   ).catch(async (error: unknown) => {
     if (!(error instanceof NoHistoryError) || !(await isListening(host.world, cluster))) throw error;
@@ -42,7 +42,7 @@ export async function traceObject(
     );
     return readTimeline({ host, cluster, options, history: undefined });
   });
-  const revisions = historyOf(states, spans, place.group === '' && place.resource === 'secrets');
+  const revisions = historyOf(states, spans, location.group === '' && location.resource === 'secrets');
   const traces = traceIdsOf(states)
     .slice(0, tracesMax)
     .map((id) => spans.filter(({ traceId }) => traceId === id));

@@ -31,11 +31,11 @@ const bySeverity: readonly Difference['in'][] = [
  */
 export function symptomOf(differences: readonly Difference[]): string {
   const category = bySeverity.find((name) => differences.some((difference) => difference.in === name));
-  const places = differences
+  const locations = differences
     .filter((difference) => difference.in === category)
     // Masks words with digits, so that replicas and revisions of one object share a symptom.
     .map(({ object, path }) => `${object}${path}`.replace(/\w+/g, (word) => (/\d/.test(word) ? '0' : word)));
-  return [category, ...new Set(places.sort())].join('\n');
+  return [category, ...new Set(locations.sort())].join('\n');
 }
 
 /**
@@ -48,7 +48,7 @@ export function groupByCause(groups: readonly (readonly Failure[])[]): Failure[]
     ...symptomOf(run.differences)
       .split('\n')
       .slice(1)
-      .filter((place) => place !== ''),
+      .filter((location) => location !== ''),
     ...('trigger' in plan && plan.kind !== 'miss' ? [JSON.stringify([plan.step, plan.trigger])] : []),
   ];
   let causes: Failure[][] = [];
@@ -62,9 +62,9 @@ export function groupByCause(groups: readonly (readonly Failure[])[]): Failure[]
 
 /** Returns the differences of `second` that `first` has too. */
 export function commonDifferences(first: readonly Difference[], second: readonly Difference[]): Difference[] {
-  const placeOf = (difference: Difference) => `${difference.in} ${difference.object} ${difference.path}`;
-  const places = new Set(first.map(placeOf));
-  return second.filter((difference) => places.has(placeOf(difference)));
+  const locationOf = (difference: Difference) => `${difference.in} ${difference.object} ${difference.path}`;
+  const locations = new Set(first.map(locationOf));
+  return second.filter((difference) => locations.has(locationOf(difference)));
 }
 
 /** Orders by the number of steps, then by the simplicity of the fault. */

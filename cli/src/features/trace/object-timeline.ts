@@ -46,26 +46,26 @@ interface TimelineRequest {
 }
 
 interface Timeline extends ObjectStates {
-  readonly place: ObjectLocation;
+  readonly location: ObjectLocation;
   readonly spans: readonly SpanRecord[];
 }
 
 /** Reads the revisions of one object, and the spans that caused them, for `kubelab trace`. */
 export async function readTimeline(request: TimelineRequest): Promise<Timeline> {
   const { host } = request;
-  const { place, singular } = await withWaitNotice(host, 'the kind of the object', resolveObject(request));
-  const objectStates = await withWaitNotice(host, 'the revisions', readStates(request, place));
+  const { place: location, singular } = await withWaitNotice(host, 'the kind of the object', resolveObject(request));
+  const objectStates = await withWaitNotice(host, 'the revisions', readStates(request, location));
   if (objectStates.states.length === 0) {
-    const scope = place.namespace === '' ? '' : ` in namespace ${place.namespace}`;
+    const scope = location.namespace === '' ? '' : ` in namespace ${location.namespace}`;
     throw new UsageError(
       objectStates.isStoreRead
-        ? `there is no ${singular} "${place.name}"${scope}`
-        : `etcd is not responding, and no change of ${singular} "${place.name}"${scope} is recorded`,
+        ? `there is no ${singular} "${location.name}"${scope}`
+        : `etcd is not responding, and no change of ${singular} "${location.name}"${scope} is recorded`,
     );
   }
   return {
     ...objectStates,
-    place,
+    location,
     spans: await withWaitNotice(host, 'the spans', readSpans(request, objectStates.states)),
   };
 }
@@ -93,16 +93,16 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
   return { place: { group, resource: kind.resource, namespace, name }, singular: kind.singular };
 }
 
-async function readStates({ host, cluster, history }: TimelineRequest, place: ObjectLocation) {
+async function readStates({ host, cluster, history }: TimelineRequest, location: ObjectLocation) {
   const query = async () =>
-    (await history?.query<ObjectRevisions>('revisions', { ...place, limit: revisionsMax })) ?? {
+    (await history?.query<ObjectRevisions>('revisions', { ...location, limit: revisionsMax })) ?? {
       records: [],
       hasOlder: false,
     };
   const addresses = addressesOf(cluster.cluster, 'etcd-raft');
   const connection = connectStore(host.wireContext('kubelab-trace'), { addresses, tls: cluster.tls });
   try {
-    const store = new KeyRevisionReader(connection, keyOf(place), host.world);
+    const store = new KeyRevisionReader(connection, keyOf(location), host.world);
     const currentEntry = await store.read();
     let kept = await query();
     if (history !== undefined && !isUpToDate(kept, currentEntry)) {

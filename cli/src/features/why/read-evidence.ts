@@ -136,7 +136,7 @@ type OptionalQuery = <Response>(method: string, request: object) => Promise<Resp
 
 function historyReaders(tryQuery: OptionalQuery): RecordedEvidence {
   return {
-    edits: async (place) => (await tryQuery<EditList>('edits', place))?.edits ?? [],
+    edits: async (location) => (await tryQuery<EditList>('edits', location))?.edits ?? [],
     traffic: async (service) => (await tryQuery<Traffic>('traffic', { service })) ?? {},
     sockets: async (namespace) =>
       (await tryQuery<SocketsResponse>('sockets', { namespace: namespace || undefined }))?.pods ?? [],

@@ -65,8 +65,8 @@ export class MismatchError extends Error {
   }
 
   get text(): string {
-    const place = this.#struct === '' ? 'value' : `struct field ${this.#struct}.${this.#path.join('.')}`;
-    return `json: cannot unmarshal ${this.#actualType} into Go ${place} of type ${this.#expectedType}`;
+    const target = this.#struct === '' ? 'value' : `struct field ${this.#struct}.${this.#path.join('.')}`;
+    return `json: cannot unmarshal ${this.#actualType} into Go ${target} of type ${this.#expectedType}`;
   }
 }
 

@@ -40,7 +40,7 @@ export const partition: FaultType<PartitionFault> = {
     const duplicate = allTargets.find((name, index) => allTargets.indexOf(name) !== index);
     if (duplicate !== undefined) throw new FaultError(path, `${duplicate} is in two groups`);
     const oneWay = fields.flag('oneWay');
-    const wholeNode = fields.flag('wholeNode') || allTargets.some(isPlace);
+    const wholeNode = fields.flag('wholeNode') || allTargets.some(isPlacementTarget);
     return {
       kind: 'partition',
       groups: parsedGroups,
@@ -63,7 +63,7 @@ export const partition: FaultType<PartitionFault> = {
     const { groups, oneWay = false, wholeNode = false } = fault;
     const resolved = resolveGroups(fault, cluster);
     const nodes = wholeNode ? nodesAmong(resolved.flat()) : [];
-    if (nodes.length > 0 && groups.flat().some((name) => name === '*' || isPlace(name))) {
+    if (nodes.length > 0 && groups.flat().some((name) => name === '*' || isPlacementTarget(name))) {
       for (const node of nodes) requireAbility(cluster, node, 'cut');
     }
     const pairs = resolved.flatMap((group, index) =>
@@ -128,7 +128,7 @@ export const partition: FaultType<PartitionFault> = {
   },
 };
 
-const isPlace = (name: string) => parsePlacementTarget(name) !== undefined;
+const isPlacementTarget = (name: string) => parsePlacementTarget(name) !== undefined;
 
 /** Groups are written as `a,b / c` or `a,b c`. */
 function parseGroups(line: string): string[][] {

@@ -105,8 +105,8 @@ export function describeCounterexample<State, Operation>(counterexample: Counter
     .sort((a, b) => a.calledAtMs - b.calledAtMs)
     .map((entry) => {
       const { call, response } = model.describe(entry.operation);
-      const place = order.placed.findIndex((placed) => placed.entry === entry);
-      const mark = entry === order.stuck ? '  <- has no place' : place === -1 ? '' : `  (${place + 1})`;
+      const position = order.placed.findIndex((placed) => placed.entry === entry);
+      const mark = entry === order.stuck ? '  <- has no place' : position === -1 ? '' : `  (${position + 1})`;
       return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${response}${mark}`;
     });
   const state = order.placed.at(-1)?.state ?? model.initial;

@@ -201,7 +201,7 @@ class Search<State, Operation> {
         cursor = back;
         continue;
       }
-      const placed = this.#place(cursor - 1);
+      const placed = this.#tryPlace(cursor - 1);
       if (placed === 'yes') cursor = this.#firstNode();
       else if (placed === 'no') cursor = this.#nextNode[cursor] ?? -1;
       else {
@@ -221,7 +221,7 @@ class Search<State, Operation> {
    * Tries to place an operation next in the order. The result `dead` means that placing the operation leads
    * to a known failure and that no alternative at this point can succeed.
    */
-  #place(entryIndex: number): 'yes' | 'no' | 'dead' {
+  #tryPlace(entryIndex: number): 'yes' | 'no' | 'dead' {
     const entry = this.#entries[entryIndex];
     if (entry === undefined) throw new Error(`no entry ${entryIndex}`);
     const nextState = this.#model.step(this.#state, entry.operation);

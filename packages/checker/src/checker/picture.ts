@@ -20,7 +20,7 @@ interface Bar {
   /** Column of the return, or the last column when the response was lost. */
   readonly to: number;
   /** The position in the order found, from 1. It is 0 if the operation was not placed. */
-  readonly place: number;
+  readonly orderPosition: number;
   readonly isStuck: boolean;
 }
 
@@ -120,7 +120,7 @@ function layOut<State, Operation>(counterexample: Counterexample<State, Operatio
     row: clients.indexOf(entry.client),
     startColumn: times.indexOf(entry.calledAtMs),
     to: Number.isFinite(entry.returnedAtMs) ? times.indexOf(entry.returnedAtMs) : times.length,
-    place: order.placed.findIndex((placed) => placed.entry === entry) + 1,
+    orderPosition: order.placed.findIndex((placed) => placed.entry === entry) + 1,
     isStuck: entry === order.stuck,
   }));
 }
@@ -169,7 +169,7 @@ function ticks(bars: readonly Bar[], x: (column: number) => number, height: numb
 
 function barSvg(bar: Bar, x: (column: number) => number, y: (row: number) => number, width: number): string {
   const isLost = !Number.isFinite(bar.entry.returnedAtMs);
-  const kind = bar.isStuck ? 'red' : bar.place > 0 ? 'done' : 'left';
+  const kind = bar.isStuck ? 'red' : bar.orderPosition > 0 ? 'done' : 'left';
   const x1 = x(bar.startColumn);
   const x2 = isLost ? width - 14 : Math.max(x(bar.to), x1 + 8);
   const row = y(bar.row);
@@ -177,14 +177,14 @@ function barSvg(bar: Bar, x: (column: number) => number, y: (row: number) => num
     `<g class="${kind}${isLost ? ' lost' : ''}"><title>${escapeHtml(`${bar.entry.client}: ${bar.call} -> ${bar.answer}`)}</title>` +
     `<rect x="${x1}" y="${row}" width="${x2 - x1}" height="${barHeight}" rx="5"/>` +
     `<text class="call" x="${x1 + 2}" y="${row - 6}">${escapeHtml(bar.call)}</text>` +
-    `<text class="answer" x="${x1 + (bar.place > 0 ? 26 : 9)}" y="${row + 15.5}">${escapeHtml(bar.answer)}</text></g>`
+    `<text class="answer" x="${x1 + (bar.orderPosition > 0 ? 26 : 9)}" y="${row + 15.5}">${escapeHtml(bar.answer)}</text></g>`
   );
 }
 
 interface Step {
   readonly x: number;
   readonly y: number;
-  readonly place: number;
+  readonly orderPosition: number;
   readonly state: string;
 }
 
@@ -201,7 +201,7 @@ function linearizationPoints<State, Operation>(
     if (bar === undefined) return [];
     stepX = Math.max(stepX + 16, x(bar.startColumn) + 13);
     return [
-      { x: stepX, y: y(bar.row) + barHeight / 2, place: bar.place, state: counterexample.model.describeState(state) },
+      { x: stepX, y: y(bar.row) + barHeight / 2, orderPosition: bar.orderPosition, state: counterexample.model.describeState(state) },
     ];
   });
 }
@@ -244,16 +244,16 @@ function orderSvg<State, Operation>(
   const dots = points.map(
     (point) =>
       `<circle cx="${point.x}" cy="${point.y}" r="9"/>` +
-      `<text class="place" x="${point.x}" y="${point.y + 4}" text-anchor="middle">${point.place}</text>`,
+      `<text class="place" x="${point.x}" y="${point.y + 4}" text-anchor="middle">${point.orderPosition}</text>`,
   );
   return `<path class="order" d="${path}"/>\n<g class="dots">${dots.join('')}</g>`;
 }
 
 function tableRow(bar: Bar, startMs: number): string {
   const formatTime = (ms: number) => (Number.isFinite(ms) ? (ms - startMs).toFixed(1) : 'never');
-  const place = bar.isStuck ? 'no place' : bar.place > 0 ? String(bar.place) : '-';
+  const positionText = bar.isStuck ? 'no place' : bar.orderPosition > 0 ? String(bar.orderPosition) : '-';
   return (
-    `<tr${bar.isStuck ? ' class="stuck"' : ''}><td>${place}</td><td>${escapeHtml(bar.entry.client)}</td><td>${escapeHtml(bar.call)}</td>` +
+    `<tr${bar.isStuck ? ' class="stuck"' : ''}><td>${positionText}</td><td>${escapeHtml(bar.entry.client)}</td><td>${escapeHtml(bar.call)}</td>` +
     `<td>${escapeHtml(bar.answer)}</td><td class="number">${formatTime(bar.entry.calledAtMs)}</td><td class="number">${formatTime(bar.entry.returnedAtMs)}</td></tr>`
   );
 }

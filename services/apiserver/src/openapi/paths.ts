@@ -206,12 +206,12 @@ function responseOf(action: string, schema: string, kind: KindInfo): string {
   return action === 'delete' || action === 'deletecollection' ? `${meta}.Status` : schema;
 }
 
-function parameter(dialect: Dialect, name: string, place: 'path' | 'query', type: QueryType): object {
-  const required = place === 'path' ? { required: true } : {};
+function parameter(dialect: Dialect, name: string, location: 'path' | 'query', type: QueryType): object {
+  const required = location === 'path' ? { required: true } : {};
   const value = { type, uniqueItems: true };
   return dialect === 'v2'
-    ? { name, in: place, ...required, ...value }
-    : { name, in: place, ...required, schema: value };
+    ? { name, in: location, ...required, ...value }
+    : { name, in: location, ...required, schema: value };
 }
 
 /** Types of request and response bodies that all kinds share. */

@@ -190,8 +190,8 @@ function describePod(pod: Pod): string {
   const state =
     pod.metadata.deletionTimestamp !== undefined ? 'terminating' : isReady(pod) ? 'ready' : 'not ready';
   const owner = ownerOf(pod.metadata) === undefined ? ' and has no owner' : '';
-  const place = pod.spec?.nodeName === undefined ? '(unscheduled)' : `on ${pod.spec.nodeName}`;
-  return `${pod.metadata.name} ${place} is ${state}${owner}`;
+  const nodeText = pod.spec?.nodeName === undefined ? '(unscheduled)' : `on ${pod.spec.nodeName}`;
+  return `${pod.metadata.name} ${nodeText} is ${state}${owner}`;
 }
 
 async function checkNode(name: string, expectsReady: boolean, client: Client): Promise<ConditionResult> {

@@ -103,8 +103,8 @@ export class StepRunner {
     this.#leaderBefore = verdict.raft.leader;
     const record = await engine.inject(step.fault, { origin: 'scenario', reason: this.#reason });
     this.#faults.set(record.id, step.as);
-    const place = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
-    return [place, ...(record.warnings ?? [])].join('; ');
+    const summary = record.targets.length === 0 ? record.id : `${record.id} at ${record.targets.join(', ')}`;
+    return [summary, ...(record.warnings ?? [])].join('; ');
   }
 
   async #setOutOfService(node: string, isOut: boolean): Promise<void> {

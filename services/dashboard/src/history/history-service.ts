@@ -78,14 +78,14 @@ async function differencesBetween({ store, query }: HistorySources, fields: Json
  */
 async function objectAt({ world, store, query }: HistorySources, fields: JsonObject) {
   const { revision } = fields;
-  const place = parseObjectRef(fields);
+  const location = parseObjectRef(fields);
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
     throw new WireError('invalidArgument', "'revision' must be a revision of the store");
-  const key = Buffer.from(keyOf(place));
+  const key = Buffer.from(keyOf(location));
   const stored = await queryStore(world, (signal) => store.range({ key, revision }, { signal }));
   if (stored === undefined) {
     const { change, object, modRevision } = (await query('object', {
-      ...place,
+      ...location,
       revision,
     })) as ObjectAtRevision;
     if (change !== undefined) return object === undefined ? { revision } : { revision, modRevision, object };
@@ -96,15 +96,15 @@ async function objectAt({ world, store, query }: HistorySources, fields: JsonObj
   }
   const [kv] = stored.kvs;
   if (kv === undefined) return { revision };
-  const object = parseStoredObject(place, kv.value);
+  const object = parseStoredObject(location, kv.value);
   const metadata = { ...propertiesOf(object.metadata), resourceVersion: String(kv.modRevision) };
   return { revision, modRevision: kv.modRevision, object: { ...object, metadata } };
 }
 
 /** Returns {} if the value is not JSON: anybody with etcdctl can write to the store. */
-function parseStoredObject(place: ObjectLocation, value: Uint8Array): JsonObject {
+function parseStoredObject(location: ObjectLocation, value: Uint8Array): JsonObject {
   try {
-    return propertiesOf(JSON.parse(withoutCredentials(place, Buffer.from(value).toString())));
+    return propertiesOf(JSON.parse(withoutCredentials(location, Buffer.from(value).toString())));
   } catch (error) {
     if (error instanceof SyntaxError) return {};
     throw error;

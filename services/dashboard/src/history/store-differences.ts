@@ -25,14 +25,14 @@ export async function storeDifferences(
   return differences(await revisionsOf(store, from, namespace), await revisionsOf(store, to, namespace));
 }
 
-type ObjectRevisions = ReadonlyMap<string, { readonly place: ObjectLocation; readonly modRevision: number }>;
+type ObjectRevisions = ReadonlyMap<string, { readonly location: ObjectLocation; readonly modRevision: number }>;
 
 async function revisionsOf(
   store: Pick<Store, 'range'>,
   revision: number,
   namespace: string | undefined,
 ): Promise<ObjectRevisions> {
-  const revisionsByObject = new Map<string, { place: ObjectLocation; modRevision: number }>();
+  const revisionsByObject = new Map<string, { location: ObjectLocation; modRevision: number }>();
   let key: Uint8Array = prefix;
   for (let keysRead = 0; keysRead < keysMax; ) {
     const { kvs, more } = await store.range(
@@ -46,9 +46,9 @@ async function revisionsOf(
       { deadlineMs },
     );
     for (const { key: objectKey, modRevision } of kvs) {
-      const place = parseObjectKey(Buffer.from(objectKey).toString());
-      if (place === undefined || (namespace !== undefined && place.namespace !== namespace)) continue;
-      revisionsByObject.set(`${place.group}/${place.resource}/${place.namespace}/${place.name}`, { place, modRevision });
+      const location = parseObjectKey(Buffer.from(objectKey).toString());
+      if (location === undefined || (namespace !== undefined && location.namespace !== namespace)) continue;
+      revisionsByObject.set(`${location.group}/${location.resource}/${location.namespace}/${location.name}`, { location, modRevision });
     }
     const lastEntry = kvs.at(-1);
     if (!more || lastEntry === undefined) return revisionsByObject;
@@ -60,11 +60,11 @@ async function revisionsOf(
 
 function differences(before: ObjectRevisions, after: ObjectRevisions): Difference[] {
   const out: Difference[] = [];
-  for (const [key, { place, modRevision }] of after) {
+  for (const [key, { location, modRevision }] of after) {
     const previousEntry = before.get(key);
-    if (previousEntry === undefined) out.push({ ...place, type: 'created' });
-    else if (previousEntry.modRevision !== modRevision) out.push({ ...place, type: 'updated' });
+    if (previousEntry === undefined) out.push({ ...location, type: 'created' });
+    else if (previousEntry.modRevision !== modRevision) out.push({ ...location, type: 'updated' });
   }
-  for (const [key, { place }] of before) if (!after.has(key)) out.push({ ...place, type: 'deleted' });
+  for (const [key, { location }] of before) if (!after.has(key)) out.push({ ...location, type: 'deleted' });
   return out;
 }

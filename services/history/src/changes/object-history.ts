@@ -53,15 +53,15 @@ async function latestRecords(
   { fields, reader, signal }: Query,
   { limit, untilRevision }: { readonly limit: number; readonly untilRevision?: number },
 ): Promise<ObjectRevisions> {
-  const place = readObjectPlace(fields);
-  await requireObjectAccess(reader, place);
+  const location = readObjectLocation(fields);
+  await requireObjectAccess(reader, location);
   const latest = new Latest<ChangeRecord>(limit);
   const heartbeats: ChangeRecord[] = [];
   const cutoffMs = () => latest.cutoffMs;
-  const search = { ...readPeriod(fields), tags: [tags.name(place.name)], untilRevision, cutoffMs, signal };
+  const search = { ...readPeriod(fields), tags: [tags.name(location.name)], untilRevision, cutoffMs, signal };
   for await (const storedChange of log.search(search)) {
     const { change, line } = storedChange;
-    if (!isSameObject(change, place)) continue;
+    if (!isSameObject(change, location)) continue;
     if (change.heartbeats === undefined) latest.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
     else if (heartbeats.length < heartbeatsMax) heartbeats.push(change);
   }
@@ -93,7 +93,7 @@ function isSameObject(a: ObjectLocation, b: ObjectLocation): boolean {
   return a.name === b.name && a.namespace === b.namespace && a.resource === b.resource && a.group === b.group;
 }
 
-function readObjectPlace(fields: Query['fields']): ObjectLocation {
+function readObjectLocation(fields: Query['fields']): ObjectLocation {
   const [group, resource, namespace, name] = ['group', 'resource', 'namespace', 'name'].map((field) =>
     readString(fields, field),
   );

@@ -8,9 +8,9 @@ import type { Permission, Reader } from '../reader.js';
 const collectionsMax = 1_000;
 
 /** Throws `permissionDenied` unless the reader may list the object's collection or get the object. */
-export async function requireObjectAccess(reader: Reader, place: ObjectLocation): Promise<void> {
-  if (await reader.may(listPermission(place))) return;
-  await reader.require({ ...listPermission(place), verb: 'get', name: place.name });
+export async function requireObjectAccess(reader: Reader, location: ObjectLocation): Promise<void> {
+  if (await reader.may(listPermission(location))) return;
+  await reader.require({ ...listPermission(location), verb: 'get', name: location.name });
 }
 
 /**
@@ -20,7 +20,7 @@ export async function requireObjectAccess(reader: Reader, place: ObjectLocation)
 export async function createAccessCheck(
   reader: Reader,
   requested: { readonly [Field in keyof ObjectLocation]?: string | undefined },
-): Promise<(place: ObjectLocation) => Promise<boolean>> {
+): Promise<(location: ObjectLocation) => Promise<boolean>> {
   const { group, resource, namespace, name } = requested;
   if (group !== undefined && resource !== undefined && namespace !== undefined) {
     if (name === undefined) await reader.require(listPermission({ group, resource, namespace }));
@@ -28,17 +28,17 @@ export async function createAccessCheck(
   }
   const verdicts = new Map<string, boolean>();
   let reviewed = 0;
-  const isAllowed = async (place: ObjectLocation) => {
-    if (await reader.may(listPermission({ ...place, namespace: '' }))) return true;
+  const isAllowed = async (location: ObjectLocation) => {
+    if (await reader.may(listPermission({ ...location, namespace: '' }))) return true;
     reviewed += 1;
     if (reviewed > collectionsMax)
       throw new WireError('resourceExhausted', 'too many permissions to check: choose a namespace or a kind');
-    if (await reader.may(listPermission(place))) return true;
-    return name !== undefined && reader.may({ ...listPermission(place), verb: 'get', name });
+    if (await reader.may(listPermission(location))) return true;
+    return name !== undefined && reader.may({ ...listPermission(location), verb: 'get', name });
   };
-  return async (place) => {
-    const key = `${place.group}/${place.resource}/${place.namespace}`;
-    const verdict = verdicts.get(key) ?? (await isAllowed(place));
+  return async (location) => {
+    const key = `${location.group}/${location.resource}/${location.namespace}`;
+    const verdict = verdicts.get(key) ?? (await isAllowed(location));
     verdicts.set(key, verdict);
     return verdict;
   };

@@ -13,7 +13,7 @@ const deadlineMs = 10_000;
 export interface RecordedEvidence
   extends Pick<Evidence, 'traffic' | 'sockets' | 'failedConnections' | 'lastLogLine'> {
   edits(
-    place: Omit<ObjectLocation, 'name'> & { readonly name: string | undefined },
+    location: Omit<ObjectLocation, 'name'> & { readonly name: string | undefined },
   ): Promise<readonly Edit[]>;
 }
 

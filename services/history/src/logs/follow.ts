@@ -9,11 +9,11 @@ export interface FollowResult {
   /** In the order of their arrival. */
   readonly lines: readonly { readonly origin: Origin; readonly line: LogLine }[];
   /** Where the next read continues: one offset for each part (segment log) of the store. */
-  readonly places: readonly LogOffset[];
+  readonly offsets: readonly LogOffset[];
 }
 
 interface PlacedBlock {
-  readonly place: LogOffset;
+  readonly offset: LogOffset;
   readonly block: Block<LinesHead>;
 }
 
@@ -32,20 +32,20 @@ export async function follow(
   const nextBlocks: (PlacedBlock | undefined)[] = [];
   for (const reader of readers) nextBlocks.push((await reader.next()).value);
   const lines: FollowResult['lines'][number][] = [];
-  const places = () => endOffsets.map((endOffset, index) => nextBlocks[index]?.place ?? endOffset);
+  const offsets = () => endOffsets.map((endOffset, index) => nextBlocks[index]?.offset ?? endOffset);
   let bytes = 0;
   for (;;) {
     const orders = nextBlocks.map((head) => head?.block.head.order ?? Number.POSITIVE_INFINITY);
     const index = orders.indexOf(Math.min(...orders));
     const earliestBlock = nextBlocks[index];
-    if (earliestBlock === undefined) return { lines, places: places() };
-    const hits = await scanner.hits(earliestBlock.block, earliestBlock.place.line);
+    if (earliestBlock === undefined) return { lines, offsets: offsets() };
+    const hits = await scanner.hits(earliestBlock.block, earliestBlock.offset.line);
     if (hits !== undefined)
       for (const start of hits.lineStarts) {
         const line = lineAt(hits.origin, earliestBlock.block.body, start);
         bytes += jsonBytes(line);
         if (lines.length >= linesMax || bytes > bytesMax)
-          return { lines, places: places().with(index, { ...earliestBlock.place, line: start }) };
+          return { lines, offsets: offsets().with(index, { ...earliestBlock.offset, line: start }) };
         lines.push({ origin: hits.origin, line });
       }
     nextBlocks[index] = (await readers[index]?.next())?.value;
@@ -67,13 +67,13 @@ async function* blocksOf(
     for (const block of await log.read(segment, number === startOffset.segment ? startOffset.block : 0)) {
       if (number === endOffset.segment && block.start >= endOffset.block) return;
       const line = number === startOffset.segment && block.start === startOffset.block ? startOffset.line : 0;
-      yield { place: { segment: number, block: block.start, line }, block };
+      yield { offset: { segment: number, block: block.start, line }, block };
     }
   }
 }
 
-export function formatPosition(places: readonly LogOffset[]): string {
-  return places.flatMap(({ segment, block, line }) => [segment, block, line]).join('-');
+export function formatPosition(offsets: readonly LogOffset[]): string {
+  return offsets.flatMap(({ segment, block, line }) => [segment, block, line]).join('-');
 }
 
 /** Returns undefined if the text is not a position in this store. */

@@ -54,7 +54,7 @@ export async function search(
   }
   const followed = await follow(store, scanner, after ?? endOffsets, limits);
   const lines = followed.lines.map(({ line }) => line).sort((a, b) => a.timeMs - b.timeMs);
-  return { lines, position: formatPosition(followed.places), ...commonFields };
+  return { lines, position: formatPosition(followed.offsets), ...commonFields };
 }
 
 /**

@@ -63,7 +63,7 @@ export async function recordServices(
   const failedConnections = new FailedConnections(context);
   const reachability = followReachability(context);
   const past: RecordedEvidence = {
-    edits: (place) => findEdits(changes, place, stopping, tracer.nowMs()),
+    edits: (scope) => findEdits(changes, scope, stopping, tracer.nowMs()),
     traffic: async (service) => traffic.get(service),
     sockets: async (namespace) =>
       context.sockets.list((pod) => namespace === '' || pod.startsWith(`${namespace}/`)),

@@ -19,7 +19,7 @@ export interface NodePoliciesOptions {
   readonly nodes: Informer<Node>;
   readonly watch: TableWatch;
   /** This node's name and addresses. */
-  readonly place: NodeAddresses & { readonly nodeName: string };
+  readonly localNode: NodeAddresses & { readonly nodeName: string };
 }
 
 /**
@@ -34,9 +34,9 @@ export class NodePolicies {
   isSynced = false;
 
   constructor(options: NodePoliciesOptions) {
-    const { world, log, client, slices, nodes, place } = options;
-    const { nodeName, proxyMode } = place;
-    const hasOwnMachine = place.network === 'interface';
+    const { world, log, client, slices, nodes, localNode } = options;
+    const { nodeName, proxyMode } = localNode;
+    const hasOwnMachine = localNode.network === 'interface';
     this.#feed = new PolicyFeed({
       copy: (kind) => new Informer(client, kind, { world, log }),
       slices,
@@ -48,7 +48,7 @@ export class NodePolicies {
       policies: this.#feed,
       checksOtherNodes: proxyMode === 'nftables' && hasOwnMachine,
     });
-    const localIps = hasOwnMachine ? nodeHosts(place).internalIps : undefined;
+    const localIps = hasOwnMachine ? nodeHosts(localNode).internalIps : undefined;
     const owners = new SocketOwners(world.clock);
     const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
     this.permits = (connection, trace) => {

@@ -158,7 +158,7 @@ function serviceListeners(
     if (protocol !== 'TCP' && protocol !== 'UDP') return [];
     const name = portName(service, port);
     const endpointsOf = createEndpointLookup(slices, port);
-    const places = hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.places : undefined;
+    const clientNodes = hasLocalTrafficPolicy(service) || slices.some(hasHints) ? input.places : undefined;
     return addressesOf(service, port, input).map((address): DesiredListener => {
       const { host } = address;
       const addressType = ipFamilyOf(host);
@@ -172,7 +172,7 @@ function serviceListeners(
         ...backendsAt(address, {
           spec,
           input,
-          places,
+          places: clientNodes,
           endpointsOf: (node) => endpointsOf(node, addressType),
         }),
         serving: endpointsOf(input, addressType).serving,
@@ -232,15 +232,15 @@ interface BackendsInput {
 
 function backendsAt(
   { host, kind }: ServiceAddress,
-  { spec, input, places, endpointsOf }: BackendsInput,
+  { spec, input, places: clientNodes, endpointsOf }: BackendsInput,
 ): Pick<DesiredListener, 'backends' | 'bySource' | 'preferred' | 'sourceRanges'> {
   const { cluster, local } = endpointsOf(input);
   const isShared = input.ownHosts !== undefined && !input.ownHosts.includes(host);
   const isLocalOnly = kind === 'cluster' && spec.internalTrafficPolicy === 'Local';
   const bySource = isShared
-    ? places?.map((place): SourceBackends => {
-        const endpoints = endpointsOf(place);
-        return { sources: place.sources, backends: isLocalOnly ? endpoints.local : endpoints.cluster };
+    ? clientNodes?.map((clientNode): SourceBackends => {
+        const endpoints = endpointsOf(clientNode);
+        return { sources: clientNode.sources, backends: isLocalOnly ? endpoints.local : endpoints.cluster };
       })
     : undefined;
   if (kind === 'cluster') return { backends: isLocalOnly && !isShared ? local : cluster, bySource };

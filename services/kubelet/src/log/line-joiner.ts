@@ -29,7 +29,7 @@ export interface LineBatch {
 
 interface PartialLine {
   /** Where the line's first entry starts. */
-  readonly place: LogOffset;
+  readonly startOffset: LogOffset;
   readonly timeMs: number;
   text: string;
 }
@@ -44,7 +44,7 @@ interface PartialLine {
  */
 export class LineJoiner {
   /** The next entry to read. */
-  place: LogOffset;
+  readOffset: LogOffset;
   /** The number of complete lines before `position`. */
   #lineCount: number;
   /** The position at which each stream resumed. Earlier entries were emitted by a previous reader. */
@@ -69,17 +69,17 @@ export class LineJoiner {
     this.#carried = { o, e };
     this.#lineCount = lineCount;
     this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: err } };
-    this.place = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
+    this.readOffset = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
   }
 
   /** A resume token. Pass it to the constructor to continue after the lines emitted so far. */
   get position(): string {
-    const places = streams.map((stream) => {
+    const offsets = streams.map((stream) => {
       const resumed = this.#resumed[stream];
-      return this.#unfinished.get(stream)?.place ?? (isBefore(this.place, resumed) ? resumed : this.place);
+      return this.#unfinished.get(stream)?.startOffset ?? (isBefore(this.readOffset, resumed) ? resumed : this.readOffset);
     });
     const carried = streams.map((stream) => Buffer.from(this.#carried[stream], 'latin1').toString('hex'));
-    return [this.#lineCount, ...places.flatMap(({ part, offset }) => [part, offset]), ...carried].join('-');
+    return [this.#lineCount, ...offsets.flatMap(({ part, offset }) => [part, offset]), ...carried].join('-');
   }
 
   /** When the oldest unfinished line began. */
@@ -89,14 +89,14 @@ export class LineJoiner {
   }
 
   /**
-   * Reads the complete entries of `data`, which begins at `place`. Malformed text, which a full disk can
+   * Reads the complete entries of `data`, which begins at `readOffset`. Malformed text, which a full disk can
    * leave, counts as a line of standard output at `nowMs`. With `includeIncomplete`, an incomplete entry at
    * the end of `data` is read too.
    */
   read(data: Uint8Array, nowMs: number, includeIncomplete = false): void {
     const bytes = includeIncomplete ? data.length : data.lastIndexOf(newline) + 1;
     const text = Buffer.from(data.buffer, data.byteOffset, bytes).toString('latin1');
-    const { part, offset } = this.place;
+    const { part, offset } = this.readOffset;
     let [time, timeMs] = ['', nowMs];
     for (let start = 0, end = 0; start < bytes; start = end + 1) {
       end = text.indexOf('\n', start);
@@ -105,15 +105,15 @@ export class LineJoiner {
       const [header = '', entryTime = time, streamSuffix, tag] = entryHeaderPattern.exec(text) ?? [];
       if (entryTime !== time) [time, timeMs] = [entryTime, Date.parse(entryTime) || timeMs];
       const stream = streamSuffix === 'err' ? 'e' : 'o';
-      const place = { part, offset: offset + start };
-      if (isBefore(place, this.#resumed[stream])) continue;
-      const line = this.#unfinished.get(stream) ?? { place, timeMs, text: '' };
+      const startOffset = { part, offset: offset + start };
+      if (isBefore(startOffset, this.#resumed[stream])) continue;
+      const line = this.#unfinished.get(stream) ?? { startOffset, timeMs, text: '' };
       line.text += text.slice(start + header.length, end);
       if (tag === 'F') this.#lineCount += 1;
       if (tag !== 'P' || line.text.length >= lineBytesMax) this.#finish(stream, line, tag === 'P');
       else this.#unfinished.set(stream, line);
     }
-    this.place = { part, offset: offset + bytes };
+    this.readOffset = { part, offset: offset + bytes };
   }
 
   /**
@@ -135,7 +135,7 @@ export class LineJoiner {
     // Without a count, at least one line is missed.
     const missed = lines === undefined ? 1 : Math.max(0, lines - this.#lineCount);
     this.#lineCount += missed;
-    this.place = { part, offset: 0 };
+    this.readOffset = { part, offset: 0 };
     return missed;
   }
 

@@ -22,7 +22,7 @@ export async function readLogChunk(
   joiner: LineJoiner,
 ): Promise<ReadResult> {
   const { disk, clock } = world;
-  const { part, offset } = joiner.place;
+  const { part, offset } = joiner.readOffset;
   const parts = await partsOf(world, logPath);
   const [nextPart, afterNext] = parts.filter((number) => number > part);
   if (!parts.includes(part)) {
@@ -44,7 +44,7 @@ export async function readLogChunk(
     // Include an unterminated entry only if it ends a complete file, or fills the whole chunk and would stall
     // the reader.
     joiner.read(data, Math.floor(clock.nowMs()), isLast ? isComplete : !data.includes(newline));
-    if (isLast && isComplete) joiner.place = { part: nextPart, offset: 0 };
+    if (isLast && isComplete) joiner.readOffset = { part: nextPart, offset: 0 };
     return { isAtEnd: isLast && !isComplete, dropped: 0 };
   } finally {
     await file.close();

@@ -111,7 +111,7 @@ t.test('stdout and stderr lines are reassembled correctly wherever reading resum
     let position = '';
     for (const end of [cut, cut + 50, data.length]) {
       const joiner = new LineJoiner(position);
-      joiner.read(data.subarray(joiner.place.offset, end), 0);
+      joiner.read(data.subarray(joiner.readOffset.offset, end), 0);
       lines.push(...linesOf(joiner.take()?.payload));
       position = joiner.position;
     }
@@ -144,7 +144,7 @@ t.test('a long line is split into marked parts of whole characters, wherever rea
   const parts: string[] = [];
   for (let end = 0, position = ''; end < data.length + 9_000; end += 9_000) {
     const joiner = new LineJoiner(position);
-    joiner.read(data.subarray(joiner.place.offset, end), 0);
+    joiner.read(data.subarray(joiner.readOffset.offset, end), 0);
     parts.push(...linesOf(joiner.take()?.payload));
     position = joiner.position;
   }

@@ -35,6 +35,6 @@ export async function readContinuationLines({ stdin, stdout, signal }: Task, lin
 }
 
 function promptOf(task: Task): string {
-  const place = `${task.env.get('HOSTNAME') ?? ''}:${pathOf(task, '.')}`;
-  return task.system.user?.uid ? `${place}$ ` : `root@${place}# `;
+  const hostAndPath = `${task.env.get('HOSTNAME') ?? ''}:${pathOf(task, '.')}`;
+  return task.system.user?.uid ? `${hostAndPath}$ ` : `root@${hostAndPath}# `;
 }

@@ -79,8 +79,8 @@ export interface CompiledRules {
 /** Compiles all x-kubernetes-validations of a schema. `path` is the schema's position in its CRD. */
 export function compileRules(schema: Schema, path: string): CompiledRules {
   const compiler = new Compiler(schema);
-  const place = { path, name: 'object', isResource: true, occurrencesMax: 1 };
-  const root = compiler.compileNode(schema, place);
+  const location = { path, name: 'object', isResource: true, occurrencesMax: 1 };
+  const root = compiler.compileNode(schema, location);
   const { errors } = compiler;
   if (compiler.ruleCount > rulesMax) errors.push(fieldErrors.tooMany(path, compiler.ruleCount, rulesMax));
   return {
@@ -143,10 +143,10 @@ class Compiler {
     findSchemasWithRules(schema, this.#schemasWithRules);
   }
 
-  compileNode(schema: Schema, place: SchemaLocation): RuleNode | undefined {
+  compileNode(schema: Schema, location: SchemaLocation): RuleNode | undefined {
     if (!this.#schemasWithRules.has(schema)) return undefined;
-    const { path, name: typeName, keylessList } = place;
-    const occurrencesMax = childOccurrencesMax(schema, place.occurrencesMax);
+    const { path, name: typeName, keylessList } = location;
+    const occurrencesMax = childOccurrencesMax(schema, location.occurrencesMax);
     const properties = new Map<string, RuleNode>();
     for (const [name, property] of propertiesOf(schema)) {
       const child = this.compileNode(property, {
@@ -182,17 +182,17 @@ class Compiler {
           });
     const validations = schema['x-kubernetes-validations'] ?? [];
     this.ruleCount += validations.length;
-    const { type, rules } = this.#rules(schema, validations, place);
+    const { type, rules } = this.#rules(schema, validations, location);
     return { schema, type, rules, properties, items: itemsNode, additional: additionalNode };
   }
 
   #rules(
     schema: Schema,
     validations: readonly Rule[],
-    place: SchemaLocation,
+    location: SchemaLocation,
   ): { type: Type; rules: CompiledRule[] } {
     if (validations.length === 0 || this.ruleCount > rulesMax) return { type: types.dyn, rules: [] };
-    const schemaType = this.#types.typeOf(schema, place.isResource, place.name) ?? { type: types.dyn, bytesMin: 2 };
+    const schemaType = this.#types.typeOf(schema, location.isResource, location.name) ?? { type: types.dyn, bytesMin: 2 };
     // Rules are not evaluated for null.
     const type = { ...schemaType.type, isNullable: false };
     const environments = [type, optionalOf(type)].map(
@@ -200,10 +200,10 @@ class Compiler {
     );
     const rules = validations.flatMap((rule, index) => {
       const environment = environments[rule.optionalOldSelf === true ? 1 : 0];
-      const path = `${place.path}.x-kubernetes-validations[${index}]`;
+      const path = `${location.path}.x-kubernetes-validations[${index}]`;
       return environment === undefined
         ? []
-        : this.#rule(environment, { schema, schemaType }, rule, { ...place, path });
+        : this.#rule(environment, { schema, schemaType }, rule, { ...location, path });
     });
     return { type, rules };
   }
@@ -212,9 +212,9 @@ class Compiler {
     environment: CelEnvironment,
     { schema, schemaType }: { readonly schema: Schema; readonly schemaType: SchemaType },
     rule: Rule,
-    place: SchemaLocation,
+    location: SchemaLocation,
   ): CompiledRule[] {
-    const { path, occurrencesMax } = place;
+    const { path, occurrencesMax } = location;
     const errorCount = this.errors.length;
     const compile = (expressionField: 'rule' | 'messageExpression') => {
       const field = `${path}.${expressionField}`;
@@ -227,7 +227,7 @@ class Compiler {
     if (program === undefined) return [];
     const message = rule.messageExpression ? compile('messageExpression') : undefined;
     const usesOldSelf = program.variables.has('oldSelf');
-    this.errors.push(...oldSelfErrors(rule, place, usesOldSelf));
+    this.errors.push(...oldSelfErrors(rule, location, usesOldSelf));
     if (this.errors.length > errorCount) return [];
     const target = resolveFieldPath(schema, rule.fieldPath ?? '');
     return [{ rule, program, message, usesOldSelf, fieldPath: 'path' in target ? target.path : '' }];
@@ -396,8 +396,8 @@ class RuleEvaluator {
     const detail =
       this.#message(compiled, context) ??
       ((rule.message ?? '').trim() === '' ? `failed rule: ${rule.rule.trim()}` : (rule.message ?? '').trim());
-    const place = [path, fieldPath].filter((part) => part !== '').join('.');
-    const error = errorFor(rule.reason, place === '' ? '<nil>' : place, typeName, detail);
+    const location = [path, fieldPath].filter((part) => part !== '').join('.');
+    const error = errorFor(rule.reason, location === '' ? '<nil>' : location, typeName, detail);
     if (this.#warn === undefined || usesOldSelf || !isUnchanged(position)) this.errors.push(error);
     else this.#warn(`${error.field}: ${error.message}`);
   }

@@ -155,8 +155,8 @@ export class ActivityLog {
     const earlier = lastReplacement !== undefined && atMs - lastReplacement.happening.atMs < replacementsMs ? lastReplacement : undefined;
     const count = (earlier?.count ?? 0) + 1;
     const targets = new Set([...(earlier?.targets ?? []), nodes.to]);
-    const place = targets.size === 1 ? nodes.to : `${targets.size} nodes`;
-    const text = `lost ${count === 1 ? 'a pod' : `${count} pods`}, replaced on ${place}`;
+    const destination = targets.size === 1 ? nodes.to : `${targets.size} nodes`;
+    const text = `lost ${count === 1 ? 'a pod' : `${count} pods`}, replaced on ${destination}`;
     const happening = {
       atMs: earlier?.happening.atMs ?? atMs,
       name: nodes.from,

@@ -8,7 +8,7 @@ import type { Point } from './routes.js';
 type Curve = readonly [Point, Point, Point, Point];
 
 /** Candidate label positions along a curve, from 0 to 1, best first. */
-const labelPlaces = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8];
+const labelPositions = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8];
 const labelSize = { width: 56, height: 14 };
 
 export interface DrawnCurve {
@@ -26,7 +26,7 @@ export function drawCurve(ends: { readonly from: Box; readonly to: Box }, taken:
   const curve = curveBetween(ends.from, ends.to);
   const isFree = (box: Box) => !taken.some((other) => overlap(box, other));
   const label =
-    labelPlaces.map((place) => pointOn(curve, place)).find((point) => isFree(labelAt(point))) ??
+    labelPositions.map((position) => pointOn(curve, position)).find((point) => isFree(labelAt(point))) ??
     pointOn(curve, 0.5);
   taken.push(labelAt(label));
   const [start, ...otherPoints] = curve.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`);
@@ -54,12 +54,12 @@ function curveBetween(a: Box, b: Box): Curve {
   return [start, { x: start.x, y }, { x: end.x, y }, end];
 }
 
-function pointOn([start, firstControl, secondControl, end]: Curve, place: number): Point {
-  const complement = 1 - place;
+function pointOn([start, firstControl, secondControl, end]: Curve, position: number): Point {
+  const complement = 1 - position;
   const along = (axis: 'x' | 'y') =>
     complement ** 3 * start[axis] +
-    3 * complement * place * (complement * firstControl[axis] + place * secondControl[axis]) +
-    place ** 3 * end[axis];
+    3 * complement * position * (complement * firstControl[axis] + position * secondControl[axis]) +
+    position ** 3 * end[axis];
   return { x: along('x'), y: along('y') };
 }
 

@@ -92,15 +92,15 @@ function laneOf(card: Placed, layout: Layout): Lane {
   ];
   const below = inZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
   const allClients = [...left, ...below, ...right.toReversed()];
-  const placeIn = (cards: readonly Placed[]) =>
+  const positionIn = (cards: readonly Placed[]) =>
     Math.max(0, cards.indexOf(card) + 0.5) / Math.max(1, cards.length);
   const depthIn = (cards: readonly Placed[]) => {
     const index = cards.indexOf(card);
     return index < 0 ? 0 : Math.min(2 * index, 2 * (cards.length - index) - 1) / cards.length;
   };
-  const share = placeIn(allClients) - 0.5;
+  const share = positionIn(allClients) - 0.5;
   const y = bus.y + bus.height * depthIn(isWide ? [...left, ...right.toReversed()] : allClients);
-  const inwards = left.includes(card) ? 0.5 - placeIn(left) : placeIn(right) - 0.5;
+  const inwards = left.includes(card) ? 0.5 - positionIn(left) : positionIn(right) - 0.5;
   const x =
     isWide && card.zone === 'side'
       ? card.railX + inwards * (railRoom - 8)

@@ -18,9 +18,9 @@ import { YamlTab } from './tabs/yaml-tab.js';
 import { useObject } from './use-object.js';
 
 /** Shows one object live: its content, its Events, and its owners and dependents. */
-export function ObjectView(place: ObjectRef) {
-  const { kind, namespace, name } = place;
-  const { object, error, deleted } = useObject(pathOf(kind, { namespace, name }), kind, place);
+export function ObjectView(objectRef: ObjectRef) {
+  const { kind, namespace, name } = objectRef;
+  const { object, error, deleted } = useObject(pathOf(kind, { namespace, name }), kind, objectRef);
   const isPod = kind.group === '' && kind.resource === 'pods';
   const isNode = kind.group === '' && kind.resource === 'nodes';
   const tabs = [
@@ -44,21 +44,21 @@ export function ObjectView(place: ObjectRef) {
   if (error !== undefined && object === undefined)
     return (
       <>
-        <ObjectHeader place={place} object={undefined} deleted={false} />
+        <ObjectHeader objectRef={objectRef} object={undefined} deleted={false} />
         <ErrorNotice error={error} subject={`${kind.kind} ${name}`} />
       </>
     );
   if (object === undefined) return <Spinner subject={name} />;
   return (
     <div class="o-object">
-      <ObjectHeader place={place} object={object} deleted={deleted} />
+      <ObjectHeader objectRef={objectRef} object={object} deleted={deleted} />
       {(isPod || isNode) && !deleted ? <ObjectFaults namespace={namespace} name={name} /> : null}
       <ConditionList object={object} />
       <Tabs label={`About ${name}`} tabs={tabs} current={tab} onChange={(id) => setQuery({ tab: id })} />
       <section class="o-panel" id="tab-panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
         {tab === 'status' ? <PodStatusTab object={object} /> : null}
         {tab === 'endpoints' ? <EndpointsTab namespace={namespace} name={name} /> : null}
-        {tab === 'yaml' ? <YamlTab place={place} object={object} deleted={deleted} /> : null}
+        {tab === 'yaml' ? <YamlTab objectRef={objectRef} object={object} deleted={deleted} /> : null}
         {tab === 'events' ? <EventsTab object={object} /> : null}
         {tab === 'tree' ? <TreeTab object={object} /> : null}
         {tab === 'logs' ? <LogsTab pod={object} /> : null}
@@ -69,12 +69,12 @@ export function ObjectView(place: ObjectRef) {
 }
 
 function ObjectHeader(props: {
-  readonly place: ObjectRef;
+  readonly objectRef: ObjectRef;
   readonly object: JsonObject | undefined;
   readonly deleted: boolean;
 }) {
-  const { place, object, deleted } = props;
-  const { kind, namespace, name } = place;
+  const { objectRef, object, deleted } = props;
+  const { kind, namespace, name } = objectRef;
   const [isConfirming, setConfirming] = useState(false);
   const metadata = isObject(object?.metadata) ? object.metadata : {};
   const created = Date.parse(String(metadata.creationTimestamp));
@@ -118,7 +118,7 @@ function ObjectHeader(props: {
         ) : null}
       </div>
       {isConfirming ? (
-        <DeleteDialog place={place} uid={metadata.uid} onClose={() => setConfirming(false)} />
+        <DeleteDialog objectRef={objectRef} uid={metadata.uid} onClose={() => setConfirming(false)} />
       ) : null}
     </header>
   );
@@ -129,11 +129,11 @@ function ObjectHeader(props: {
  * not deleted.
  */
 function DeleteDialog(props: {
-  readonly place: ObjectRef;
+  readonly objectRef: ObjectRef;
   readonly uid: unknown;
   readonly onClose: () => void;
 }) {
-  const { kind, namespace, name } = props.place;
+  const { kind, namespace, name } = props.objectRef;
   const [cascade, setCascade] = useState('Background');
   const [error, setError] = useState<Error | undefined>(undefined);
   const deleteObject = async () => {

@@ -16,6 +16,6 @@ export default function ObjectsView() {
   const kind = findKind(kinds.value ?? [], kindName);
   if (kind === undefined) return <NoKind kindName={kindName} />;
   if (namespace === undefined || name === undefined) return <ListView key={kindKey(kind)} kind={kind} />;
-  const place = { namespace: namespaceOf(namespace), name };
-  return <ObjectView key={`${kindKey(kind)}/${namespace}/${name}`} kind={kind} {...place} />;
+  const objectName = { namespace: namespaceOf(namespace), name };
+  return <ObjectView key={`${kindKey(kind)}/${namespace}/${name}`} kind={kind} {...objectName} />;
 }

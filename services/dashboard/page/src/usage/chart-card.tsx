@@ -43,7 +43,7 @@ export function ChartCard(props: Props) {
   const { chart, response, marks } = props;
   const { figure } = chart;
   const element = usePlot(props);
-  const placeOf = ({ fromMs, toMs }: Pick<Mark, 'fromMs' | 'toMs'>) => ({
+  const markStyle = ({ fromMs, toMs }: Pick<Mark, 'fromMs' | 'toMs'>) => ({
     left: `${percentOf(response, fromMs)}%`,
     right: `${100 - percentOf(response, toMs)}%`,
   });
@@ -56,14 +56,14 @@ export function ChartCard(props: Props) {
       <div class="g-plot">
         <div class="g-over g-bands">
           {marks.map((mark) => (
-            <span key={mark.href} class="g-mark" style={placeOf(mark)} />
+            <span key={mark.href} class="g-mark" style={markStyle(mark)} />
           ))}
         </div>
         <div ref={element} />
         <CursorSlider {...props} label={summaryOf(chart, response)} />
         <div class="g-over" aria-hidden="true">
           {marks.map(({ kind, fromMs, toMs, text, href }) => (
-            <span key={href} class={`g-mark g-${kind}`} style={placeOf({ fromMs, toMs })}>
+            <span key={href} class={`g-mark g-${kind}`} style={markStyle({ fromMs, toMs })}>
               <a href={href} title={`${momentText(fromMs)} ${text}`} tabIndex={-1}>
                 <span class="visually-hidden">{text}</span>
               </a>

@@ -60,12 +60,12 @@ export function backendHealthOf(
   const disturbed: PodDisturbance[] = [];
   for (const [index, { timeMs, pods, nodes }] of backends.entries()) {
     const activeDisturbances = clipped(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
-    const disturbancesAt = (place: string) => activeDisturbances.filter(({ places }) => places.includes(place));
+    const disturbancesAt = (nodeOrPod: string) => activeDisturbances.filter(({ places }) => places.includes(nodeOrPod));
     for (const places of [pods, nodes]) {
       disturbed.push(...places.flatMap(disturbancesAt));
       allDisturbed.push(...sharedBy(places.map(disturbancesAt)));
       stopped.push(
-        ...sharedBy(places.map((place) => disturbancesAt(place).filter(({ stopsPods }) => stopsPods))),
+        ...sharedBy(places.map((nodeOrPod) => disturbancesAt(nodeOrPod).filter(({ stopsPods }) => stopsPods))),
       );
     }
   }

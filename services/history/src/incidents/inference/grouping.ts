@@ -70,7 +70,7 @@ class Grouping {
         );
         for (const graph of unresolvedGraphs) graph.mention(event, []);
       } else {
-        this.#place(event, links);
+        this.#assignToIncidents(event, links);
       }
     }
     return this.#allGraphs;
@@ -119,7 +119,7 @@ class Grouping {
     return !isOverload || canFollowFromOverload(event, cause, this.#hasContextCause(recorded));
   }
 
-  #place(event: Event, reported: readonly Link[]): void {
+  #assignToIncidents(event: Event, reported: readonly Link[]): void {
     const recorded = reported.filter(({ cause }) => this.#isPlausible(event, cause, reported));
     const repairedKeys = [...this.#ledger.repairedBy(event), ...this.#totalFailuresEndedBy(event)];
     const repaired = this.#ledger.find(...repairedKeys);

@@ -61,7 +61,7 @@ function callerLine(
   if (callers.length === 0 && builtIn === undefined) return undefined;
   const subject = builtIn ?? servicesText([measured.service]);
   const lengthMs = lengthOf(down, nowMs);
-  const callerNames = callers.map((place) => (place.includes('/') ? `pod ${nameOf(place)}` : place));
+  const callerNames = callers.map((caller) => (caller.includes('/') ? `pod ${nameOf(caller)}` : caller));
   const connections = callerNames.length === 0 ? 'Some connections' : `Connections from ${listText(callerNames)}`;
   const duration = lengthMs < 1 ? 'briefly' : `for ${durationText(down, nowMs)}`;
   const health = builtIn === undefined && !overlapsClusterCrash ? '; its endpoints stayed ready' : '';

@@ -49,8 +49,8 @@ export async function startExport(
   const encoding = encodings[protocol];
   const post = connect({ url, headers, contentType: encoding.contentType, deadlineMs, log });
   const saved = hasPosition ? new TextDecoder().decode(await world.disk.readFile(positionPath)) : '';
-  const places = parsePosition(store, saved) ?? store.endOffsets();
-  return { ended: new Exporter({ ...context, store, post, encoding, positionPath }, places).run() };
+  const offsets = parsePosition(store, saved) ?? store.endOffsets();
+  return { ended: new Exporter({ ...context, store, post, encoding, positionPath }, offsets).run() };
 }
 
 interface ExporterDependencies extends Context {
@@ -64,14 +64,14 @@ interface ExporterDependencies extends Context {
 class Exporter {
   readonly #dependencies: ExporterDependencies;
   readonly #exported: Counter;
-  #places: readonly LogOffset[];
+  #offsets: readonly LogOffset[];
   #savedMs = 0;
   #isFailing = false;
   #overrunQuietUntilMs = 0;
 
-  constructor(dependencies: ExporterDependencies, places: readonly LogOffset[]) {
+  constructor(dependencies: ExporterDependencies, offsets: readonly LogOffset[]) {
     this.#dependencies = dependencies;
-    this.#places = places;
+    this.#offsets = offsets;
     // The name that OpenTelemetry's SDKs use for their own metric.
     const help = 'Number of exported log lines. Those with an error_type were not accepted by the receiver.';
     this.#exported = dependencies.telemetry.metrics.counter('otel_sdk_exporter_log_exported_total', help, [
@@ -102,15 +102,15 @@ class Exporter {
     const { world, store, telemetry } = this.#dependencies;
     const endPosition = formatPosition(store.endOffsets());
     const isBehind = ({ log }: LogStore['parts'][number], index: number) =>
-      (log.segments()[0]?.number ?? 0) > (this.#places[index]?.segment ?? 0) + 1;
+      (log.segments()[0]?.number ?? 0) > (this.#offsets[index]?.segment ?? 0) + 1;
     if (store.parts.some(isBehind)) this.#reportOverrun();
     try {
       const scanner = new Scanner(selectAll, new Pace(world, new AbortController().signal));
-      const { lines, places } = await follow(store, scanner, this.#places, batchLimits);
+      const { lines, offsets } = await follow(store, scanner, this.#offsets, batchLimits);
       if (lines.length > 0 && !(await this.#deliver(lines))) return false;
-      this.#places = places;
+      this.#offsets = offsets;
       if (world.clock.monotonicMs() - this.#savedMs >= saveEveryMs) await this.#save();
-      return lines.length > 0 && formatPosition(places) !== endPosition;
+      return lines.length > 0 && formatPosition(offsets) !== endPosition;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       telemetry.log.warn({ error }, 'the logs could not be read for export; retrying');
@@ -163,7 +163,7 @@ class Exporter {
   async #save(): Promise<void> {
     const { world, folder, positionPath } = this.#dependencies;
     this.#savedMs = world.clock.monotonicMs();
-    await folder.attempt(() => world.disk.writeFileAtomic(positionPath, formatPosition(this.#places)));
+    await folder.attempt(() => world.disk.writeFileAtomic(positionPath, formatPosition(this.#offsets)));
   }
 
   #sleep(delayMs: number): Promise<void> {

@@ -106,7 +106,7 @@ export class FlowCanvas {
     return this.#frames;
   }
 
-  place(layout: Layout, scale: number): void {
+  setLayout(layout: Layout, scale: number): void {
     const signature = JSON.stringify([scale, layout.width, ...layout.places.values()]);
     if (signature === this.#signature) return;
     this.#signature = signature;

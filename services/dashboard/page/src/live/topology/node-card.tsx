@@ -6,24 +6,24 @@ import { highlightClass } from './scene.js';
 
 /** The clickable card of one component, such as apiserver-0, in the topology diagram. */
 export function ComponentCard(props: {
-  readonly place: Placed;
+  readonly position: Placed;
   readonly card: Card;
   readonly selected: boolean;
   readonly select: (selection: string) => void;
   readonly hover: (name: string) => void;
 }) {
-  const { place, card, selected, select, hover } = props;
+  const { position, card, selected, select, hover } = props;
   return (
-    <li style={boxStyle(place)}>
+    <li style={boxStyle(position)}>
       <button
         type="button"
-        class={`node node-${card.look} ${card.leads ? 'node-leads' : ''} ${highlightClass(partsOfComponent(place.name))}`}
+        class={`node node-${card.look} ${card.leads ? 'node-leads' : ''} ${highlightClass(partsOfComponent(position.name))}`}
         aria-pressed={selected}
-        data-component={place.name}
-        title={place.name}
-        onPointerEnter={() => hover(place.name)}
+        data-component={position.name}
+        title={position.name}
+        onPointerEnter={() => hover(position.name)}
         onPointerLeave={() => hover('')}
-        onClick={() => select(place.name)}
+        onClick={() => select(position.name)}
       >
         <span class="node-name">{card.title}</span>
         <span class="node-role">{card.statusText}</span>

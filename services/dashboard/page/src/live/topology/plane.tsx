@@ -76,7 +76,7 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
   }, []);
   // The links must move in the same frame as the cards.
   useLayoutEffect(() => {
-    if (layout !== undefined) drawing.current?.place(layout, scale);
+    if (layout !== undefined) drawing.current?.setLayout(layout, scale);
   }, [layout, scale]);
   const absent = props.states
     .filter(({ state }) => state !== 'running' && state !== 'starting')
@@ -171,7 +171,7 @@ export function Plane(props: PlaneProps) {
           {[...(layout?.places.values() ?? [])].map((place) => (
             <ComponentCard
               key={place.name}
-              place={place}
+              position={place}
               card={card(place.name)}
               selected={selected === place.name}
               select={select}

@@ -73,7 +73,7 @@ export function SequenceDiagram(props: {
                 class={`sequence-label ${from === to ? 'sequence-own' : ''}`}
                 aria-pressed={selectedSpan?.spanId === span.spanId}
                 title={`${from} to ${to}: ${span.name} ${spanSubject(span)}, ${durationText(span.endMs - span.startMs)}`}
-                style={labelPlace(x(from), x(to), y, laneWidth)}
+                style={labelStyle(x(from), x(to), y, laneWidth)}
                 onClick={() => choose(span)}
               >
                 <span class="visually-hidden">
@@ -111,7 +111,7 @@ function rowsOf(arrows: readonly SequenceArrow[]): Row[] {
 }
 
 /** The position of a label: above its arrow, or next to the dot that marks a span within one component. */
-function labelPlace(from: number, to: number, y: number, laneWidth: number): Record<string, string> {
+function labelStyle(from: number, to: number, y: number, laneWidth: number): Record<string, string> {
   // Place the label left of the dot, because the last lane has no room to its right.
   if (from === to)
     return { top: `${y - 9}px`, left: `${to - laneWidth + 10}px`, width: `${laneWidth - 18}px` };

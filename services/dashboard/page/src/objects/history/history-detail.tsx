@@ -201,9 +201,9 @@ export function RevisionComparison(props: {
             value={changeKey(selectedDifference)}
             onChange={(event) => setSelectedKey(event.currentTarget.value)}
           >
-            {changedObjects.map(({ type, ...place }) => (
-              <option key={changeKey(place)} value={changeKey(place)}>
-                {`${type}: ${place.resource} ${place.namespace === '' ? '' : `${place.namespace}/`}${place.name}`}
+            {changedObjects.map(({ type, ...location }) => (
+              <option key={changeKey(location)} value={changeKey(location)}>
+                {`${type}: ${location.resource} ${location.namespace === '' ? '' : `${location.namespace}/`}${location.name}`}
               </option>
             ))}
           </select>

@@ -21,11 +21,11 @@ interface Edit {
  * Shows the object and lets the user edit it. The changes are first sent with dryRun, to show their result.
  */
 export function YamlTab(props: {
-  readonly place: ObjectRef;
+  readonly objectRef: ObjectRef;
   readonly object: JsonObject;
   readonly deleted: boolean;
 }) {
-  const { place, object, deleted } = props;
+  const { objectRef, object, deleted } = props;
   const [showsManagedFields, setShowsManagedFields] = useState(false);
   const [edit, setEdit] = useState<Edit | undefined>(undefined);
   const [applied, setApplied] = useState<string | undefined>(undefined);
@@ -37,7 +37,7 @@ export function YamlTab(props: {
   if (edit !== undefined)
     return (
       <Editor
-        place={place}
+        objectRef={objectRef}
         edit={edit}
         latest={object}
         onText={(changed) => setEdit({ ...edit, text: changed })}
@@ -51,7 +51,7 @@ export function YamlTab(props: {
   return (
     <>
       <div class="o-bar">
-        {place.kind.verbs.includes('update') ? (
+        {objectRef.kind.verbs.includes('update') ? (
           <button type="button" class="button" disabled={deleted} onClick={begin}>
             Edit
           </button>
@@ -85,21 +85,21 @@ type SaveResult =
   | { readonly kind: 'refused'; readonly message: string };
 
 function Editor(props: {
-  readonly place: ObjectRef;
+  readonly objectRef: ObjectRef;
   readonly edit: Edit;
   readonly latest: JsonObject;
   readonly onText: (text: string) => void;
   readonly onEdit: (edit: Edit) => void;
   readonly onClose: (traceId: string | undefined) => void;
 }) {
-  const { place, edit, latest } = props;
+  const { objectRef, edit, latest } = props;
   const [response, setResponse] = useState<SaveResult>({ kind: 'none' });
   const [busy, setBusy] = useState(false);
   const send = async (dryRun: boolean) => {
     setBusy(true);
     const trace = sampledTraceparent();
     try {
-      const dryRunResult = await json<JsonObject>(pathOf(place.kind, place), {
+      const dryRunResult = await json<JsonObject>(pathOf(objectRef.kind, objectRef), {
         method: 'PUT',
         body: edit.text,
         contentType: 'application/yaml',

@@ -146,7 +146,7 @@ const tls = await prepareContainerPki(world, folder, topologyOfFile({ nodes: 1, 
 t.test('the supervisor delays and erases a joining etcd member, and set-up keeps the topology', async (t) => {
   const root = t.testdir({ identities: { 'etcd-raft-0': {}, 'etcd-raft-1': {} }, data: { wal: 'old' } });
   const [identities, dataFolder] = [`${root}/identities`, `${root}/data`];
-  const keys = `${identities}/etcd-raft-1`;
+  const keysFolder = `${identities}/etcd-raft-1`;
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   // No container responds.
   const containers = Object.assign(new WatchedContainers(context, tls, []), { follow: async () => {} });
@@ -161,7 +161,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   const script = fileURLToPath(new URL('../../../deploy/compose/admit.sh', import.meta.url));
   const admit = () =>
     spawn(script, ['etcd-raft-1', 'touch', `${dataFolder}/started`], {
-      env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keys, KUBELAB_DATA_DIRECTORY: dataFolder },
+      env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keysFolder, KUBELAB_DATA_DIRECTORY: dataFolder },
     });
   const startsOnlyAfter = async (release: () => Promise<void>) => {
     const child = admit();
@@ -172,7 +172,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
   await writeCluster(world, small);
   await machinery.apply(beginChange(small, addChange('etcd-raft')).cluster);
-  t.match(readFileSync(`${keys}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
+  t.match(readFileSync(`${keysFolder}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
   writeFileSync(`${dataFolder}/wal`, 'new');
   await once(admit(), 'exit');
@@ -183,7 +183,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
   await machinery.apply(applyChanges(small, addChange('etcd-raft'), remove('etcd-raft-0')));
   t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
-  t.notOk(existsSync(`${keys}/erase`));
+  t.notOk(existsSync(`${keysFolder}/erase`));
   t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, { 'etcd-raft': [1] });
 });
 

@@ -112,10 +112,10 @@ t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) 
 });
 
 t.test('logs contain no keys or tokens', async (t) => {
-  const key = readFileSync(join(cluster.dataDirectory, 'pki/admin.key'), 'utf8').split('\n')[1] ?? '';
+  const adminKeyLine = readFileSync(join(cluster.dataDirectory, 'pki/admin.key'), 'utf8').split('\n')[1] ?? '';
   for (const component of await cluster.components()) {
     const text = readFileSync(join(cluster.dataDirectory, `logs/${component.name}.log`), 'utf8');
     t.notMatch(text, /PRIVATE KEY/, component.name);
-    t.notOk(text.includes(key), component.name);
+    t.notOk(text.includes(adminKeyLine), component.name);
   }
 });

@@ -121,9 +121,9 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
   await until('the decision is logged', async () => / goes to node-\d/.test(await logs()), waitOptions);
   await kubectl('create', 'configmap', 'counted', '--from-literal=a=1', '--from-literal=b=2');
   await kubectl('label', 'configmap', 'counted', 'count-keys=');
-  const keys = async () =>
+  const getKeyCount = async () =>
     (await kubectl.json('get', 'configmap', 'counted')).at('metadata.annotations.keys');
-  t.equal(await until('the keys are counted', keys, waitOptions), '2');
+  t.equal(await until('the keys are counted', getKeyCount, waitOptions), '2');
 });
 
 t.test('the replacement components roll out a Deployment with a local volume, in one trace', async (t) => {

@@ -38,9 +38,9 @@ t.test(
     for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
       if (service === 'set-up' || service === 'supervisor') continue;
       const owner = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
-      const keys = volumes.filter((volume) => volume.startsWith('pki'));
-      if (!identities.has(owner)) t.strictSame(keys, [], service);
-      else t.match(keys, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
+      const keyMounts = volumes.filter((volume) => volume.startsWith('pki'));
+      if (!identities.has(owner)) t.strictSame(keyMounts, [], service);
+      else t.match(keyMounts, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
       const requested = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
       t.strictSame(
         requested.filter((file) => file !== `${owner}.peers.json` && !identities.get(owner)?.includes(file)),

@@ -56,7 +56,7 @@ class Driver {
     return store;
   }
 
-  #key(n: number): Uint8Array {
+  #keyAt(n: number): Uint8Array {
     return toBytes(`bench/${String(n % this.#task.keys).padStart(8, '0')}`);
   }
 
@@ -65,7 +65,7 @@ class Driver {
   }
 
   async #operate(store: Store, lease: bigint): Promise<void> {
-    const key = this.#key(this.#nextKeyIndex);
+    const key = this.#keyAt(this.#nextKeyIndex);
     this.#nextKeyIndex += 1;
     switch (this.#task.operation) {
       case 'put':
@@ -164,7 +164,7 @@ class Driver {
         const count = Math.min(fillBatch, keys - firstIndex);
         const success = Array.from({ length: count }, (_, n) => ({
           type: 'put' as const,
-          key: this.#key(firstIndex + n),
+          key: this.#keyAt(firstIndex + n),
           value: this.#value,
         }));
         await store.txn({ compare: [], success, failure: [] });

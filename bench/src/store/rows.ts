@@ -25,7 +25,7 @@ export interface RowOptions {
 }
 
 const valueBytes = 256;
-const keys = 10_000;
+const defaultKeyCount = 10_000;
 /** Long enough for V8 to optimize the code even with one client, which makes a few hundred puts a second. */
 const warmUpSeconds = 1.5;
 /**
@@ -51,7 +51,7 @@ function rateRow(
   operation: DriverTask['operation'],
   clients: number,
   connections: number,
-  keyCount = keys,
+  keyCount = defaultKeyCount,
 ): Row {
   return {
     name,

@@ -109,7 +109,7 @@ function addStore(byHand: Command, host: CommandHost, getDataDirectory: () => st
     .description('list the keys that begin with a prefix')
     .argument('[prefix]', 'default: all keys')
     .action(async (prefix?: string) =>
-      (await import('../actions/by-hand/store.js')).keys(host, getDataDirectory(), prefix ?? ''),
+      (await import('../actions/by-hand/store.js')).listKeys(host, getDataDirectory(), prefix ?? ''),
     );
   store
     .command('get')

@@ -11,12 +11,12 @@ const inputCount = 150;
 const repeat = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
 
 export function patchScript(pick: RandomChoice): string {
-  const key = () =>
+  const pickKey = () =>
     pick('a', 'b', 'none', 'a~1b', '~', '~0', '', '0', '1', '-', '-1', '-3', '-4', '3', '01', '+1');
   const pickPath = () =>
     pick('/spec/d', '/spec/d', '/spec/d', 'x/spec/d', 'spec/d') +
     pick('', '/list', '/list', '/map', '/list/-1') +
-    pick('', `/${key()}`, `/${key()}`, `/${key()}`);
+    pick('', `/${pickKey()}`, `/${pickKey()}`, `/${pickKey()}`);
   const pickValue = () => pick<unknown>(1, 2, 'a', {}, [], { a: 1 }, [{ a: null }], { a: { b: null } });
   const operation = () => ({
     op: pick('add', 'add', 'remove', 'replace', 'move', 'copy', 'test', pick('add', 'Add')),

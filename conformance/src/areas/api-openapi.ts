@@ -19,12 +19,12 @@ async function untilPublished(
   expectedNames: readonly string[],
   gone: readonly string[] = [],
 ): Promise<void> {
-  const key = (name: string) => `"com.example.${lab.id}.${name}"`;
+  const definitionKeyOf = (name: string) => `"com.example.${lab.id}.${name}"`;
   await lab.wait(async () => {
     const { text } = await lab.call('GET', '/openapi/v2');
-    const missing = expectedNames.find((name) => !text.includes(`${key(name)}:`));
+    const missing = expectedNames.find((name) => !text.includes(`${definitionKeyOf(name)}:`));
     if (missing !== undefined) return `${missing} is missing`;
-    const left = gone.find((name) => text.includes(`${key(name)}:`));
+    const left = gone.find((name) => text.includes(`${definitionKeyOf(name)}:`));
     return left === undefined ? undefined : `${left} is still there`;
   }, '/openapi/v2');
 }

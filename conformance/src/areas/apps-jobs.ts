@@ -99,9 +99,9 @@ export const jobs: readonly Behaviour[] = [
   check('pods of an Indexed Job know their index', async (lab) => {
     await createIndexedJob(lab, 'echo "index $JOB_COMPLETION_INDEX"', 2);
     await untilJobStatus(lab, { ...finished('Complete'), succeeded: 2, completedIndexes: '0,1' });
-    const key = 'batch.kubernetes.io/job-completion-index';
+    const indexAnnotation = 'batch.kubernetes.io/job-completion-index';
     for (const pod of (await lab.list('pods')).items) {
-      const index = pod.metadata.annotations?.[key];
+      const index = pod.metadata.annotations?.[indexAnnotation];
       expect(fieldAt(pod, 'spec.hostname'), `job-${index}`, 'the host name');
       const { text } = await lab.call('GET', lab.path('pods', pod.metadata.name, { sub: 'log' }));
       expect(text, `index ${index}\n`, 'the variable');

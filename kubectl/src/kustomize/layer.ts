@@ -44,14 +44,14 @@ export function listOf(value: unknown): unknown[] {
  * Throws if the map has a key that is not in the space-separated `keys`, so that no setting is silently
  * ignored.
  */
-export function requireKnownKeys(value: unknown, keys: string): JsonObject {
+export function requireKnownKeys(value: unknown, allowedKeys: string): JsonObject {
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');
-  const unknownKey = Object.keys(value).find((key) => !keys.split(' ').includes(key));
-  if (unknownKey !== undefined) throw new RefusedError(`"${unknownKey}" in a kustomization; here it has: ${keys}`);
+  const unknownKey = Object.keys(value).find((key) => !allowedKeys.split(' ').includes(key));
+  if (unknownKey !== undefined) throw new RefusedError(`"${unknownKey}" in a kustomization; here it has: ${allowedKeys}`);
   return value;
 }
 
-const entries = (list: unknown, keys: string) => listOf(list).map((entry) => requireKnownKeys(entry, keys));
+const entries = (list: unknown, allowedKeys: string) => listOf(list).map((entry) => requireKnownKeys(entry, allowedKeys));
 const hasName = ({ object, previousNames }: Resource, name: unknown) =>
   [object.metadata.name, ...previousNames].includes(String(name));
 

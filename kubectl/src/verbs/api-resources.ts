@@ -22,7 +22,7 @@ export const apiResources: Verb = {
     if (!['', 'wide', 'name'].includes(output)) throw new RefusedError(`--output ${output}`);
     const order = args.text('sort-by');
     if (order && order !== 'name' && order !== 'kind') throw new RefusedError(`--sort-by ${order}`);
-    const key = ({ group, kind, resource }: KindInfo) =>
+    const sortKey = ({ group, kind, resource }: KindInfo) =>
       ({ name: resource, kind })[order ?? ''] ?? `${group} ${resource}`;
     const kinds = preferredVersions(await servedKinds(session))
       .filter(({ group }) => group === (args.allValues('api-group').at(-1) ?? group))
@@ -30,7 +30,7 @@ export const apiResources: Verb = {
         ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.has('namespaced'),
       )
       .filter(({ verbs }) => args.list('verbs').every((verb) => verbs.includes(verb)))
-      .sort((a, b) => Number(key(a) > key(b)) - Number(key(a) < key(b)));
+      .sort((a, b) => Number(sortKey(a) > sortKey(b)) - Number(sortKey(a) < sortKey(b)));
     const header = ['NAME', 'SHORTNAMES', 'APIVERSION', 'NAMESPACED', 'KIND', 'VERBS', 'CATEGORIES'];
     const rows = kinds.map((kind) =>
       [

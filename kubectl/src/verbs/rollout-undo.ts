@@ -68,8 +68,8 @@ async function undo(session: Session, workload: ObjectWithKind): Promise<string>
 function rollbackPatch(deployment: Deployment, { object: { metadata, spec } }: Revision): object {
   const template = deepClone(spec?.template);
   delete template?.metadata?.labels?.['pod-template-hash'];
-  const keys = Object.keys({ ...deployment.metadata.annotations, ...metadata.annotations });
-  const annotations = keys
+  const annotationKeys = Object.keys({ ...deployment.metadata.annotations, ...metadata.annotations });
+  const annotations = annotationKeys
     .filter((key) => !isRetainedAnnotation(key))
     .map((key) => [key, metadata.annotations?.[key] ?? null]);
   return {

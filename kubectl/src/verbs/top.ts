@@ -116,10 +116,10 @@ function total(usages: readonly Usage[]) {
 }
 
 function print(session: Session, titles: readonly string[], rows: readonly Row[]): void {
-  const key = session.args.text('sort-by');
-  if (key !== undefined && key !== 'cpu' && key !== 'memory')
+  const sortKey = session.args.text('sort-by');
+  if (sortKey !== undefined && sortKey !== 'cpu' && sortKey !== 'memory')
     throw new KubectlError('--sort-by accepts only cpu or memory');
-  const sorted = key === undefined ? rows : rows.toSorted((a, b) => b[key] - a[key]);
+  const sorted = sortKey === undefined ? rows : rows.toSorted((a, b) => b[sortKey] - a[sortKey]);
   const cells = sorted.map((row) => [...row.cells]);
   for (const line of createTableFormatter(session.args)([...titles], cells)) session.print(line);
 }

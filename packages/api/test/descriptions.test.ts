@@ -15,7 +15,7 @@ import { type FieldType, objectType } from '../src/schema.js';
 const typeNames = Object.keys(schema);
 const fields = typeNames.flatMap((type) => [...objectType(type).values()].map((field) => ({ type, field })));
 const described = readTexts();
-const keys = described.map(([key]) => key);
+const descriptionKeys = described.map(([key]) => key);
 
 function innerType(type: FieldType): string | undefined {
   return type.is === 'object' ? type.name : type.is === 'scalar' ? undefined : innerType(type.of);
@@ -57,11 +57,11 @@ t.test('every description belongs to a type or field that exists', (t) => {
   const sharedKeys = new Set([
     '*List',
     ...fields
-      .filter(({ type, field }) => !keys.includes(`${shortType(type)}/${field.name}`))
+      .filter(({ type, field }) => !descriptionKeys.includes(`${shortType(type)}/${field.name}`))
       .map(({ type, field }) => `${type.endsWith('List') ? '*List' : '*'}/${field.name}`),
   ]);
   t.strictSame(
-    keys.filter((key) => !(key.startsWith('*') ? sharedKeys : specificKeys).has(key)),
+    descriptionKeys.filter((key) => !(key.startsWith('*') ? sharedKeys : specificKeys).has(key)),
     [],
   );
   t.end();
@@ -69,7 +69,7 @@ t.test('every description belongs to a type or field that exists', (t) => {
 
 t.test('no type or field has two descriptions', (t) => {
   t.strictSame(
-    keys.filter((key, index) => keys.indexOf(key) !== index),
+    descriptionKeys.filter((key, index) => descriptionKeys.indexOf(key) !== index),
     [],
   );
   t.end();

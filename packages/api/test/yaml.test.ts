@@ -183,10 +183,10 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
 });
 
 t.test('a map with many keys takes linear time', async (t) => {
-  const keys = (count: number) => `a:\n${Array.from({ length: count }, (_, index) => `  k${index}: v\n`).join('')}`;
+  const makeMapYaml = (count: number) => `a:\n${Array.from({ length: count }, (_, index) => `  k${index}: v\n`).join('')}`;
   // If each key were compared with all previous ones, this would take 450 million comparisons
   // and exceed the test's time limit.
-  const value = parseYaml(keys(30_000));
+  const value = parseYaml(makeMapYaml(30_000));
   t.equal(Object.keys(Object.values(propertiesOf(value)).at(0) ?? {}).length, 30_000);
 });
 

@@ -110,7 +110,7 @@ export async function signRequest(
     'client auth': x509.ExtendedKeyUsage.clientAuth,
     'server auth': x509.ExtendedKeyUsage.serverAuth,
   };
-  const key = x509.PemConverter.decodeFirst(authority.keyPem);
+  const authorityKey = x509.PemConverter.decodeFirst(authority.keyPem);
   const issuer = new x509.X509Certificate(authority.certPem);
   const altNames = await subjectAltNamesOf(request);
   const flags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
@@ -121,7 +121,7 @@ export async function signRequest(
     subject: request.subjectName,
     issuer: issuer.subjectName,
     publicKey: request.publicKey,
-    signingKey: await crypto.subtle.importKey('pkcs8', key, { name: 'ECDSA', namedCurve: 'P-256' }, false, [
+    signingKey: await crypto.subtle.importKey('pkcs8', authorityKey, { name: 'ECDSA', namedCurve: 'P-256' }, false, [
       'sign',
     ]),
     signingAlgorithm: { name: 'ECDSA', hash: 'SHA-256' },

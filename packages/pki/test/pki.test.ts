@@ -101,10 +101,10 @@ t.test('certificates and keys that do not match, or are not PEM, are replaced', 
 t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and says what to do', async (t) => {
   await inWorld(async (world, skewClock) => {
     await ensurePki(world, directory, [request]);
-    const key = await readPkiFile(world, 'ca.key');
+    const caKey = await readPkiFile(world, 'ca.key');
     await world.disk.writeFileAtomic(`${directory}/ca.key`, await readPkiFile(world, 'node-1.key'));
     await t.rejects(ensurePki(world, directory, [request]), /do not belong together.*remove \/pki/s);
-    await world.disk.writeFileAtomic(`${directory}/ca.key`, key);
+    await world.disk.writeFileAtomic(`${directory}/ca.key`, caKey);
     skewClock(3_640 * dayMs);
     await t.rejects(ensurePki(world, directory, [request]), /expires on/);
     await world.disk.remove(`${directory}/ca.key`);

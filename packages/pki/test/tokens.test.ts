@@ -59,19 +59,19 @@ t.test('service account token claims survive signing and parsing, and invalid cl
 t.test('after a key rotation, tokens of the previous key are still accepted', async (t) => {
   await inWorld(async (world) => {
     const readPkiFile = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
-    const keys = async () => serviceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
+    const loadKeys = async () => serviceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
     await ensurePki(world, '/pki', []);
-    const originalKeys = await keys();
+    const originalKeys = await loadKeys();
     const token = signToken(originalKeys.signingKey, 'i', claims);
     await ensurePki(world, '/pki', []);
     t.strictSame(
-      (await keys()).publicKeys.map(({ kid }) => kid),
+      (await loadKeys()).publicKeys.map(({ kid }) => kid),
       [originalKeys.signingKey.kid],
       'a restart keeps the keys',
     );
     await world.disk.remove('/pki/sa.key');
     await ensurePki(world, '/pki', []);
-    const rotatedKeys = await keys();
+    const rotatedKeys = await loadKeys();
     t.not(rotatedKeys.signingKey.kid, originalKeys.signingKey.kid);
     t.strictSame(
       rotatedKeys.publicKeys.map(({ kid }) => kid),

@@ -33,10 +33,10 @@ export function decodeLeaseGrantResponse(bytes: Uint8Array): LeaseGrantResponse 
 }
 
 /** `keys` is only used by time-to-live requests. */
-export function encodeLeaseId(id: LeaseId, keys = false): Uint8Array {
+export function encodeLeaseId(id: LeaseId, includeKeys = false): Uint8Array {
   return new ByteWriter(16)
     .bigUint(id)
-    .u8(keys ? 1 : 0)
+    .u8(includeKeys ? 1 : 0)
     .finish();
 }
 

@@ -65,7 +65,7 @@ const defaultServer: FakeServer = {
 };
 
 /** Opens a watch whose streams each send the responses of one script, then nothing. */
-function scriptedWatch(request: WatchRequest, scripts: readonly Script[], keys: FakeServer = defaultServer) {
+function scriptedWatch(request: WatchRequest, scripts: readonly Script[], server: FakeServer = defaultServer) {
   const sent: unknown[] = [];
   let opened = 0;
   const watch: EtcdWatch = new EtcdWatch(world, request, {
@@ -88,8 +88,8 @@ function scriptedWatch(request: WatchRequest, scripts: readonly Script[], keys: 
           await canceled;
         })(),
       };
-      const version = () => Promise.resolve(keys.version);
-      return { stream, progress: new ProgressCheck({ version, range: keys.range }, request) };
+      const version = () => Promise.resolve(server.version);
+      return { stream, progress: new ProgressCheck({ version, range: server.range }, request) };
     },
     onFailure: () => undefined,
     over: () => undefined,
@@ -197,7 +197,7 @@ function oldServerWith(
 }
 
 t.test('a progress notification from an old etcd is ignored if it overtakes events', async (t) => {
-  const keys = oldServerWith([
+  const oldServer = oldServerWith([
     [2, '/a', true],
     [5, '/b', true],
     [6, '/other', true],
@@ -225,7 +225,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
         ],
       },
     ],
-    keys,
+    oldServer,
   );
   t.strictSame(await take(responses, 8), [
     '4: ',

@@ -144,7 +144,7 @@ t.test('joinTrace nests spans under their parents, and lists orphans separately'
 
 t.test('spans are exported by OTLP; spans that the collector rejects are dropped and counted', async (t) => {
   const bodies: string[] = [];
-  const keys: unknown[] = [];
+  const receivedHeaders: unknown[] = [];
   let code = 200;
   const server = createServer((request, response) => {
     let body = '';
@@ -153,7 +153,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
     });
     request.on('end', () => {
       bodies.push(`${request.url} ${body}`);
-      keys.push(request.headers['x-api-key'], request.headers.authorization);
+      receivedHeaders.push(request.headers['x-api-key'], request.headers.authorization);
       response.writeHead(code).end('{}');
     });
   });
@@ -179,7 +179,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   await exporter.stop();
   t.equal(exporter.dropped, 0);
   t.match(bodies[0], /^\/v1\/traces /);
-  t.strictSame(keys, ['a=b, c', 'Bearer secret'], 'invalid headers are left out');
+  t.strictSame(receivedHeaders, ['a=b, c', 'Bearer secret'], 'invalid headers are left out');
   const sent = JSON.parse((bodies[0] ?? '').slice('/v1/traces '.length));
   const [resource] = sent.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');

@@ -51,8 +51,8 @@ export async function nonResource(
     discovery(call, path, apiServices.discovered([...custom.discovered(), ...usage])) ??
     (await openApi(call, path, turn, () => documentsWith(world, apiServices.documents(custom.documents()))));
   if (response !== undefined) return response;
-  const keys = tokenKeys(dependencies, path);
-  if (keys !== undefined) return keys;
+  const keysReply = tokenKeys(dependencies, path);
+  if (keysReply !== undefined) return keysReply;
   const page = dependencies.about.get(path.replace(/\/$/, ''));
   if (page !== undefined) return page(call);
   if (path === '/metrics') {

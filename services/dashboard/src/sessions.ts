@@ -33,10 +33,10 @@ export function createSessions(
 ): Sessions {
   // The HMAC label below must differ from the label of older releases, which gave browsers a session cookie.
   // Browsers sent those cookies to every port of the host, so their sessions must stay invalid.
-  const key = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
+  const signingKey = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
   const revoked = new Set<string>();
-  const signature = (encodedPayload: string) => createHmac('sha256', key).update(encodedPayload).digest('base64url');
+  const signature = (encodedPayload: string) => createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
   return {
     mint: (identity) => {
       const nowMs = world.clock.nowMs();

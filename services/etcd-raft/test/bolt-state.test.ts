@@ -89,7 +89,7 @@ async function dumpState({ store, lessor, auth, alarms }: StoreState) {
   };
 }
 
-const keys = fc.oneof(fc.constantFrom('a', 'b', 'c', 'd'), fc.string({ minLength: 1, maxLength: 30 }));
+const keyArbitrary = fc.oneof(fc.constantFrom('a', 'b', 'c', 'd'), fc.string({ minLength: 1, maxLength: 30 }));
 const valueArbitrary = fc.oneof(
   { weight: 20, arbitrary: fc.string({ maxLength: 300 }) },
   { weight: 1, arbitrary: fc.integer({ min: 3_900, max: 20_000 }).map((length) => 'x'.repeat(length)) },
@@ -102,7 +102,7 @@ type Step = (state: StoreState) => void;
 const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 12,
-    arbitrary: fc.tuple(keys, valueArbitrary, fc.constantFrom(0n, 1n, 2n ** 62n + 1n), fc.boolean()).map(
+    arbitrary: fc.tuple(keyArbitrary, valueArbitrary, fc.constantFrom(0n, 1n, 2n ** 62n + 1n), fc.boolean()).map(
       ([key, value, lease, traced]): Step =>
         (state) => {
           const leaseId = state.lessor.exists(lease) ? lease : 0n;
@@ -113,7 +113,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 4,
-    arbitrary: keys.map(
+    arbitrary: keyArbitrary.map(
       (key): Step =>
         (state) => {
           const range = { type: 'deleteRange', key: bytes(latin1(key)), rangeEnd: bytes('\0') } as const;
@@ -123,7 +123,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 4,
-    arbitrary: keys.map(
+    arbitrary: keyArbitrary.map(
       (key): Step =>
         (state) =>
           apply(state, [{ type: 'deleteRange', key: bytes(latin1(key)) }]),

@@ -73,7 +73,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
 }
 
 function digest(group: RaftGroup): string {
-  return createHash('sha1').update(group.key).digest('base64');
+  return createHash('sha1').update(group.stateKey).digest('base64');
 }
 
 function stepsTo(node: SearchNode): Action[] {

@@ -164,7 +164,7 @@ export class RaftGroup {
    * Serializes everything that affects future behavior or the invariant checks, so that the search can skip
    * duplicate states.
    */
-  get key(): string {
+  get stateKey(): string {
     const pending = this.#pending.map((item) =>
       item.type === 'write' ? item.at : formatMessage(item.message),
     );

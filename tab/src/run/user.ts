@@ -3,7 +3,7 @@ import type { OpenStream, Reply, ShellEvent } from '@kubelab/dashboard/tab';
 import { wireAddressesOf } from '@kubelab/sim/control-plane';
 import { chaosHost } from '../cluster/components.js';
 import type { Shell, ShellContext } from '../contract.js';
-import { keys, Tty } from '../pods/system/tty.js';
+import { controlKeys, Tty } from '../pods/system/tty.js';
 import type { Input } from './inputs.js';
 import { type Replier, replyJson, replyToWrite } from './replies.js';
 
@@ -51,7 +51,7 @@ export class User {
       case 'edited':
         return this.#finishEdit(input.of, input.text ?? undefined);
       case 'typed': {
-        const echo = input.text.replace(keys.endOfInput, '\n');
+        const echo = input.text.replace(controlKeys.endOfInput, '\n');
         this.#emitEvent({ id: input.of, type: 'output', stream: 'stdout', text: echo });
         return this.#keyboards.get(input.of)?.write(input.text);
       }
@@ -106,7 +106,7 @@ export class User {
     });
     stdin.onInterrupt(() => interrupt.abort());
     this.#keyboards.set(id, stdin);
-    this.#cancels.set(id, () => stdin.write(keys.interrupt));
+    this.#cancels.set(id, () => stdin.write(controlKeys.interrupt));
     const writer = (stream: 'stdout' | 'stderr') => (text: string) =>
       this.#emitEvent({ id, type: 'output', stream, text });
     const edit = (name: string, text: string) =>

@@ -3,7 +3,7 @@ import { ConnectionError, isStatus, type StreamRequest, upgradeError } from '@ku
 import { noBytes, type WireClient, WireError, type WireStream } from '@kubelab/wire';
 import type { Task } from '../pods/system/contract.js';
 import { onAbort } from '../pods/system/task.js';
-import { keys, Tty } from '../pods/system/tty.js';
+import { controlKeys, Tty } from '../pods/system/tty.js';
 
 /** Runs `exec` or `attach` through an apiserver. */
 export async function runPodCommand(
@@ -46,7 +46,7 @@ function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean)
   let release: (() => void) | undefined;
   const interrupt = () => {
     release?.();
-    send(keys.interrupt);
+    send(controlKeys.interrupt);
   };
   const answered = () => {
     release?.();
@@ -60,7 +60,7 @@ function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean)
   const pump = async () => {
     do {
       for await (const text of stdin) if (isStopped || !send(text)) return;
-    } while (tty && !isStopped && send(keys.endOfInput));
+    } while (tty && !isStopped && send(controlKeys.endOfInput));
     if (!isStopped) send('', true);
   };
   answered();

@@ -40,7 +40,7 @@ class AwkGrammar {
     const choose = this.#choose;
     const value = () => this.#randomValue(2);
     const print = () => `print ${choose.many(0, 3, value, ', ')}`;
-    const target = () => choose.one('x', 'y', '$1', '$2', '$5', '$0', () => `list[${this.#key()}]`);
+    const target = () => choose.one('x', 'y', '$1', '$2', '$5', '$0', () => `list[${this.#randomKey()}]`);
     const simple = [
       print,
       print,
@@ -76,7 +76,7 @@ class AwkGrammar {
     return this.#choose.word('$0 $1 $1 $2 $2 $3 $NF $(NF+1)');
   }
 
-  #key(): string {
+  #randomKey(): string {
     return this.#choose.word('$1 NR "a" 1 NR,1');
   }
 
@@ -139,7 +139,7 @@ class AwkGrammar {
           () => this.#randomField(),
           () => this.#regex(),
         )}`,
-      () => `(${this.#key()}) in list`,
+      () => `(${this.#randomKey()}) in list`,
       () => `NR ${choose.word('== >')} ${choose.integer(1, 3)}`,
     ];
     if (depth === 0) return choose.one(...simple);

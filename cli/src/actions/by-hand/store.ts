@@ -40,7 +40,7 @@ export async function get(host: CommandHost, directory: string, key: string): Pr
   for (const { value } of kvs) host.terminal.print(Buffer.from(value).toString());
 }
 
-export async function keys(host: CommandHost, directory: string, prefix: string): Promise<void> {
+export async function listKeys(host: CommandHost, directory: string, prefix: string): Promise<void> {
   const key = Buffer.from(prefix === '' ? '\0' : prefix);
   const range = { key, rangeEnd: prefixEnd(Buffer.from(prefix)), keysOnly: true, limit: keysMax };
   const { kvs, count } = await withStore(host, directory, (store) => store.range(range));

@@ -18,18 +18,18 @@ import { columns, UsageError } from '@kubelab/terminal';
 const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
 
 /**
- * Formats a table of a pod's PVCs and their latest warning Events, for `kubelab why`. `key` is the pod's
+ * Formats a table of a pod's PVCs and their latest warning Events, for `kubelab why`. `podKey` is the pod's
  * NAMESPACE/NAME. Returns no lines if the pod has no PVCs.
  */
-export async function explainVolumes(client: Client, key: string): Promise<string[]> {
-  return linesOf(client, key).catch((error: unknown) => {
+export async function explainVolumes(client: Client, podKey: string): Promise<string[]> {
+  return linesOf(client, podKey).catch((error: unknown) => {
     if (!(error instanceof ApiError || error instanceof UsageError)) throw error;
     return isNotFound(error) ? [] : [`its volumes cannot be read: ${error.message}`];
   });
 }
 
-async function linesOf(client: Client, key: string): Promise<string[]> {
-  const { namespace, name } = splitKey(key);
+async function linesOf(client: Client, podKey: string): Promise<string[]> {
+  const { namespace, name } = splitKey(podKey);
   const pod = await client.for<Pod>(podKind).get(namespace, name);
   if (claimNamesOf(pod).length === 0) return [];
   const [claims, volumes, attachments, events] = await Promise.all([

@@ -78,9 +78,9 @@ export async function writeHostFiles(
   const paths = clusterPaths(compose);
   // The config from `kubelab env prometheus` refers to Prometheus' certificate, so it is copied too.
   const identities = identityFiles(topologyOf(cluster));
-  const keys = [...new Set([adminName, 'prometheus'].flatMap((name) => identities.get(name) ?? []))];
+  const keyFiles = [...new Set([adminName, 'prometheus'].flatMap((name) => identities.get(name) ?? []))];
   await world.disk.makeDirectory(compose, { private: true });
-  await copyKeys(world, keys, { from: clusterPaths(cluster.dataDirectory).pki, to: paths.pki });
+  await copyKeys(world, keyFiles, { from: clusterPaths(cluster.dataDirectory).pki, to: paths.pki });
   await writeCluster(world, {
     ...cluster,
     dataDirectory: compose,
@@ -99,7 +99,7 @@ export async function writeHostFiles(
     compose,
     paths.clusterFile,
     paths.pki,
-    ...keys.map((key) => `${paths.pki}/${key}`),
+    ...keyFiles.map((key) => `${paths.pki}/${key}`),
     ...kubeconfigs,
   ];
 }

@@ -74,13 +74,13 @@ function compareFields(expected: readonly State[], actual: State, object: string
   const [firstPaths = new Set<string>(), secondPaths = firstPaths] = expected.map(
     (state) => new Set(state.fields(object).keys()),
   );
-  const randomKeys = randomPrefixes(firstPaths, secondPaths);
+  const randomPathPrefixes = randomPrefixes(firstPaths, secondPaths);
   return pathsOf([...expected, actual], object).flatMap((path): Difference[] => {
     const values = expected.map((state) => state.fields(object).get(path));
     const actualValue = actual.fields(object).get(path);
     if (values.includes(actualValue)) return [];
     if (!isConstant(values) && actualValue !== undefined) return [];
-    if (values[0] === undefined && randomKeys.some((prefix) => path.startsWith(prefix))) return [];
+    if (values[0] === undefined && randomPathPrefixes.some((prefix) => path.startsWith(prefix))) return [];
     const isSecret = object.startsWith('secrets/') && path.startsWith('.data.');
     const text =
       isSecret || !isConstant(values)

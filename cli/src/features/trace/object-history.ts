@@ -98,8 +98,8 @@ function differences(previousState: StoredState, state: StoredState, hideValues:
   // Masks credentials in a state from the store, as the history does, so that both can be compared.
   const comparable = ({ object }: StoredState): unknown =>
     change === undefined ? object : JSON.parse(withoutCredentials(change, JSON.stringify(object)));
-  const keys = (state.change?.changedKeys ?? []).map((key) => `data[${key}] changed`);
-  return [...keys, ...changesOf(comparable(previousState), comparable(state), hideValues)];
+  const keyChanges = (state.change?.changedKeys ?? []).map((key) => `data[${key}] changed`);
+  return [...keyChanges, ...changesOf(comparable(previousState), comparable(state), hideValues)];
 }
 
 /**

@@ -33,17 +33,17 @@ export function isTraffic(record: MessageRecord): record is TrafficRecord {
 
 /** Reports how the sockets of one pod, and the faults that block its traffic, change over time. */
 export class PodTraffic {
-  readonly #key: string;
+  readonly #podKey: string;
   readonly #printed = new Map<string, { readonly fact: TrafficState; readonly timeMs: number }>();
 
   /** `key` is `NAMESPACE/NAME`. */
   constructor(key: string) {
-    this.#key = key;
+    this.#podKey = key;
   }
 
   takeChanges(evidence: TrafficEvidence): TrafficRecord[] {
     const { timeMs, pods } = evidence;
-    const observed = pods.find(({ pod }) => pod === this.#key);
+    const observed = pods.find(({ pod }) => pod === this.#podKey);
     const currentStates = this.#factsOf(evidence, observed);
     const changes: TrafficState[] = [];
     for (const [id, { fact }] of this.#printed) {
@@ -66,7 +66,7 @@ export class PodTraffic {
       from: traffic.flow ? flowEndText(traffic.flow.client) : traffic.subject,
       to: traffic.flow ? flowEndText(traffic.flow.server) : traffic.subject,
       kind: `sockets ${traffic.state}`,
-      key: this.#key,
+      key: this.#podKey,
       bytes: 0,
       trace: undefined,
       traffic,
@@ -74,7 +74,7 @@ export class PodTraffic {
   }
 
   #factsOf({ pods, cuts }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, TrafficState> {
-    const subject = shortKey(this.#key);
+    const subject = shortKey(this.#podKey);
     const facts = new Map<string, TrafficState>();
     if (observed !== undefined) {
       const sockets = observed.listening.map(
@@ -84,10 +84,10 @@ export class PodTraffic {
     } else if (this.#printed.has('pod')) {
       facts.set('pod', { state: 'not observed', subject, detail: 'its sockets are no longer reported' });
     }
-    for (const { id, text } of cuts.filter(({ targets }) => targets.has(this.#key))) {
+    for (const { id, text } of cuts.filter(({ targets }) => targets.has(this.#podKey))) {
       facts.set(`fault ${id}`, { state: 'cut', subject, detail: `fault ${id}: ${text}`, faultId: id });
     }
-    for (const flow of podFlows(pods).filter((each) => involves(each, { kind: 'pod', key: this.#key }))) {
+    for (const flow of podFlows(pods).filter((each) => involves(each, { kind: 'pod', key: this.#podKey }))) {
       facts.set(flow.id, flowFact(flow, cuts));
     }
     return facts;

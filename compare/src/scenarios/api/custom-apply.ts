@@ -8,9 +8,9 @@ import { script } from './script.js';
 const version = (versionName: string, properties: string) =>
   `{name: ${versionName}, served: true, storage: ${versionName === 'v1'}, schema: {openAPIV3Schema: {type: object,
           properties: {spec: {type: object, properties: {size: {type: integer}, ${properties}}}}}}}`;
-const ports = (key: string) =>
-  `ports: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [${key}], items: {type:
-          object, required: [${key}], properties: {name: {type: string}, port: {type: integer}}}}`;
+const ports = (listMapKey: string) =>
+  `ports: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [${listMapKey}], items: {type:
+          object, required: [${listMapKey}], properties: {name: {type: string}, port: {type: integer}}}}`;
 const tags = (type: string) =>
   `tags: {type: object, x-kubernetes-map-type: ${type}, additionalProperties: {type: string}}`;
 /** Returns the start of an APPLY step. The caller appends more fields and the object's closing brace. */

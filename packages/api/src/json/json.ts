@@ -38,10 +38,10 @@ export function parseTextStrictly(text: string): { value: unknown; duplicates: s
 }
 
 function countKeys(value: unknown): number {
-  let keys = 0;
-  if (Array.isArray(value)) for (const item of value) keys += countKeys(item);
-  else if (isObject(value)) for (const key in value) keys += 1 + countKeys(value[key]);
-  return keys;
+  let keyCount = 0;
+  if (Array.isArray(value)) for (const item of value) keyCount += countKeys(item);
+  else if (isObject(value)) for (const key in value) keyCount += 1 + countKeys(value[key]);
+  return keyCount;
 }
 
 const colon = 0x3a;
@@ -50,13 +50,13 @@ const backslash = 0x5c;
 
 /** Counts the colons outside of strings. `text` must be valid JSON. */
 function countKeysInText(text: string): number {
-  let keys = 0;
+  let keyCount = 0;
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);
-    if (code === colon) keys += 1;
+    if (code === colon) keyCount += 1;
     else if (code === quote) at = endOfString(text, at);
   }
-  return keys;
+  return keyCount;
 }
 
 /** Returns the position of the next quote that is not escaped. */

@@ -91,7 +91,7 @@ function* keywordErrors(schema: Schema, { path, isMeta, noDefaults }: SchemaLoca
 
 function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
   const { type, 'x-kubernetes-list-type': listType, 'x-kubernetes-map-type': mapType } = schema;
-  const keys = schema['x-kubernetes-list-map-keys'] ?? [];
+  const mapKeys = schema['x-kubernetes-list-map-keys'] ?? [];
   const items = itemsOf(schema);
   const invalidOrRequired = (name: 'type' | 'x-kubernetes-list-type', detail: string) =>
     schema[name] ? invalid(`${path}.${name}`, schema[name], detail) : required(`${path}.${name}`, detail);
@@ -106,18 +106,18 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
   else if (listType === 'set' && items !== undefined) yield* setItemErrors(items, `${path}.items`);
   if (listType !== undefined && !listTypes.includes(listType))
     yield notSupported(`${path}.x-kubernetes-list-type`, listType, listTypes);
-  if (keys.length > 0 && listType !== 'map')
+  if (mapKeys.length > 0 && listType !== 'map')
     yield invalidOrRequired(
       'x-kubernetes-list-type',
       'must be map if x-kubernetes-list-map-keys is non-empty',
     );
-  if (listType === 'map') yield* mapListErrors(items, path, keys);
+  if (listType === 'map') yield* mapListErrors(items, path, mapKeys);
   if (items?.nullable && (listType === 'set' || listType === 'map'))
     yield forbidden(
       `${path}.items.nullable`,
       `cannot be nullable when x-kubernetes-list-type is ${listType}`,
     );
-  if (listType === 'map' && items !== undefined) yield* absentKeyErrors(items, `${path}.items`, keys);
+  if (listType === 'map' && items !== undefined) yield* absentKeyErrors(items, `${path}.items`, mapKeys);
 }
 
 /** Items of a set must be scalars or atomic. Kubernetes quotes the list type in both errors. */
@@ -133,28 +133,28 @@ function* setItemErrors(items: Schema, path: string): Iterable<FieldError> {
 function* mapListErrors(
   items: Schema | undefined,
   path: string,
-  keys: readonly string[],
+  mapKeys: readonly string[],
 ): Iterable<FieldError> {
   const [field, isMap] = [`${path}.x-kubernetes-list-map-keys`, 'x-kubernetes-list-type is map'];
-  if (keys.length === 0) yield required(field, `must not be empty if ${isMap}`);
+  if (mapKeys.length === 0) yield required(field, `must not be empty if ${isMap}`);
   if (items === undefined) return yield required(`${path}.items`, `must have a schema if ${isMap}`);
   if (items.type !== 'object')
     return yield invalid(`${path}.items.type`, items.type ?? '', `must be object if parent array's ${isMap}`);
-  for (const key of keys)
+  for (const key of mapKeys)
     if (['array', 'object'].includes(propertyOf(items, key)?.type ?? ''))
       yield invalid(
         `${path}.items.properties[${key}].type`,
         'object',
         `must be a scalar type if parent array's ${isMap}`,
       );
-  if (keys.some((key) => propertyOf(items, key) === undefined))
-    yield invalid(field, keys, 'entries must all be names of item properties');
-  if (new Set(keys).size < keys.length) yield invalid(field, keys, 'must not contain duplicate entries');
+  if (mapKeys.some((key) => propertyOf(items, key) === undefined))
+    yield invalid(field, mapKeys, 'entries must all be names of item properties');
+  if (new Set(mapKeys).size < mapKeys.length) yield invalid(field, mapKeys, 'must not contain duplicate entries');
 }
 
-function* absentKeyErrors(items: Schema, path: string, keys: readonly string[]): Iterable<FieldError> {
+function* absentKeyErrors(items: Schema, path: string, mapKeys: readonly string[]): Iterable<FieldError> {
   const isKey = 'this property is in x-kubernetes-list-map-keys, so it';
-  for (const key of keys) {
+  for (const key of mapKeys) {
     const [property, field] = [propertyOf(items, key), `${path}.properties[${key}]`];
     if (property !== undefined && property.default === undefined && !items.required?.includes(key))
       yield required(`${field}.default`, `${isKey} must have a default or be a required property`);

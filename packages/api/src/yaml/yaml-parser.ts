@@ -168,11 +168,11 @@ function deepestIndentation(text: string): string {
 function construct({ source, events }: Parsed, scalars: typeof scalarTags, duplicates?: string[]): unknown[] {
   // The library's duplicate key error does not name the key, so this variable records the last key that was
   // looked up.
-  let key = '';
+  let lastKey = '';
   const map = defineMappingTag(mapTag.tagName, {
     ...mapTag,
     has: (carrier, lookedUpKey) => {
-      key = String(lookedUpKey);
+      lastKey = String(lookedUpKey);
       return (duplicates ?? []).length === 0 && mapTag.has(carrier, lookedUpKey);
     },
   });
@@ -185,10 +185,10 @@ function construct({ source, events }: Parsed, scalars: typeof scalarTags, dupli
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     if (duplicates?.length === 0 && error.reason === 'duplicated mapping key') {
-      duplicates.push(`line ${lineOf(error)}: key ${JSON.stringify(key)} already set in map`);
+      duplicates.push(`line ${lineOf(error)}: key ${JSON.stringify(lastKey)} already set in map`);
       return construct({ source, events }, scalars, duplicates);
     }
-    throw toUserFileError(error, key);
+    throw toUserFileError(error, lastKey);
   }
 }
 

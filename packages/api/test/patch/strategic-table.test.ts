@@ -58,11 +58,11 @@ const mergedLists: readonly (readonly [kind: string, path: string, key: string])
   ['validatingwebhookconfigurations', 'webhooks', 'name'],
 ];
 
-for (const [kind, path, key] of mergedLists) {
-  t.test(`${kind} ${path} merges by ${key}`, async (t) => {
-    const numeric = ['containerPort', 'port'].includes(key);
+for (const [kind, path, mergeKey] of mergedLists) {
+  t.test(`${kind} ${path} merges by ${mergeKey}`, async (t) => {
+    const numeric = ['containerPort', 'port'].includes(mergeKey);
     const [one, two, three] = numeric ? [1, 2, 3] : ['a', 'b', 'c'];
-    const item = (value: unknown, fields: object = {}) => ({ [key]: value, ...fields });
+    const item = (value: unknown, fields: object = {}) => ({ [mergeKey]: value, ...fields });
     const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
     const target = nestAt(path, [item(one, { x: 1, y: 1 }), item(two)]);
     t.strictSame(

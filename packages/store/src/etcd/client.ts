@@ -115,7 +115,7 @@ class EtcdStore implements Store {
           const callOptions = { deadlineMs: firstAttemptTimeoutMs, requireLeader: false };
           return (await endpoint.channel.unary(maintenanceMethods.status, {}, callOptions)).version;
         };
-        const progress = new ProgressCheck({ version, range: (keys) => this.range(keys) }, request);
+        const progress = new ProgressCheck({ version, range: (rangeRequest) => this.range(rangeRequest) }, request);
         return { stream: await endpoint.channel.stream(watchMethod), progress };
       },
       onFailure: () => this.#endpoints.leave(this.#watches.get(watch)),

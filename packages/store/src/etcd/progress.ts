@@ -40,7 +40,7 @@ export class ProgressCheck {
   readonly #filtered: boolean;
   #exact: Promise<boolean> | undefined;
   /** Number of keys in the range after the last delivered event; undefined before the first check. */
-  #keys: number | undefined;
+  #keyCount: number | undefined;
 
   constructor(source: ProgressSource, { key, rangeEnd, filters = [] }: WatchRequest) {
     this.#source = source;
@@ -55,10 +55,10 @@ export class ProgressCheck {
   }
 
   delivered(events: readonly StoreEvent[]): void {
-    if (this.#keys === undefined) return;
+    if (this.#keyCount === undefined) return;
     for (const { type, kv } of events) {
-      if (type === 'delete') this.#keys -= 1;
-      else if (kv.version === 1) this.#keys += 1;
+      if (type === 'delete') this.#keyCount -= 1;
+      else if (kv.version === 1) this.#keyCount += 1;
     }
   }
 
@@ -69,11 +69,11 @@ export class ProgressCheck {
   async holds({ from, through }: { readonly from: number; readonly through: number }): Promise<boolean> {
     if (through < from) return true;
     if (this.#filtered) return false;
-    this.#keys ??= await this.#keysAt(from - 1);
+    this.#keyCount ??= await this.#keysAt(from - 1);
     try {
       const newer = { ...this.#range, minModRevision: from, keysOnly: true, limit: 1, revision: through };
       const { kvs, count } = await this.#source.range(newer);
-      return kvs.length === 0 && count === this.#keys;
+      return kvs.length === 0 && count === this.#keyCount;
     } catch (error) {
       // Compacted meanwhile: the next progress response will have a newer revision.
       if (isCompacted(error)) return false;

@@ -1,7 +1,7 @@
 import type { MessageRecord } from '../contract.js';
 
 /** Matches the subjects of periodic background messages between components. */
-const routineKeys = new RegExp(
+const routineSubjectPattern = new RegExp(
   [
     // Leases: as a path of the API, a key of the store and the subject of a watch event.
     '^/apis/coordination\\.k8s\\.io/v1/.*leases(/|$)',
@@ -24,7 +24,7 @@ export function subjectOf({ kind, key }: Pick<MessageRecord, 'kind' | 'key'>): s
 
 /** Recognizes leases, heartbeats and health checks, which an idle cluster sends all the time. */
 export function isRoutineMessage(record: Pick<MessageRecord, 'kind' | 'key'>): boolean {
-  return record.kind.startsWith('Heartbeat') || routineKeys.test(subjectOf(record));
+  return record.kind.startsWith('Heartbeat') || routineSubjectPattern.test(subjectOf(record));
 }
 
 /**

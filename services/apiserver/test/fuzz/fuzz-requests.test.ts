@@ -38,7 +38,7 @@ const parameterValue = fc.oneof(
   { weight: 2, arbitrary: fc.string({ unit: 'binary', maxLength: 20 }) },
   { weight: 2, arbitrary: fc.string({ maxLength: 40 }) },
 );
-const key = fc.constantFrom(
+const selectorKey = fc.constantFrom(
   'a',
   'n',
   'example.com/a',
@@ -54,12 +54,12 @@ const labelSelector = fc.oneof(
     .array(
       fc.oneof(
         fc
-          .tuple(key, fc.constantFrom('=', '==', '!=', '>', '<', '=!', '!'), selectorValue)
+          .tuple(selectorKey, fc.constantFrom('=', '==', '!=', '>', '<', '=!', '!'), selectorValue)
           .map((parts) => parts.join('')),
         fc
-          .tuple(key, fc.constantFrom(' in ', ' notin ', ' IN '), fc.array(selectorValue, { maxLength: 3 }))
+          .tuple(selectorKey, fc.constantFrom(' in ', ' notin ', ' IN '), fc.array(selectorValue, { maxLength: 3 }))
           .map(([name, op, values]) => `${name}${op}(${values.join(',')})`),
-        fc.tuple(fc.constantFrom('', '!', '!!', ' '), key).map((parts) => parts.join('')),
+        fc.tuple(fc.constantFrom('', '!', '!!', ' '), selectorKey).map((parts) => parts.join('')),
       ),
       { maxLength: 4 },
     )
@@ -72,7 +72,7 @@ const labelSelector = fc.oneof(
 const fieldSelector = fc.oneof(
   fc
     .array(
-      fc.tuple(key, fc.constantFrom('=', '==', '!=', ''), selectorValue).map((parts) => parts.join('')),
+      fc.tuple(selectorKey, fc.constantFrom('=', '==', '!=', ''), selectorValue).map((parts) => parts.join('')),
       { maxLength: 3 },
     )
     .map((parts) => parts.join(',')),

@@ -102,13 +102,13 @@ function cloneSourceOf(
     throw new CloudError(`a dataSource of kind ${source.kind} is not supported; only a claim can be cloned`);
   if ((spec?.dataSourceRef?.namespace || metadata.namespace) !== metadata.namespace)
     throw new CloudError('a dataSource in another namespace is not supported');
-  const key = `${metadata.namespace}/${source.name}`;
-  const claim = context.informer<PersistentVolumeClaim>(claimKind).get(key);
-  if (claim === undefined) throw new CloudError(`the dataSource, claim ${key}, does not exist`);
+  const sourceKey = `${metadata.namespace}/${source.name}`;
+  const claim = context.informer<PersistentVolumeClaim>(claimKind).get(sourceKey);
+  if (claim === undefined) throw new CloudError(`the dataSource, claim ${sourceKey}, does not exist`);
   const volume = context.informer<PersistentVolume>(volumeKind).get(claim.spec?.volumeName ?? '');
   if (volume === undefined || volume.spec?.claimRef?.uid !== claim.metadata.uid)
-    throw new CloudError(`the dataSource, claim ${key}, is not bound`);
+    throw new CloudError(`the dataSource, claim ${sourceKey}, is not bound`);
   if (volume.spec?.csi?.driver !== context.driver)
-    throw new CloudError(`the dataSource, claim ${key}, is not a volume of ${context.driver}`);
+    throw new CloudError(`the dataSource, claim ${sourceKey}, is not a volume of ${context.driver}`);
   return volume.spec.csi.volumeHandle;
 }

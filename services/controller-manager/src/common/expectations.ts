@@ -15,30 +15,30 @@ export class Expectations {
     { creations: number; readonly deletions: Set<string>; readonly atMs: number }
   >();
 
-  expect(key: string, creations: number, deletions: readonly string[], nowMs: number): void {
-    this.#byKey.set(key, { creations, deletions: new Set(deletions), atMs: nowMs });
+  expect(ownerKey: string, creations: number, deletions: readonly string[], nowMs: number): void {
+    this.#byKey.set(ownerKey, { creations, deletions: new Set(deletions), atMs: nowMs });
   }
 
-  created(key: string): void {
-    const expectation = this.#byKey.get(key);
+  created(ownerKey: string): void {
+    const expectation = this.#byKey.get(ownerKey);
     if (expectation !== undefined) expectation.creations -= 1;
   }
 
-  deleted(key: string, uid: string): void {
-    this.#byKey.get(key)?.deletions.delete(uid);
+  deleted(ownerKey: string, uid: string): void {
+    this.#byKey.get(ownerKey)?.deletions.delete(uid);
   }
 
   /**
    * Returns the milliseconds until the expectations expire, or 0 if there are none. The expected events might
    * never arrive, so callers must reconcile again after this time.
    */
-  waitMs(key: string, nowMs: number): number {
-    const expectation = this.#byKey.get(key);
+  waitMs(ownerKey: string, nowMs: number): number {
+    const expectation = this.#byKey.get(ownerKey);
     if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0)) return 0;
     return Math.max(0, expectation.atMs + expectationMs - nowMs);
   }
 
-  forget(key: string): void {
-    this.#byKey.delete(key);
+  forget(ownerKey: string): void {
+    this.#byKey.delete(ownerKey);
   }
 }

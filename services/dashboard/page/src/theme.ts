@@ -2,11 +2,11 @@ import { signal } from '@preact/signals';
 
 export type Theme = 'system' | 'light' | 'dark';
 
-const key = 'kubelab-theme';
+const storageKey = 'kubelab-theme';
 const dark = matchMedia('(prefers-color-scheme: dark)');
 
 function stored(): Theme {
-  const value = localStorage.getItem(key);
+  const value = localStorage.getItem(storageKey);
   return value === 'light' || value === 'dark' ? value : 'system';
 }
 
@@ -25,7 +25,7 @@ export function startTheme(): void {
 }
 
 export function setTheme(newTheme: Theme): void {
-  if (newTheme === 'system') localStorage.removeItem(key);
-  else localStorage.setItem(key, newTheme);
+  if (newTheme === 'system') localStorage.removeItem(storageKey);
+  else localStorage.setItem(storageKey, newTheme);
   theme.value = newTheme;
 }

@@ -148,7 +148,7 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
       if (full !== undefined) yield full;
       writeBranch(out, nodes, { from, to, page, pages: bucket.branchPages });
       out.advance(bucket.branchPages * pageBytes);
-      parentLevel.add(nodes.key(from), page);
+      parentLevel.add(nodes.keyAt(from), page);
       page += bucket.branchPages;
     }
     nodes = parentLevel;
@@ -178,7 +178,7 @@ function writeBranch(
   let element = start + pageHeaderBytes;
   let dataOffset = element + elements * elementBytes;
   for (let at = from; at < to; at += 1) {
-    const key = nodes.key(at);
+    const key = nodes.keyAt(at);
     target.writeUInt32LE(dataOffset - element, element);
     target.writeUInt32LE(key.byteLength, element + 4);
     writeUint64(target, element + 8, nodes.page(at));
@@ -279,7 +279,7 @@ class TreeLevel {
     this.#pages.push(page);
   }
 
-  key(at: number): Buffer {
+  keyAt(at: number): Buffer {
     return this.#keys.subarray(at === 0 ? 0 : this.#keyEnds[at - 1], this.#keyEnds[at]);
   }
 

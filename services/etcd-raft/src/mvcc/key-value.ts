@@ -39,11 +39,11 @@ const tags = { key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x20
 
 export function keyValueBytes(version: Version): number {
   const { name, valueLength, createRevision, main, lease } = version;
-  const key = 1 + fieldBytes(name.length);
-  if (version.deleted) return key;
+  const keyBytes = 1 + fieldBytes(name.length);
+  if (version.deleted) return keyBytes;
   const numberBytes = 3 + varintBytes(createRevision) + varintBytes(main) + varintBytes(version.version);
   const valueBytes = valueLength === 0 ? 0 : 1 + fieldBytes(valueLength);
-  return key + numberBytes + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
+  return keyBytes + numberBytes + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
 }
 
 /** `body` begins with the key, then the value. Returns the position after the message. */

@@ -41,7 +41,7 @@ export class Lessor {
   readonly #meta: () => BackendMeta;
   readonly #leases = new Map<LeaseId, MutableLease>();
   /** Keys as latin1 strings, which sort like their bytes. */
-  readonly #keys = new Map<LeaseId, Set<string>>();
+  readonly #keysByLease = new Map<LeaseId, Set<string>>();
   readonly #deadlines = new ExpiryQueue<LeaseId>();
   readonly #checkpoints = new ExpiryQueue<LeaseId>();
   #extendMs: number | undefined;
@@ -70,7 +70,7 @@ export class Lessor {
   /** Called before the state is replaced. */
   clear(): void {
     this.#leases.clear();
-    this.#keys.clear();
+    this.#keysByLease.clear();
     this.demote();
   }
 
@@ -93,7 +93,7 @@ export class Lessor {
     if (!this.#leases.has(id)) return storeError('leaseNotFound');
     const keys = this.keys(id);
     this.#leases.delete(id);
-    this.#keys.delete(id);
+    this.#keysByLease.delete(id);
     this.#deadlines.remove(id);
     this.#checkpoints.remove(id);
     this.#meta().delete(metaKey(id));
@@ -116,16 +116,16 @@ export class Lessor {
   }
 
   attach(key: Key, id: LeaseId): void {
-    const keys = this.#keys.get(id) ?? new Set<string>();
-    if (keys.size === 0) this.#keys.set(id, keys);
+    const keys = this.#keysByLease.get(id) ?? new Set<string>();
+    if (keys.size === 0) this.#keysByLease.set(id, keys);
     keys.add(nameOf(key));
   }
 
   detach(key: Key, id: LeaseId): void {
-    const keys = this.#keys.get(id);
+    const keys = this.#keysByLease.get(id);
     if (keys === undefined) return;
     keys.delete(nameOf(key));
-    if (keys.size === 0) this.#keys.delete(id);
+    if (keys.size === 0) this.#keysByLease.delete(id);
   }
 
   /* ------------------------------------------------------------ reads */
@@ -136,7 +136,7 @@ export class Lessor {
 
   /** The keys of a lease. They are sorted, so that every member processes them in the same order. */
   keys(id: LeaseId): readonly Key[] {
-    return [...(this.#keys.get(id) ?? [])].sort().map((name) => Buffer.from(name, 'latin1'));
+    return [...(this.#keysByLease.get(id) ?? [])].sort().map((name) => Buffer.from(name, 'latin1'));
   }
 
   ids(): readonly LeaseId[] {

@@ -27,7 +27,7 @@ export class Tokens {
   readonly #auth: AuthStore;
   /** In the order of their last use. */
   readonly #verified = new Map<string, Token>();
-  #key: Uint8Array | undefined;
+  #cachedSigningKey: Uint8Array | undefined;
 
   constructor(auth: AuthStore) {
     this.#auth = auth;
@@ -42,9 +42,9 @@ export class Tokens {
 
   /** Returns the token's user, and extends the token. Undefined for a forged, expired or revoked token. */
   verify(token: string, nowMs: number): string | undefined {
-    if (this.#key !== this.#auth.tokenKey) {
+    if (this.#cachedSigningKey !== this.#auth.tokenKey) {
       this.#verified.clear();
-      this.#key = this.#auth.tokenKey;
+      this.#cachedSigningKey = this.#auth.tokenKey;
     }
     const claims = this.#verified.get(token) ?? this.#parseAndVerify(token);
     if (claims === undefined || claims.expiresAtMs <= nowMs) return undefined;

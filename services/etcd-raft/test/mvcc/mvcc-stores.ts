@@ -32,19 +32,19 @@ export const header = (revision: number): ResponseHeader => ({
 
 /** A fake lessor in which leases 1 to 9 exist. Records the lease of each attached key. */
 export class TestLeases implements Leases {
-  readonly keys = new Map<string, LeaseId>();
+  readonly leaseByKey = new Map<string, LeaseId>();
 
   exists(id: LeaseId): boolean {
     return id >= 1n && id <= 9n;
   }
 
   attach(key: Key, id: LeaseId): void {
-    this.keys.set(text(key), id);
+    this.leaseByKey.set(text(key), id);
   }
 
   detach(key: Key, id: LeaseId): void {
-    if (this.keys.get(text(key)) !== id) throw new Error(`${text(key)} is not attached to lease ${id}`);
-    this.keys.delete(text(key));
+    if (this.leaseByKey.get(text(key)) !== id) throw new Error(`${text(key)} is not attached to lease ${id}`);
+    this.leaseByKey.delete(text(key));
   }
 }
 

@@ -75,7 +75,7 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
   );
   const leased = [...model.stateAt(model.revision).values()].filter((kv) => kv.lease > 0n);
   assertSame(
-    [...leases.keys].map(([key, id]) => `${key} ${id}`).sort(),
+    [...leases.leaseByKey].map(([key, id]) => `${key} ${id}`).sort(),
     leased.map((kv) => `${text(kv.key)} ${kv.lease}`).sort(),
     'leases',
   );

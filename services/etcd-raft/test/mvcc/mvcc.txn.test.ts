@@ -73,7 +73,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   for (const [txn, code] of invalidTxns) t.match(store.txn(txn, undefined), { code });
   t.equal(store.revision, 2);
   t.match(store.range(everything), { count: 1 });
-  t.strictSame([...leases.keys], [['a', 3n]]);
+  t.strictSame([...leases.leaseByKey], [['a', 3n]]);
   t.match(
     store.txn(withFailureBranch(put('c', '1', 77n)), undefined),
     { succeeded: true, revision: 2 },

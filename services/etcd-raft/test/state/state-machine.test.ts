@@ -41,14 +41,14 @@ function commandsOf(seed: number, count: number): readonly Command[] {
     state = (state * 48_271) % 0x7fffffff;
     return state % max;
   };
-  const key = () => bytes(`k${int(12)}`);
+  const randomKey = () => bytes(`k${int(12)}`);
   const txn = (): TxnRequest => ({
-    compare: [{ key: key(), target: 'version', result: 'greater', number: int(3) }],
-    success: [{ type: 'put', key: key(), value: bytes(`${int(1_000)}`), lease: BigInt(int(4)) }],
+    compare: [{ key: randomKey(), target: 'version', result: 'greater', number: int(3) }],
+    success: [{ type: 'put', key: randomKey(), value: bytes(`${int(1_000)}`), lease: BigInt(int(4)) }],
     failure:
       int(3) === 0
-        ? [{ type: 'deleteRange', key: key(), rangeEnd: new Uint8Array([0]) }]
-        : [{ type: 'put', key: key(), value: bytes('x') }],
+        ? [{ type: 'deleteRange', key: randomKey(), rangeEnd: new Uint8Array([0]) }]
+        : [{ type: 'put', key: randomKey(), value: bytes('x') }],
   });
   const roles = ['r', 's'];
   const role = () => roles[int(2)] ?? '';
@@ -69,7 +69,7 @@ function commandsOf(seed: number, count: number): readonly Command[] {
       case 6:
         return {
           type: 'auth',
-          operation: { type: 'roleGrantPermission', role: role(), permission: { type: 'read', key: key() } },
+          operation: { type: 'roleGrantPermission', role: role(), permission: { type: 'read', key: randomKey() } },
         };
       case 7:
         return { type: 'auth', operation: { type: 'userAdd', user: `u${int(3)}`, passwordHash: '' } };

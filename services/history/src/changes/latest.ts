@@ -41,10 +41,10 @@ export class Latest<T> {
 
   #trim(): void {
     const retainedEntries: Entry<T>[] = [];
-    const keys = new Set<string | undefined>();
+    const seenKeys = new Set<string | undefined>();
     const distinct = this.#entries
       .sort((a, b) => b.timeMs - a.timeMs)
-      .filter(({ key }) => key === undefined || (!keys.has(key) && keys.add(key)));
+      .filter(({ key }) => key === undefined || (!seenKeys.has(key) && seenKeys.add(key)));
     this.#bytes = 0;
     for (const entry of distinct) {
       const isFull = retainedEntries.length >= this.#limit || this.#bytes + entry.bytes > responseBytesMax;

@@ -37,14 +37,14 @@ export async function diagnoseDependencies(
   const mentionedServices = (await evidence.list('Service'))
     .filter((candidate) => matchesHost(candidate, pod, hosts))
     .map(keyOf);
-  const keys = new Set([
+  const serviceKeys = new Set([
     ...failedConnections.map(({ service }) => service),
     ...stalled.flatMap(({ peerService }) => peerService ?? []),
     // Also check DNS and the Services that the container mentions, because connections that the kernel drops
     // or refuses are not recorded.
     ...(mentionedServices.length > 0 ? [systemServices.dns, ...mentionedServices] : []),
   ]);
-  for (const key of [...keys].slice(0, dependenciesMax)) {
+  for (const key of [...serviceKeys].slice(0, dependenciesMax)) {
     const service = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === key);
     if (service === undefined || selects(service, pod)) continue;
     const cause =

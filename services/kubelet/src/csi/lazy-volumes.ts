@@ -38,8 +38,8 @@ export class LazyVolumes implements CsiVolumes {
     return (await this.#load()).volumes.setUp(request);
   }
 
-  async tearDown(key: string, retainedUid?: string): Promise<void> {
-    await (await this.#loaded)?.volumes.tearDown(key, retainedUid);
+  async tearDown(podKey: string, retainedUid?: string): Promise<void> {
+    await (await this.#loaded)?.volumes.tearDown(podKey, retainedUid);
   }
 
   async areIntact(uid: string): Promise<boolean | undefined> {

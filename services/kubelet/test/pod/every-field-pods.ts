@@ -62,7 +62,7 @@ export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<str
 }
 
 function mainContainer({ isResized }: FixtureOptions): Container {
-  const key = () => ({ name: 'source', key: 'absent', optional: true });
+  const missingKeyRef = () => ({ name: 'source', key: 'absent', optional: true });
   return {
     name: 'main',
     image,
@@ -80,8 +80,8 @@ function mainContainer({ isResized }: FixtureOptions): Container {
       { name: 'A' },
       { name: 'B', valueFrom: { fieldRef: fieldRef() } },
       { name: 'C', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } },
-      { name: 'D', valueFrom: { configMapKeyRef: key() } },
-      { name: 'E', valueFrom: { secretKeyRef: key() } },
+      { name: 'D', valueFrom: { configMapKeyRef: missingKeyRef() } },
+      { name: 'E', valueFrom: { secretKeyRef: missingKeyRef() } },
       {
         name: 'F',
         valueFrom: { fileKeyRef: { volumeName: 'empty', path: 'env', key: 'F', optional: true } },

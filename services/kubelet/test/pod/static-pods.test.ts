@@ -15,7 +15,7 @@ metadata: { name: web, labels: { app: web } }
 spec:
   containers: [{ name: main, image: ${image} }]
 `;
-const key = 'default/web-node-1';
+const staticPodKey = 'default/web-node-1';
 const mirrorPodName = 'web-node-1';
 
 /** Creates a `StaticPods` source that reads /manifests on a simulated disk, with an in-memory apiserver. */
@@ -63,8 +63,8 @@ t.test(
     await writeManifest('notes.txt', 'not for us');
     statics.start();
     await advance(3_000);
-    t.strictSame(changedKeys, [key]);
-    const pod = statics.get(key);
+    t.strictSame(changedKeys, [staticPodKey]);
+    const pod = statics.get(staticPodKey);
     t.match(pod, {
       metadata: { name: 'web-node-1', namespace: 'default', labels: { app: 'web' } },
       spec: {
@@ -103,14 +103,14 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
   await advance(5_000);
   api.changePod(mirrorPodName, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
   await advance(100);
-  t.equal(statics.get(key)?.status?.phase, 'Running');
+  t.equal(statics.get(staticPodKey)?.status?.phase, 'Running');
   api.deletePod(mirrorPodName, 0);
   await advance(100);
-  t.equal(statics.get(key)?.metadata.deletionTimestamp, undefined);
+  t.equal(statics.get(staticPodKey)?.metadata.deletionTimestamp, undefined);
   await advance(5_000);
   t.ok(api.pod(mirrorPodName));
   t.equal(api.pod(mirrorPodName)?.metadata.deletionTimestamp, undefined);
-  t.strictSame(changedKeys, [key], 'the static pod has not changed');
+  t.strictSame(changedKeys, [staticPodKey], 'the static pod has not changed');
   statics.stop();
   pods.stop();
 });
@@ -121,21 +121,21 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   await writeManifest('web.yaml', manifest('one'));
   statics.start();
   await advance(5_000);
-  const firstUid = statics.get(key)?.metadata.uid;
+  const firstUid = statics.get(staticPodKey)?.metadata.uid;
   await writeManifest('web.yaml', manifest('two'));
   await advance(5_000);
-  const secondPod = statics.get(key);
+  const secondPod = statics.get(staticPodKey);
   t.not(secondPod?.metadata.uid, firstUid);
   t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'two');
   await writeManifest('web.yaml', 'kind: [broken');
   await advance(5_000);
-  t.equal(statics.get(key), undefined, 'an invalid file defines no pod');
+  t.equal(statics.get(staticPodKey), undefined, 'an invalid file defines no pod');
   await writeManifest('web.yaml', manifest('two'));
   await advance(5_000);
-  t.equal(statics.get(key)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
+  t.equal(statics.get(staticPodKey)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
   await remove('web.yaml');
   await advance(2_000);
-  t.equal(statics.get(key), undefined);
+  t.equal(statics.get(staticPodKey), undefined);
   await advance(3_000);
   t.equal(api.pod(mirrorPodName), undefined);
   t.equal(changedKeys.length, 5);
@@ -197,7 +197,7 @@ t.test(
       resizePending: () => undefined,
     });
     const memory = { knownSinceMs: 0, containers: new Map(), messages: new Map() };
-    for (const pod of [statics.get(key) ?? []].flat()) await reporter.report(pod, memory, undefined);
+    for (const pod of [statics.get(staticPodKey) ?? []].flat()) await reporter.report(pod, memory, undefined);
     t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
   },
 );

@@ -3,7 +3,7 @@ import { keyOf } from '@kubelab/client';
 import type { Listers } from '../framework/contract.js';
 
 interface AssumedAllocation {
-  readonly key: string;
+  readonly claimKey: string;
   readonly allocation: AllocationResult;
   /** The claim's resourceVersion after the allocation was written. Infinity until the write succeeds. */
   version: number;
@@ -22,7 +22,7 @@ export class AssumedAllocations {
   }
 
   assume(claim: ResourceClaim, allocation: AllocationResult): void {
-    this.#byUid.set(claim.metadata.uid, { key: keyOf(claim), allocation, version: Number.POSITIVE_INFINITY });
+    this.#byUid.set(claim.metadata.uid, { claimKey: keyOf(claim), allocation, version: Number.POSITIVE_INFINITY });
   }
 
   /** Records the resourceVersion of the claim after its allocation was written to the apiserver. */
@@ -50,8 +50,8 @@ export class AssumedAllocations {
   }
 
   #dropObserved(): void {
-    for (const [uid, { key, version }] of this.#byUid) {
-      const observed = this.#claims.get(key)?.metadata;
+    for (const [uid, { claimKey, version }] of this.#byUid) {
+      const observed = this.#claims.get(claimKey)?.metadata;
       if (observed?.uid !== uid || Number(observed?.resourceVersion) >= version) this.#byUid.delete(uid);
     }
   }

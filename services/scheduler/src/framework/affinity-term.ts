@@ -22,8 +22,8 @@ export function compileTerm(pod: Pod, term: PodAffinityTerm, weight = 1): Affini
   const namespaces = new Set(
     listedNamespaces.length === 0 && term.namespaceSelector === undefined ? [podNamespace] : listedNamespaces,
   );
-  const keys = { match: term.matchLabelKeys, mismatch: term.mismatchLabelKeys };
-  const selector = selectorWithKeys(term.labelSelector, pod.metadata.labels, keys);
+  const labelKeys = { match: term.matchLabelKeys, mismatch: term.mismatchLabelKeys };
+  const selector = selectorWithKeys(term.labelSelector, pod.metadata.labels, labelKeys);
   const namespaceSelector =
     term.namespaceSelector === undefined ? undefined : compileSelector(term.namespaceSelector);
   const text = [

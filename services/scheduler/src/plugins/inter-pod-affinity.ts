@@ -136,8 +136,8 @@ class AffinityFilter implements NodeFilter {
   constructor(info: PodInfo, snapshot: Snapshot, lookup: NamespaceLookup) {
     const { required, requiredAnti } = info.affinities;
     const { labelsOf } = lookup;
-    const keys = [...new Set(required.map(({ topologyKey }) => topologyKey))];
-    const affinity = keys.map((topologyKey) => ({
+    const topologyKeys = [...new Set(required.map(({ topologyKey }) => topologyKey))];
+    const affinity = topologyKeys.map((topologyKey) => ({
       topologyKey,
       counts: countMatching(required, topologyKey, snapshot, lookup),
       added: new Map<string, number>(),

@@ -147,17 +147,17 @@ export class SchedulingQueue {
   /** Requeues the pods that a cluster event may have made schedulable. */
   event(event: ClusterEvent): void {
     if (this.#inFlight.size > 0) this.#recordEvent(event);
-    const keys = new Set<string>();
+    const keysToRequeue = new Set<string>();
     for (const [plugin, rejectedKeys] of this.#byPlugin) {
       for (const key of rejectedKeys) {
         const waitingPod = this.#unschedulable.get(key);
-        if (waitingPod === undefined || keys.has(key)) continue;
+        if (waitingPod === undefined || keysToRequeue.has(key)) continue;
         const hints = this.#options.profileOf(waitingPod.info)?.hints;
         if (hints?.listens(plugin, event.kind) !== true) continue;
-        if (hints.helps(plugin, waitingPod.info, event)) keys.add(key);
+        if (hints.helps(plugin, waitingPod.info, event)) keysToRequeue.add(key);
       }
     }
-    for (const key of keys) {
+    for (const key of keysToRequeue) {
       const waitingPod = this.#unschedulable.get(key);
       if (waitingPod !== undefined) this.#requeue(waitingPod);
     }

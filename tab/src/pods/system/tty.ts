@@ -1,6 +1,6 @@
 import { checkLength } from './errors.js';
 
-export const keys = { interrupt: '\x03', endOfInput: '\x04' };
+export const controlKeys = { interrupt: '\x03', endOfInput: '\x04' };
 
 export interface Screen {
   /** Reports whether a program waits for a line. */
@@ -30,7 +30,7 @@ export class Tty implements AsyncIterable<string> {
   /** Throws ProgramError if the input buffer exceeds its limit. */
   write(text: string): void {
     if (this.#isClosed) return;
-    if (text === keys.interrupt) {
+    if (text === controlKeys.interrupt) {
       this.#unread = '';
       this.#interrupts.at(-1)?.();
     } else {
@@ -62,7 +62,7 @@ export class Tty implements AsyncIterable<string> {
     while (this.hasUnread || !this.#isClosed) {
       if (this.hasUnread) {
         const line = this.#unread.slice(0, this.#unread.indexOf('\n') + 1 || undefined);
-        const [piece = ''] = line.split(keys.endOfInput, 1);
+        const [piece = ''] = line.split(controlKeys.endOfInput, 1);
         this.#unread = this.#unread.slice(piece.length || 1);
         if (piece === '') return;
         yield piece;

@@ -80,15 +80,15 @@ export function nodesNeeded(group: PodGroup, allGroups: readonly PodGroup[]): nu
 /** Returns the topology keys by which the pods must be apart, must be together, or have a preference. */
 export function topologyKeysOf(spec: PodSpec): Record<'apart' | 'together' | 'preferred', string[]> {
   const { podAffinity, podAntiAffinity } = spec.affinity ?? {};
-  const keys = (rules: readonly ({ topologyKey: string } | undefined)[]) =>
+  const extractKeys = (rules: readonly ({ topologyKey: string } | undefined)[]) =>
     rules.flatMap((rule) => rule?.topologyKey || []).filter((key) => key !== hostnameLabel);
   const preferred = [podAffinity, podAntiAffinity]
     .flatMap((affinity) => affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
     .map(({ podAffinityTerm }) => podAffinityTerm);
   return {
-    apart: keys([...requiredAntiAffinity(spec), ...requiredSpread(spec)]),
-    together: keys(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-    preferred: keys([...preferred, ...(spec.topologySpreadConstraints ?? [])]),
+    apart: extractKeys([...requiredAntiAffinity(spec), ...requiredSpread(spec)]),
+    together: extractKeys(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    preferred: extractKeys([...preferred, ...(spec.topologySpreadConstraints ?? [])]),
   };
 }
 

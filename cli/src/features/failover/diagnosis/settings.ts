@@ -48,10 +48,10 @@ export function statefulReason(row: Row, workload: WorkloadRecord): string | und
   if (nameAndImages.some((text) => dataStorePattern.test(text)) || storePorts.includes(serverOf(row, workload).port ?? 0))
     return 'its name, image or port is that of a data store';
   if (!servesHttpOrGrpc(row, workload)) return 'it is not known to be an HTTP or gRPC server';
-  const keys = podsOf(row, workload).map(({ key }) => key);
+  const podKeys = podsOf(row, workload).map(({ key }) => key);
   const workloadServices = servicesOf(row, workload);
   const callsOthers = row.services.some(
-    (service) => !workloadServices.includes(service) && service.callers.some((key) => keys.includes(key)),
+    (service) => !workloadServices.includes(service) && service.callers.some((key) => podKeys.includes(key)),
   );
   return row.log.acknowledged.size > 0 && (!callsOthers || row.result.figures?.lostWrites)
     ? "it may store the client's writes"

@@ -116,13 +116,13 @@ export function outagesOf(row: Row, workload: WorkloadRecord): Period[] {
 
 /** Whether something is known to call the workload, or it was the only workload that the faults targeted. */
 export function isInUse(row: Row, workload: WorkloadRecord): boolean {
-  const keys = podsOf(row, workload).map(({ key }) => key);
+  const podKeys = podsOf(row, workload).map(({ key }) => key);
   const hit = row.result.faults.flatMap(({ pods = [] }) => pods);
   return (
     servicesOf(row, workload).some(
-      ({ isEntry, callers }) => isEntry || callers.some((key) => !keys.includes(key)),
+      ({ isEntry, callers }) => isEntry || callers.some((key) => !podKeys.includes(key)),
     ) ||
-    (hit.length > 0 && hit.every((key) => keys.includes(key)))
+    (hit.length > 0 && hit.every((key) => podKeys.includes(key)))
   );
 }
 
@@ -144,10 +144,10 @@ export function loggedError(pod: PodRecord, { fromMs, toMs }: Period): string {
 
 /** The other workloads whose Services this workload calls. */
 export function dependenciesOf(row: Row, workload: WorkloadRecord): WorkloadRecord[] {
-  const keys = podsOf(row, workload).map(({ key }) => key);
+  const podKeys = podsOf(row, workload).map(({ key }) => key);
   return row.workloads.filter(
     (other) =>
       other !== workload &&
-      servicesOf(row, other).some(({ callers }) => callers.some((key) => keys.includes(key))),
+      servicesOf(row, other).some(({ callers }) => callers.some((key) => podKeys.includes(key))),
   );
 }

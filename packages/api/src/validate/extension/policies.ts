@@ -108,13 +108,13 @@ function checkValidation(validation: Cursor<Validation>): void {
 
 function checkAuditAnnotations(annotations: Cursor<AuditAnnotation[]>, policyName: string | undefined): void {
   if (annotations.length > 20) annotations.invalid('must not have more than 20 auditAnnotations');
-  const keys = new Set();
+  const seenKeys = new Set();
   for (const annotation of annotations.items()) {
     const key = annotation.at('key');
     if (policyName) key.holding(`${policyName}/${key.text}`).format(qualifiedName);
     else key.invalid('requires metadata.name be non-empty');
     needExpression(annotation.at('valueExpression'), 'valueExpression is not specified');
-    key.unique(keys);
+    key.unique(seenKeys);
   }
 }
 

@@ -6,7 +6,7 @@ import { descendingPath } from '../formats.js';
 import type { StringMap } from '../metadata.js';
 import { allContainers } from './containers.js';
 
-export const mirrorKey = 'kubernetes.io/config.mirror';
+export const mirrorPodAnnotation = 'kubernetes.io/config.mirror';
 export const podSeccompKey = 'seccomp.security.alpha.kubernetes.io/pod';
 export const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/';
 export const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/';
@@ -28,7 +28,7 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
   const annotations = metadata.ifSet('annotations');
   if (annotations === undefined) return;
   if (!spec.fields.nodeName)
-    annotations.ifSet(mirrorKey)?.invalid('must set spec.nodeName if mirror pod annotation is set');
+    annotations.ifSet(mirrorPodAnnotation)?.invalid('must set spec.nodeName if mirror pod annotation is set');
   const cost = annotations.ifSet(deletionCostKey);
   if (
     cost !== undefined &&
@@ -79,11 +79,11 @@ export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spe
 
 export function checkAnnotationChanges(annotations: Cursor<StringMap>, old: StringMap = {}): void {
   for (const key of Object.keys({ ...old, ...annotations.value })) {
-    if ((key !== mirrorKey && !key.startsWith(appArmorPrefix)) || annotations.fields[key] === old[key])
+    if ((key !== mirrorPodAnnotation && !key.startsWith(appArmorPrefix)) || annotations.fields[key] === old[key])
       continue;
     const verb = old[key] === undefined ? 'add' : 'remove or update';
     annotations
       .at(key)
-      .forbidden(`may not ${verb} ${key === mirrorKey ? 'mirror pod annotation' : 'AppArmor annotations'}`);
+      .forbidden(`may not ${verb} ${key === mirrorPodAnnotation ? 'mirror pod annotation' : 'AppArmor annotations'}`);
   }
 }

@@ -8,7 +8,7 @@ import {
   checkAnnotatedProfiles,
   checkAnnotationChanges,
   checkPodAnnotations,
-  mirrorKey,
+  mirrorPodAnnotation,
 } from './annotations.js';
 import { checkEphemeralChanges, checkResize, checkSpecChanges } from './changes.js';
 import { trimmedImage } from './containers.js';
@@ -20,7 +20,7 @@ export const podValidator: Validator<Pod> = {
   check(pod, old) {
     const [metadata, spec] = [pod.at('metadata'), pod.at('spec')];
     checkPodAnnotations(metadata, spec);
-    if (metadata.fields.annotations?.[mirrorKey] !== undefined)
+    if (metadata.fields.annotations?.[mirrorPodAnnotation] !== undefined)
       spec.ifSet('resourceClaims')?.reportedAt('[]').forbidden('static pods do not support resource claims');
     // An unchanged spec is not validated again. Most updates change only the metadata.
     const isNewSpec = !deepEqual(spec.value, old?.spec);
@@ -61,7 +61,7 @@ function unsupportedReason(
   subresource: 'resize' | 'ephemeralcontainers',
 ): string | undefined {
   const { metadata, spec } = pod.fields;
-  const isStatic = metadata?.annotations?.[mirrorKey] !== undefined;
+  const isStatic = metadata?.annotations?.[mirrorPodAnnotation] !== undefined;
   if (subresource !== 'resize')
     return isStatic ? 'static pods do not support ephemeral containers' : undefined;
   const hasPodLevelResources = spec?.resources?.requests || spec?.resources?.limits;

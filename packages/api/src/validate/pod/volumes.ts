@@ -155,11 +155,11 @@ function checkProjected(projected: Cursor<ProjectedVolumeSource>): void {
     if (path !== '' && repeats(seenPaths, path)) projected.invalid('conflicting duplicate paths', printedValue);
   };
   for (const source of projected.each('sources')) {
-    for (const keys of [source.ifSet('secret'), source.ifSet('configMap')]) {
-      keys?.need('name');
-      for (const file of keys?.each('items') ?? []) {
+    for (const keySource of [source.ifSet('secret'), source.ifSet('configMap')]) {
+      keySource?.need('name');
+      for (const file of keySource?.each('items') ?? []) {
         checkKeyFile(file);
-        checkUniquePath(file.fields, keys?.fields.name ?? '');
+        checkUniquePath(file.fields, keySource?.fields.name ?? '');
       }
     }
     for (const file of source.ifSet('downwardAPI')?.each('items') ?? []) {

@@ -70,12 +70,12 @@ function checkParameters(parameters: Cursor<StringMap>): void {
 function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
   const seenTerms = new Set<string>();
   for (const term of terms.items()) {
-    const [expressions, keys] = [term.at('matchLabelExpressions'), new Set()];
+    const [expressions, seenKeys] = [term.at('matchLabelExpressions'), new Set()];
     for (const expression of expressions.items()) {
       const seenValues = new Set();
       for (const value of expression.need('values')?.items() ?? []) value.unique(seenValues);
       expression.at('key').format(qualifiedName);
-      expression.at('key').unique(keys);
+      expression.at('key').unique(seenKeys);
     }
     // Terms that differ only in the order of their keys or values are duplicates.
     const sorted = (expressions.value ?? [])
@@ -116,10 +116,10 @@ export const csiNodeValidator: Validator<CSINode> = {
         driver.at('nodeID').invalid('must be 256 characters or less');
       driver.at('allocatable').nonNegative('count');
       driver.at('name').unique(seenNames);
-      const keys = new Set();
+      const seenKeys = new Set();
       for (const key of driver.each('topologyKeys').map((item) => item.reportedAt(driver))) {
         if (key.text === '') key.required();
-        key.unique(keys);
+        key.unique(seenKeys);
         key.format(qualifiedName);
       }
     }

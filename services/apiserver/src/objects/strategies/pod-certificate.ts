@@ -17,9 +17,9 @@ export async function requestErrors(
   nowMs: number,
 ): Promise<FieldError[]> {
   const { stubPKCS10Request: stub } = request.spec;
-  const key = async () => createPublicKey(await requestedKey(stub));
+  const readPublicKey = async () => createPublicKey(await requestedKey(stub));
   if (old === undefined) {
-    const fault = (await csrProblem(stub)) ?? keyFault(await key());
+    const fault = (await csrProblem(stub)) ?? keyFault(await readPublicKey());
     return fault === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omitted, fault)];
   }
   if (old.status?.conditions !== undefined || request.status?.conditions?.[0]?.type !== 'Issued') return [];
@@ -30,7 +30,7 @@ export async function requestErrors(
   if (blocks.some((block) => keyPairError(block)))
     return invalid('issued certificate chain must consist entirely of CERTIFICATE PEM blocks');
   const leaf = new X509Certificate(blocks[0].text);
-  if (!leaf.publicKey.equals(await key()))
+  if (!leaf.publicKey.equals(await readPublicKey()))
     return invalid('leaf certificate was not issued to the requested public key');
   return timeErrors(request, leaf, nowMs);
 }

@@ -156,31 +156,31 @@ export class NodeHeartbeats {
     }
     const host = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
     const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
-    const key = `${host}:${port}`;
-    if (this.#addresses.get(name) !== key) this.#unwatch(name);
-    const watchedKubelet = this.#kubelets.get(key);
+    const kubeletAddress = `${host}:${port}`;
+    if (this.#addresses.get(name) !== kubeletAddress) this.#unwatch(name);
+    const watchedKubelet = this.#kubelets.get(kubeletAddress);
     const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubelets.size < watchesMax;
     if (watchedKubelet === undefined && !canWatch) return undefined;
     const ended = () => {
-      const kubelet = this.#kubelets.get(key);
+      const kubelet = this.#kubelets.get(kubeletAddress);
       for (const lost of kubelet?.watch.hasResponded === true ? kubelet.nodes : []) this.#onExit?.(lost);
     };
     const watch = watchedKubelet?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, ended });
     if (watch === undefined) return undefined;
     const kubelet = watchedKubelet ?? { watch, nodes: new Set() };
     kubelet.nodes.add(name);
-    this.#kubelets.set(key, kubelet);
-    this.#addresses.set(name, key);
+    this.#kubelets.set(kubeletAddress, kubelet);
+    this.#addresses.set(name, kubeletAddress);
     return watch;
   }
 
   #unwatch(name: string): void {
-    const key = this.#addresses.get(name) ?? '';
-    const kubelet = this.#kubelets.get(key);
+    const kubeletAddress = this.#addresses.get(name) ?? '';
+    const kubelet = this.#kubelets.get(kubeletAddress);
     this.#addresses.delete(name);
     kubelet?.nodes.delete(name);
     if (kubelet === undefined || kubelet.nodes.size > 0) return;
     kubelet.watch.close();
-    this.#kubelets.delete(key);
+    this.#kubelets.delete(kubeletAddress);
   }
 }

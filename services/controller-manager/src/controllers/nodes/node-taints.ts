@@ -24,11 +24,11 @@ export function evictsForReadiness({ key, effect }: Taint): boolean {
  * controller does not manage. Pure.
  */
 export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: string): Taint[] {
-  const keys = (status?.conditions ?? []).flatMap(
+  const taintKeys = (status?.conditions ?? []).flatMap(
     ({ type, status: state }) => conditionTaints.get(`${type}=${state}`) ?? [],
   );
-  if (spec?.unschedulable === true) keys.push(unschedulable);
-  const withEffect = (effect: string) => [...new Set(keys)].map((key) => ({ key, effect, timeAdded }));
+  if (spec?.unschedulable === true) taintKeys.push(unschedulable);
+  const withEffect = (effect: string) => [...new Set(taintKeys)].map((key) => ({ key, effect, timeAdded }));
   const desiredTaints = [
     ...withEffect('NoSchedule'),
     ...(mayEvict ? withEffect('NoExecute').filter(evictsForReadiness) : []),

@@ -119,7 +119,7 @@ function StartOver() {
   );
 }
 
-const keys = [
+const shortcuts = [
   ['P', 'pause, resume'],
   ['- +', 'slower, faster'],
   ['N', 'next message'],
@@ -137,7 +137,7 @@ function About() {
       <p>Nothing leaves your browser. Your own images, Helm and backups need kubelab on your machine.</p>
       <h3>Keys</h3>
       <ul class="tab-keys">
-        {keys.map(([key, action]) => (
+        {shortcuts.map(([key, action]) => (
           <li key={key}>
             <kbd>{key}</kbd> {action}
           </li>

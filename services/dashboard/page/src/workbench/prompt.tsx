@@ -85,7 +85,7 @@ export function Prompt() {
       {candidates.value.length === 0 ? null : (
         <p class="prompt-candidates">
           {candidates.value.map((word) => (
-            <Key key={word} text={word} press={() => setLine(applyCompletion(line.value, [word]))} />
+            <KeyButton key={word} text={word} press={() => setLine(applyCompletion(line.value, [word]))} />
           ))}
         </p>
       )}
@@ -112,12 +112,12 @@ export function Prompt() {
             action();
           }}
         />
-        {runningCommand.value === undefined ? null : <Key text="Ctrl+C" press={interrupt} />}
-        {runningCommand.value?.isReading ? <Key text="Ctrl+D" press={endInput} /> : null}
+        {runningCommand.value === undefined ? null : <KeyButton text="Ctrl+C" press={interrupt} />}
+        {runningCommand.value?.isReading ? <KeyButton text="Ctrl+D" press={endInput} /> : null}
         <span class="prompt-keys">
-          <Key text="Tab" press={() => attempt(complete())} />
-          <Key text="↑" label="Earlier command" press={() => browse(1)} />
-          <Key text="↵" label="Run the command" press={submit} />
+          <KeyButton text="Tab" press={() => attempt(complete())} />
+          <KeyButton text="↑" label="Earlier command" press={() => browse(1)} />
+          <KeyButton text="↵" label="Run the command" press={submit} />
         </span>
       </div>
     </>
@@ -127,7 +127,7 @@ export function Prompt() {
 /**
  * A button for a key that phones lack. The field keeps the focus, so that the on-screen keyboard stays open.
  */
-function Key(props: { readonly text: string; readonly label?: string; readonly press: () => void }) {
+function KeyButton(props: { readonly text: string; readonly label?: string; readonly press: () => void }) {
   return (
     <button
       type="button"

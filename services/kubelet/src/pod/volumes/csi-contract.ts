@@ -16,7 +16,7 @@ export interface CsiVolumes {
    * Releases the volumes of all pods with this key, except for the pod `retainedUid`. Their containers must
    * have exited. Rejects if a driver fails; the volume then counts as in use.
    */
-  tearDown(key: string, retainedUid?: string): Promise<void>;
+  tearDown(podKey: string, retainedUid?: string): Promise<void>;
   /**
    * Whether the folders of all the pod's CSI volumes still exist. A folder disappears when its disk is
    * detached. Returns undefined if the pod has no CSI volumes.

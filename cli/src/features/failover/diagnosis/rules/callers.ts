@@ -54,8 +54,8 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
       return [];
     const evidence = `Operations still failed ${humanDuration(period.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
     const base = { certainty: 'likely', workload, explains } as const;
-    const keys = servicesOf(row, workload).flatMap(({ callers }) => callers);
-    const callers = row.pods.filter((pod) => keys.includes(pod.key) && !pods.includes(pod));
+    const callerKeys = servicesOf(row, workload).flatMap(({ callers }) => callers);
+    const callers = row.pods.filter((pod) => callerKeys.includes(pod.key) && !pods.includes(pod));
     const logged = [...callers, ...pods].map((pod) => loggedError(pod, period)).find(Boolean) ?? '';
     const availableCount = pods.filter((pod) =>
       isAvailable(row, pod, (period.fromMs + period.toMs) / 2),

@@ -28,10 +28,10 @@ export function FaultForm() {
   const choice = faultChoices.find((option) => option.kind === kind.value);
   if (choice === undefined) return null;
   const componentNames = components.value.map(({ name }) => name);
-  const key = (name: string) => `${choice.kind}.${name}`;
-  const getFieldValue = ({ name, initial }: FaultField) => typed.value[key(name)] ?? withPresentNames(initial, componentNames);
+  const inputKey = (name: string) => `${choice.kind}.${name}`;
+  const getFieldValue = ({ name, initial }: FaultField) => typed.value[inputKey(name)] ?? withPresentNames(initial, componentNames);
   const set = (name: string, text: string) => {
-    typed.value = { ...typed.value, [key(name)]: text };
+    typed.value = { ...typed.value, [inputKey(name)]: text };
   };
   const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(getFieldValue);
   const visibleFields = choice.fields.filter(({ effects }) => effects?.includes(effect) ?? true);
@@ -53,7 +53,7 @@ export function FaultForm() {
         <div class="fault-fields" data-kind={choice.kind}>
           {visibleFields.map((field) => (
             <Field
-              key={key(field.name)}
+              key={inputKey(field.name)}
               field={field}
               value={getFieldValue(field)}
               set={(text) => set(field.name, text)}

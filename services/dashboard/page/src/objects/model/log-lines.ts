@@ -136,12 +136,12 @@ export function findLines(lines: readonly LogLine[], text: string): number[] {
 export function splitAtMatches(text: string, searchText: string): string[] {
   if (searchText === '') return [text];
   const lower = text.toLowerCase();
-  const key = searchText.toLowerCase();
+  const lowerSearch = searchText.toLowerCase();
   const pieces: string[] = [];
   let from = 0;
-  for (let index = lower.indexOf(key); index !== -1; index = lower.indexOf(key, from)) {
-    pieces.push(text.slice(from, index), text.slice(index, index + key.length));
-    from = index + key.length;
+  for (let index = lower.indexOf(lowerSearch); index !== -1; index = lower.indexOf(lowerSearch, from)) {
+    pieces.push(text.slice(from, index), text.slice(index, index + lowerSearch.length));
+    from = index + lowerSearch.length;
   }
   pieces.push(text.slice(from));
   return pieces;

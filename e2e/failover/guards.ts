@@ -103,7 +103,7 @@ export async function checkGuards(t: Test): Promise<void> {
       t.equal(result.code, code, `${name}: exit code ${code}`, result);
       t.match(result.stdout + result.stderr, output, `${name}: the reason`);
     }
-    const left = await mustRun(process.execPath, [
+    const remainingObjects = await mustRun(process.execPath, [
       ...kubelab,
       'kubectl',
       'get',
@@ -111,7 +111,7 @@ export async function checkGuards(t: Test): Promise<void> {
       '-o',
       'name',
     ]);
-    t.match(left, /^(pod\/web-\S+\n){2}$/, 'the scenarios leave no objects behind');
+    t.match(remainingObjects, /^(pod\/web-\S+\n){2}$/, 'the scenarios leave no objects behind');
   } finally {
     await kept.interrupt();
   }

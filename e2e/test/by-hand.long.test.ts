@@ -117,6 +117,6 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
     mistakesByCommand.delete(step.command);
   }
   t.strictSame([...mistakesByCommand.keys()], [], 'each mistake follows a command of the guide');
-  const left = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
-  t.equal(left.stdout.trim().split('\n').length, 1, `only the shell is left:\n${left.stdout}`);
+  const remainingProcesses = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
+  t.equal(remainingProcesses.stdout.trim().split('\n').length, 1, `only the shell is left:\n${remainingProcesses.stdout}`);
 });

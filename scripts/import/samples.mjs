@@ -18,7 +18,7 @@ const { encodeProtobuf } = await import('../../services/apiserver/dist/src/proto
 const { commits } = JSON.parse(readFileSync(new URL('inputs.json', import.meta.url), 'utf8'));
 
 /** Alpha fields that the newest version has removed, or whose types are alpha too. */
-const leftOut =
+const ignoredFields =
   /\.(workloadRef|nodeAllocatableResourceMappings|nodeAllocatableResourceClaimStatuses\[0\]\.resources|spec\.scheduling\.\w+)$/;
 
 function check(kind, cluster, readFormat) {
@@ -34,7 +34,7 @@ function check(kind, cluster, readFormat) {
   if (unknownFields.length === 0 && !protobuf.equals(encodeProtobuf(object)))
     differing.push('a byte of protobuf');
   return [
-    ...unknownFields.filter((field) => !leftOut.test(`.${field}`)).map((field) => `${field} is unknown`),
+    ...unknownFields.filter((field) => !ignoredFields.test(`.${field}`)).map((field) => `${field} is unknown`),
     ...differing.map((form) => `${form} differs`),
   ];
 }

@@ -94,9 +94,9 @@ async function bundle() {
 function selectByWords() {
   const allTests = testsOf(graph);
   const matchesLongFlag = (/** @type {string} */ test) => isLong(test) === values.long;
-  const isLeftOut = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
+  const isSkipped = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
   if (words.length === 0)
-    return { tests: allTests.filter((test) => matchesLongFlag(test) && !isLeftOut(test)), notes: [] };
+    return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
   const selected = words.flatMap((word) => {
     const matching = allTests.filter((test) => test.includes(word) || compiledOf(test).includes(word));
     const runnableTests = word.includes('.long') ? matching : matching.filter(matchesLongFlag);
@@ -111,14 +111,14 @@ function selectByWords() {
 function selectByChange(changed) {
   if (changed.length === 0) return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
   const { near, clusters, long, steps } = testsForChange(graph, changed);
-  const [tests, shortLeft, longLeft] = values.long
+  const [tests, skippedShortTests, skippedLongTests] = values.long
     ? [long, [...near, ...clusters], []]
     : [near, clusters, long];
   const notes = [
     ...(tests.length === 0 ? ['no test was selected'] : []),
     'not run, though the change can reach them:',
-    ...namesByWorkspace(shortLeft).map((names) => `  tests in ${names}`),
-    ...namesByWorkspace(longLeft).map((names) => `  long tests in ${names}`),
+    ...namesByWorkspace(skippedShortTests).map((names) => `  tests in ${names}`),
+    ...namesByWorkspace(skippedLongTests).map((names) => `  long tests in ${names}`),
     `  .ci/run ${steps.join(' ')}`,
   ];
   return { tests, notes };

@@ -3,7 +3,7 @@ import type { RowResult } from './rows.js';
 const title = 'How many times better kubelab is than etcd, row by row';
 const width = 860;
 const rowHeight = 26;
-const left = 290;
+const marginLeft = 290;
 const right = 190;
 const top = 64;
 
@@ -17,8 +17,8 @@ export function drawChart(
 ): string {
   const max = Math.max(10, ...results.map(({ ratio }) => ratio));
   const min = Math.min(0.5, ...results.map(({ ratio }) => ratio));
-  const scale = (width - left - right) / Math.log(max / min);
-  const x = (ratio: number) => left + Math.log(ratio / min) * scale;
+  const scale = (width - marginLeft - right) / Math.log(max / min);
+  const x = (ratio: number) => marginLeft + Math.log(ratio / min) * scale;
   const height = top + results.length * rowHeight + 34;
   const grid = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= min && tick <= max);
   const gridLines = grid.map(
@@ -35,7 +35,7 @@ export function drawChart(
       Math.round(value).toLocaleString('en-US'),
     );
     return (
-      `<text x="${left - 10}" y="${y + 15}" text-anchor="end">${result.name}</text>` +
+      `<text x="${marginLeft - 10}" y="${y + 15}" text-anchor="end">${result.name}</text>` +
       `<rect x="${barLeft}" y="${y + 3}" width="${Math.max(1, to - barLeft)}" height="16" rx="3" class="${fill}"/>` +
       `<line x1="${x(result.goal)}" x2="${x(result.goal)}" y1="${y}" y2="${y + 22}" class="goal"/>` +
       `<text x="${Math.max(to, x(result.goal)) + 6}" y="${y + 15}" class="strong">${result.ratio.toFixed(result.ratio < 2 ? 2 : 1)}x</text>` +

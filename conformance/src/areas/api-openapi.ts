@@ -24,8 +24,8 @@ async function untilPublished(
     const { text } = await lab.call('GET', '/openapi/v2');
     const missing = expectedNames.find((name) => !text.includes(`${definitionKeyOf(name)}:`));
     if (missing !== undefined) return `${missing} is missing`;
-    const left = gone.find((name) => text.includes(`${definitionKeyOf(name)}:`));
-    return left === undefined ? undefined : `${left} is still there`;
+    const staleName = gone.find((name) => text.includes(`${definitionKeyOf(name)}:`));
+    return staleName === undefined ? undefined : `${staleName} is still there`;
   }, '/openapi/v2');
 }
 

@@ -32,10 +32,10 @@ function formatVerb(verb: string, value: unknown): string {
 function printf(format: unknown, ...values: unknown[]): string {
   const text = String(format).replace(
     /%(-?)([1-9]\d{0,2})?(.?)/gs,
-    (_all, left: string, width = '0', verb = '') => {
+    (_all, leftAlignFlag: string, width = '0', verb = '') => {
       if (verb === '%') return verb;
       if (values.length === 0) throw badTemplate('printf has too few values');
-      return formatVerb(verb, values.shift())[left ? 'padEnd' : 'padStart'](Number(width));
+      return formatVerb(verb, values.shift())[leftAlignFlag ? 'padEnd' : 'padStart'](Number(width));
     },
   );
   if (values.length > 0) throw badTemplate('printf has too many values');

@@ -189,10 +189,10 @@ export class LeaderElector {
       this.#initialRetryDelayMs = Math.min(retryPeriodMs, this.#initialRetryDelayMs + initialRetryStepMs);
       return this.#initialRetryDelayMs;
     }
-    const leftMs = this.#heldByAnother() ? this.#untilExpiryMs() : 0;
+    const remainingMs = this.#heldByAnother() ? this.#untilExpiryMs() : 0;
     const isShort = this.#leaseDurationMs() <= urgentTimes.leaseDurationMs;
     const pollMs = isShort ? urgentTimes.leaseDurationMs / 4 : timingsOf(this.#options.world).leaseLookMs;
-    return leftMs > 0 ? Math.min(pollMs, leftMs + 1) : retryPeriodMs;
+    return remainingMs > 0 ? Math.min(pollMs, remainingMs + 1) : retryPeriodMs;
   }
 
   #heldByAnother(): boolean {

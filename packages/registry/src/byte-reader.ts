@@ -29,16 +29,16 @@ export class ByteReader {
 
   /** Yields the next bytes as they arrive, and returns how many were missing at the end of the stream. */
   async *pieces(byteCount = Number.POSITIVE_INFINITY): AsyncGenerator<Buffer, number> {
-    let left = byteCount;
-    while (left > 0) {
+    let remainingBytes = byteCount;
+    while (remainingBytes > 0) {
       const chunk = this.#buffer.length > 0 ? this.#buffer : await this.#nextChunk();
       if (chunk === undefined) break;
-      const piece = chunk.subarray(0, left);
+      const piece = chunk.subarray(0, remainingBytes);
       this.#buffer = chunk.subarray(piece.length);
-      left -= piece.length;
+      remainingBytes -= piece.length;
       yield piece;
     }
-    return left;
+    return remainingBytes;
   }
 
   /** Discards the next bytes and returns their count, which is lower only at the end of the stream. */

@@ -221,12 +221,12 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source
     const { sizeBytes } = entry;
     async function* content() {
       for (
-        let left = sizeBytes;
+        let remainingBytes = sizeBytes;
         next.done !== true && Buffer.isBuffer(next.value);
         next = await entries.next()
       ) {
-        if (left > 0) yield next.value.subarray(0, left); // The last block is padded.
-        left -= next.value.length;
+        if (remainingBytes > 0) yield next.value.subarray(0, remainingBytes); // The last block is padded.
+        remainingBytes -= next.value.length;
       }
     }
     if (entry.path.startsWith('blobs/') || /\.json$|\.tar$|^oci-layout$/.test(entry.path))

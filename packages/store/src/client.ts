@@ -241,8 +241,8 @@ class StoreClient implements Store {
   ): Promise<Message> {
     const { clock } = this.#context.world;
     const nowMs = clock.monotonicMs();
-    const leftMs = options.untilMs - nowMs;
-    const deadlineMs = Math.max(1, options.write ? leftMs : Math.min(leftMs, options.tryMs));
+    const remainingMs = options.untilMs - nowMs;
+    const deadlineMs = Math.max(1, options.write ? remainingMs : Math.min(remainingMs, options.tryMs));
     const { signal, trace } = options;
     member.underWay += 1;
     try {

@@ -36,7 +36,7 @@ function enumValue<T>(options: readonly T[], index: number): T {
 
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   const items: T[] = [];
-  for (let left = reader.count(); left > 0; left -= 1) items.push(read(reader));
+  for (let remainingCount = reader.count(); remainingCount > 0; remainingCount -= 1) items.push(read(reader));
   return items;
 }
 

@@ -123,8 +123,8 @@ t.test('a lease is granted, renewed, read and revoked with its keys', async (t) 
   t.equal((await store.range({ key: toBytes('/l') })).kvs[0]?.lease, id);
   const renewed = await store.leaseKeepAlive(id);
   t.strictSame([renewed.id, renewed.ttl], [id, 60]);
-  const left = await store.leaseTimeToLive(id, { keys: true });
-  t.strictSame([left.grantedTtl, left.keys.map(toText)], [60, ['/l']]);
+  const timeToLive = await store.leaseTimeToLive(id, { keys: true });
+  t.strictSame([timeToLive.grantedTtl, timeToLive.keys.map(toText)], [60, ['/l']]);
   t.ok((await store.leaseLeases()).ids.includes(id));
   await store.leaseRevoke(id);
   t.equal((await store.range({ key: toBytes('/l') })).count, 0);

@@ -196,7 +196,7 @@ export class RecordingWriter {
     return this.#entries;
   }
 
-  get leftOut(): number {
+  get omitted(): number {
     return this.#omitted;
   }
 

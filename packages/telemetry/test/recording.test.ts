@@ -126,7 +126,7 @@ t.test('a full recording ends with a line that says so, and is valid', async (t)
   t.ok(accepted[0]);
   t.notOk(accepted.at(-1));
   t.equal(writer.entries, accepted.filter(Boolean).length);
-  t.equal(writer.leftOut, accepted.filter((isAccepted) => !isAccepted).length);
+  t.equal(writer.omitted, accepted.filter((isAccepted) => !isAccepted).length);
   const text = lines.join('');
   t.ok(Buffer.byteLength(text) <= 900, `${text.length} bytes`);
   const recording = parseRecording(text);

@@ -44,11 +44,11 @@ export function observedTimeout(
   const observedTime = new ObservedTime(clock, checkEveryMs);
   let timer: Timer;
   const check = () => {
-    const leftMs = timeoutMs - observedTime.look();
+    const remainingMs = timeoutMs - observedTime.look();
     // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
-    timer = leftMs > 0 ? wait(leftMs) : timers.setImmediate(expired);
+    timer = remainingMs > 0 ? wait(remainingMs) : timers.setImmediate(expired);
   };
-  const wait = (leftMs: number) => timers.setTimeout(check, Math.min(checkEveryMs, leftMs));
+  const wait = (remainingMs: number) => timers.setTimeout(check, Math.min(checkEveryMs, remainingMs));
   timer = wait(timeoutMs);
   return { cancel: () => timer.cancel() };
 }

@@ -249,7 +249,7 @@ export class ChaosEngine {
     const record = this.find(id);
     if (record?.state !== 'active' || record.fault.durationMs === undefined) return;
     const { clock, timers } = this.#dependencies.world;
-    const leftMs = Math.max(0, record.injectedAtMs + record.fault.durationMs - clock.nowMs());
+    const remainingMs = Math.max(0, record.injectedAtMs + record.fault.durationMs - clock.nowMs());
     const onExpiry = () => {
       this.#timers.delete(id);
       this.heal(id).catch((error: unknown) =>
@@ -257,7 +257,7 @@ export class ChaosEngine {
       );
     };
     this.#timers.get(id)?.cancel();
-    this.#timers.set(id, timers.setTimeout(onExpiry, leftMs));
+    this.#timers.set(id, timers.setTimeout(onExpiry, remainingMs));
   }
 
   /* ------------------------------------------------------------ healing */

@@ -47,9 +47,9 @@ export async function killPods(
 }
 
 function pickRandom(world: World, candidateNames: readonly string[], count: number): string[] {
-  const left = [...candidateNames];
+  const remainingNames = [...candidateNames];
   const chosenNames: string[] = [];
-  while (chosenNames.length < count && left.length > 0)
-    chosenNames.push(...left.splice(world.random.int(left.length), 1));
+  while (chosenNames.length < count && remainingNames.length > 0)
+    chosenNames.push(...remainingNames.splice(world.random.int(remainingNames.length), 1));
   return chosenNames;
 }

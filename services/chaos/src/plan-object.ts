@@ -54,10 +54,10 @@ export function planObject({ uid, createdAtMs, schedule, status, records, nowMs 
       ? createdAtMs + schedule.startAfterMs
       : (Number.isNaN(lastAtMs) ? nowMs : lastAtMs) + schedule.everyMs;
   if (dueAtMs <= nowMs) return { ...wait, inject: injections };
-  const leftMs = dueAtMs - nowMs;
-  if (injections > 0) return { ...wait, recheckAfterMs: leftMs };
+  const remainingMs = dueAtMs - nowMs;
+  if (injections > 0) return { ...wait, recheckAfterMs: remainingMs };
   const message = `will be injected ${formatDuration(schedule.startAfterMs)} after the object is created`;
-  return { inject: undefined, recheckAfterMs: leftMs, status: { phase: 'Pending', message, record } };
+  return { inject: undefined, recheckAfterMs: remainingMs, status: { phase: 'Pending', message, record } };
 }
 
 function phaseOf(

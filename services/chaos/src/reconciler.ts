@@ -241,9 +241,9 @@ export class Reconciler {
     try {
       for (const { method, head } of debugCalls) await calls.call(name, method, head);
       log.info({ name, calls: debugCalls }, 'faults set');
-      const left = await neededCalls();
-      if (left.length > 0)
-        throw new WireError('internal', `the component did not apply ${JSON.stringify(left[0])}`);
+      const remainingCalls = await neededCalls();
+      if (remainingCalls.length > 0)
+        throw new WireError('internal', `the component did not apply ${JSON.stringify(remainingCalls[0])}`);
     } catch (error) {
       // A component that writes constantly may exit because of its full disk before it can confirm the fault.
       // It gets the fault again after its restart.

@@ -19,8 +19,8 @@ export function reconfigured(entry: FaultEntry, componentNames: readonly string[
     effect.kind === 'pods' ||
     (componentNames.includes(effect.at) && (effect.kind !== 'link' || componentNames.includes(effect.to)));
   if (effects.every(remains)) return undefined;
-  const left = effects.filter(remains);
+  const remainingEffects = effects.filter(remains);
   // `proxyCut` effects only stop kube-proxies from bypassing a partition, so they are dropped once no other
   // effect remains.
-  return { ...entry, effects: left.every(({ kind }) => kind === 'proxyCut') ? [] : left };
+  return { ...entry, effects: remainingEffects.every(({ kind }) => kind === 'proxyCut') ? [] : remainingEffects };
 }

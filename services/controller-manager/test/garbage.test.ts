@@ -150,11 +150,11 @@ t.test('foreground: dependents with another owner stay, and do not block the del
   await cluster.delete(configMapKind, 'first', { propagationPolicy: 'Foreground' });
   await cluster.waitUntil('gone', async () => (await cluster.find(configMapKind, 'first')) === undefined, 30_000);
   await cluster.advance(5_000);
-  const left = (await cluster.list<ConfigMap>(configMapKind)).filter(({ metadata }) =>
+  const remainingConfigMaps = (await cluster.list<ConfigMap>(configMapKind)).filter(({ metadata }) =>
     ['both', 'second', 'only', 'below'].includes(metadata.name),
   );
   t.strictSame(
-    left.map(({ metadata }) => [metadata.name, (metadata.ownerReferences ?? []).map(({ name }) => name)]),
+    remainingConfigMaps.map(({ metadata }) => [metadata.name, (metadata.ownerReferences ?? []).map(({ name }) => name)]),
     [
       ['both', ['second']],
       ['second', []],

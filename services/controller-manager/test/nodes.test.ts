@@ -94,8 +94,8 @@ t.test(
     );
     t.equal(patient.metadata.deletionTimestamp, undefined);
     await cluster.advance(65_000);
-    const left = (await cluster.listPods()).map(({ metadata }) => metadata.name);
-    t.strictSame(left, ['stays']);
+    const remainingPods = (await cluster.listPods()).map(({ metadata }) => metadata.name);
+    t.strictSame(remainingPods, ['stays']);
     t.match((await cluster.events('TaintManagerEviction'))[0], 'Marking for deletion Pod default/patient');
     t.strictSame(cluster.errors, []);
   },

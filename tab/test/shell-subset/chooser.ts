@@ -37,7 +37,7 @@ export class Chooser {
   /** Inserts, replaces or deletes a token at one or two random positions. */
   mutate(text: string, tokens: string): string {
     let mutant = text;
-    for (let left = this.integer(1, 2); left > 0; left--) {
+    for (let remainingEdits = this.integer(1, 2); remainingEdits > 0; remainingEdits--) {
       const position = this.integer(0, mutant.length);
       const inserted = this.one('', ' ', ...tokens.split(' '));
       mutant = mutant.slice(0, position) + inserted + mutant.slice(position + this.integer(0, 1));

@@ -43,7 +43,7 @@ function formatTime(timeMs: number | null): string {
 function summaryOf({ type, changes }: ObjectRevision, isFirst: boolean): string {
   if (type !== 'updated') return type;
   if (isFirst) return 'the oldest known state';
-  const left = changes.length - changesShownMax;
-  const shownChanges = [...changes.slice(0, changesShownMax), ...(left > 0 ? [`${left} more fields`] : [])];
+  const omittedCount = changes.length - changesShownMax;
+  const shownChanges = [...changes.slice(0, changesShownMax), ...(omittedCount > 0 ? [`${omittedCount} more fields`] : [])];
   return shownChanges.join('; ') || 'no significant change';
 }

@@ -56,8 +56,8 @@ export async function traceRecord(
     await Promise.all([...clients.values()].map((client) => client.close()));
   }
   terminal.print(`${options.path}: ${recorder.summary()} in ${elapsedSeconds.toFixed(1)} s`);
-  if (writer.leftOut > 0)
-    terminal.progress(`${writer.leftOut} entries were dropped because the file is full`);
+  if (writer.omitted > 0)
+    terminal.progress(`${writer.omitted} entries were dropped because the file is full`);
   return 0;
 }
 

@@ -65,10 +65,10 @@ export interface EnvironmentOptions {
 
 /** Cost units that several evaluations share. */
 export interface Budget {
-  left: number;
+  remaining: number;
 }
 
-export const budgetOf = (units: number): Budget => ({ left: units });
+export const budgetOf = (units: number): Budget => ({ remaining: units });
 
 /** Compiles expressions that use the same variables. */
 export class CelEnvironment {
@@ -135,9 +135,9 @@ export class CelProgram {
    */
   evaluate(
     variables: (name: string) => Value | undefined,
-    { limit, budget = { left: limit } }: { readonly limit: number; readonly budget?: Budget },
+    { limit, budget = { remaining: limit } }: { readonly limit: number; readonly budget?: Budget },
   ): Value {
-    const run = new Evaluation(variables, Math.min(limit, budget.left));
+    const run = new Evaluation(variables, Math.min(limit, budget.remaining));
     resetVisits();
     try {
       return this.#rootStep(run);
@@ -145,7 +145,7 @@ export class CelProgram {
       if (error instanceof RangeError) throw new EvaluationError(error.message);
       throw error;
     } finally {
-      budget.left -= run.cost;
+      budget.remaining -= run.cost;
     }
   }
 }

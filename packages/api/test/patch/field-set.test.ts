@@ -39,9 +39,9 @@ function setOf(members: readonly (readonly string[])[]): FieldSet {
 t.test('operations on field sets give the same results as on sets of paths', async (t) => {
   for (let seed = 1; seed <= 3000; seed += 1) {
     const int = generator(seed);
-    const [left, right] = [randomMembers(int), randomMembers(int)];
-    const [a, b] = [setOf(left), setOf(right)];
-    const [inA, inB] = [uniqueSortedPaths(left), uniqueSortedPaths(right)];
+    const [leftPaths, right] = [randomMembers(int), randomMembers(int)];
+    const [a, b] = [setOf(leftPaths), setOf(right)];
+    const [inA, inB] = [uniqueSortedPaths(leftPaths), uniqueSortedPaths(right)];
     const expected = {
       itself: inA,
       union: [...new Set([...inA, ...inB])].sort(),

@@ -84,16 +84,16 @@ ${(options.notes ?? []).map((note) => `<p class="note">${escapeHtml(note)}</p>`)
 export function counterexampleSvg<State, Operation>(counterexample: Counterexample<State, Operation>): string {
   const bars = layOut(counterexample);
   const clients = [...new Set(bars.map((bar) => bar.entry.client))].sort();
-  const left = 34 + Math.max(5, ...clients.map((client) => client.length)) * characterWidth;
-  const edges = columnEdges(bars, left);
-  const width = (edges.at(-1) ?? left) + 30;
+  const leftMargin = 34 + Math.max(5, ...clients.map((client) => client.length)) * characterWidth;
+  const edges = columnEdges(bars, leftMargin);
+  const width = (edges.at(-1) ?? leftMargin) + 30;
   const height = topMargin + clients.length * rowHeight + 34;
-  const x = (column: number) => edges[column] ?? left;
+  const x = (column: number) => edges[column] ?? leftMargin;
   const y = (row: number) => topMargin + row * rowHeight + 26;
   const lanes = clients.map(
     (client, row) =>
-      `<text class="client" x="${left - 14}" y="${y(row) + 15}" text-anchor="end">${escapeHtml(client)}</text>` +
-      `<line class="lane" x1="${left}" x2="${width - 12}" y1="${y(row) + barHeight / 2}" y2="${y(row) + barHeight / 2}"/>`,
+      `<text class="client" x="${leftMargin - 14}" y="${y(row) + 15}" text-anchor="end">${escapeHtml(client)}</text>` +
+      `<line class="lane" x1="${leftMargin}" x2="${width - 12}" y1="${y(row) + barHeight / 2}" y2="${y(row) + barHeight / 2}"/>`,
   );
   const label = `${counterexample.history.length} operations that no order explains`;
   const size = `viewBox="0 0 ${width} ${height}" width="${width}" height="${height}"`;
@@ -104,7 +104,7 @@ ${ticks(bars, x, height, startOf(counterexample.history))}
 ${effectsSvg(counterexample, bars, x, y)}
 ${bars.map((bar) => barSvg(bar, x, y, width)).join('\n')}
 ${orderSvg(counterexample, bars, x, y)}
-<text class="client" x="${left - 14}" y="${topMargin - 18}" text-anchor="end">state</text>
+<text class="client" x="${leftMargin - 14}" y="${topMargin - 18}" text-anchor="end">state</text>
 </svg>`;
 }
 
@@ -132,7 +132,7 @@ function describeEntry<State, Operation>(model: Model<State, Operation>, entry: 
 }
 
 /** The x position of each column. Columns are wide enough for the labels of each bar. */
-function columnEdges(bars: readonly Bar[], left: number): number[] {
+function columnEdges(bars: readonly Bar[], leftMargin: number): number[] {
   const columnCount = Math.max(...bars.map((bar) => bar.to)) + 1;
   const widths = Array.from({ length: columnCount - 1 }, () => columnMin);
   for (const bar of [...bars].sort((a, b) => a.to - a.startColumn - (b.to - b.startColumn))) {
@@ -143,8 +143,8 @@ function columnEdges(bars: readonly Bar[], left: number): number[] {
     for (let column = bar.startColumn; column < bar.to; column += 1)
       widths[column] = (widths[column] ?? columnMin) + (neededWidth - currentWidth) / columns;
   }
-  const edges = [left + 10];
-  for (const width of widths) edges.push((edges.at(-1) ?? left) + width);
+  const edges = [leftMargin + 10];
+  for (const width of widths) edges.push((edges.at(-1) ?? leftMargin) + width);
   return edges;
 }
 

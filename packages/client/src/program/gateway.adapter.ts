@@ -106,8 +106,8 @@ async function readApiRequest(incoming: IncomingMessage, token: string): Promise
 }
 
 function tokensEqual(presentedToken: string, token: string): boolean {
-  const [left, right] = [Buffer.from(presentedToken), Buffer.from(token)];
-  return left.length === right.length && timingSafeEqual(left, right);
+  const [presentedBytes, right] = [Buffer.from(presentedToken), Buffer.from(token)];
+  return presentedBytes.length === right.length && timingSafeEqual(presentedBytes, right);
 }
 
 async function readBody(incoming: IncomingMessage): Promise<Uint8Array> {

@@ -206,8 +206,8 @@ class EtcdStore implements Store {
     let previousError: StoreError | undefined;
     for (;;) {
       const endpoint = this.#endpoints.current();
-      const leftMs = deadlineAtMs - clock.monotonicMs();
-      const deadlineMs = Math.max(1, write ? leftMs : Math.min(leftMs, tryMs));
+      const remainingMs = deadlineAtMs - clock.monotonicMs();
+      const deadlineMs = Math.max(1, write ? remainingMs : Math.min(remainingMs, tryMs));
       const endRequest = endpoint.silence.asked(clock.monotonicMs());
       try {
         const response = await attempt(endpoint.channel, { deadlineMs, signal, requireLeader });

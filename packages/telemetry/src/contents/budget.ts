@@ -19,20 +19,20 @@ const limits = { characters: 16 * 1024, text: 300, items: 20 };
  * traffic.
  */
 export class ContentBudget {
-  #leftBytes = burstBytes;
+  #remainingBytes = burstBytes;
 
   /** Called after each batch of messages that the client has received. */
   refill(): void {
-    this.#leftBytes = Math.min(burstBytes, this.#leftBytes + refillBytes);
+    this.#remainingBytes = Math.min(burstBytes, this.#remainingBytes + refillBytes);
   }
 
   /** Returns the JSON of a MessageContent. Its body is a placeholder text if there is nothing to show. */
   capture(record: MessageRecord, readContent: ReadContent | undefined): string {
     if (readContent === undefined) return neverCaptured;
-    if (this.#leftBytes <= reserves[rankOf(record)]) return skipped;
+    if (this.#remainingBytes <= reserves[rankOf(record)]) return skipped;
     const text = textOf(readContent);
     if (text !== neverCaptured)
-      this.#leftBytes -= Math.max(costs.bytesMin, text.length, Math.min(costs.bytesMax, record.bytes));
+      this.#remainingBytes -= Math.max(costs.bytesMin, text.length, Math.min(costs.bytesMax, record.bytes));
     return text;
   }
 }
@@ -60,9 +60,9 @@ function textOf(readContent: ReadContent): string {
 }
 
 function shortened(body: unknown): unknown {
-  let left = limits.characters;
+  let charactersLeft = limits.characters;
   const cut = (text: string) => {
-    left -= Math.min(text.length, limits.text) + '"":'.length;
+    charactersLeft -= Math.min(text.length, limits.text) + '"":'.length;
     return text.length > limits.text ? `${text.slice(0, limits.text)}...` : text;
   };
   const copy = (value: unknown): unknown => {
@@ -72,7 +72,7 @@ function shortened(body: unknown): unknown {
     const allEntries = Object.entries(value);
     const retainedEntries: [string, unknown][] = [];
     for (const [name, child] of isRecord(value) ? allEntries : allEntries.slice(0, limits.items))
-      if (left > 0) retainedEntries.push([cut(name), copy(child)]);
+      if (charactersLeft > 0) retainedEntries.push([cut(name), copy(child)]);
     if (retainedEntries.length < allEntries.length) retainedEntries.push(['...', `(${allEntries.length - retainedEntries.length} more)`]);
     return isRecord(value) ? Object.fromEntries(retainedEntries) : retainedEntries.map(([, item]) => item);
   };

@@ -159,10 +159,10 @@ class RealFile implements DiskFile {
       if (written === bytes) return;
       const whole = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
       while (written < whole.byteLength) {
-        const [left, filePosition] = [whole.byteLength - written, position + written];
+        const [remainingBytes, filePosition] = [whole.byteLength - written, position + written];
         written += small
-          ? writeSync(this.#handle.fd, whole, written, left, filePosition)
-          : (await this.#handle.write(whole, written, left, filePosition)).bytesWritten;
+          ? writeSync(this.#handle.fd, whole, written, remainingBytes, filePosition)
+          : (await this.#handle.write(whole, written, remainingBytes, filePosition)).bytesWritten;
       }
     });
   }

@@ -15,9 +15,9 @@ const longestDelayMs = 2 ** 31 - 1;
 
 function startTimeout(callback: () => void, delayMs: number): Timer {
   let handle: NodeJS.Timeout;
-  const wait = (leftMs: number) => {
-    const onTimeout = leftMs > longestDelayMs ? () => wait(leftMs - longestDelayMs) : callback;
-    handle = setTimeout(onTimeout, Math.min(leftMs, longestDelayMs));
+  const wait = (remainingMs: number) => {
+    const onTimeout = remainingMs > longestDelayMs ? () => wait(remainingMs - longestDelayMs) : callback;
+    handle = setTimeout(onTimeout, Math.min(remainingMs, longestDelayMs));
   };
   wait(delayMs);
   return timer(() => clearTimeout(handle));

@@ -85,15 +85,15 @@ function failure(message: string) {
 /** Splits objects into reviews of limited size. */
 function splitIntoBatches(objects: readonly KubeObject[]): KubeObject[][] {
   const batches: KubeObject[][] = [];
-  let left = 0;
+  let remainingLength = 0;
   for (const object of objects) {
     const { length } = jsonText(object);
-    if (length > left || batches.length === 0) {
+    if (length > remainingLength || batches.length === 0) {
       batches.push([]);
-      left = reviewLengthMax;
+      remainingLength = reviewLengthMax;
     }
     batches.at(-1)?.push(object);
-    left -= length;
+    remainingLength -= length;
   }
   return batches;
 }

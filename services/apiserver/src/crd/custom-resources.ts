@@ -315,9 +315,9 @@ export class CustomResources {
     const { name, finalizers = [] } = definition.metadata;
     if (!finalizers.includes(cleanupFinalizer)) return true;
     const storage = this.#entries.get(name)?.versions.find(({ version }) => version.storage);
-    const left = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
+    const remainingCount = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
     const ref = { kind: crdKind, namespace: '', name };
-    if (left > 0) {
+    if (remainingCount > 0) {
       await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
         const { status } = object as CustomResourceDefinition;
         if (status !== undefined)

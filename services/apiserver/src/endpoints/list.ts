@@ -205,9 +205,9 @@ async function storePage(
     for (const [at, stored] of batch.objects.entries()) {
       if (!selects(stored)) continue;
       objects.push(stored);
-      const left = batch.objects.length - at - 1 + (batch.remaining?.count ?? 0);
-      if (objects.length < limit || left === 0) continue;
-      return { objects, undecodable, revision, remaining: { after: stored.key, count: left } };
+      const remainingCount = batch.objects.length - at - 1 + (batch.remaining?.count ?? 0);
+      if (objects.length < limit || remainingCount === 0) continue;
+      return { objects, undecodable, revision, remaining: { after: stored.key, count: remainingCount } };
     }
     if (batch.remaining === undefined) return { objects, undecodable, revision };
     after = batch.remaining.after;

@@ -21,11 +21,11 @@ export function warningHeader(warnings: readonly string[]): string | undefined {
 /** Shortens each warning, and omits the last ones if they still exceed the total limit. */
 function withinTotal(texts: readonly string[]): string[] {
   const includedTexts: string[] = [];
-  let left = totalCharactersMax;
+  let remainingCharacters = totalCharactersMax;
   for (const text of texts) {
     const characters = [...text].slice(0, itemCharactersMax);
-    left -= characters.length;
-    if (left < 0) break;
+    remainingCharacters -= characters.length;
+    if (remainingCharacters < 0) break;
     includedTexts.push(characters.join(''));
   }
   return includedTexts;

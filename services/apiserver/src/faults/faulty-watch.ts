@@ -167,9 +167,9 @@ export class FaultyWatch implements WatchGate {
     const { clock, timers } = this.#options.world;
     for (let [next] = this.#queue; next !== undefined && this.#undecided === 0; [next] = this.#queue) {
       this.#timer?.cancel();
-      const leftMs = next.arrivedMs + this.#lagMs - clock.monotonicMs();
-      if (leftMs > 0) {
-        this.#timer = timers.setTimeout(() => this.#flush(), Math.ceil(leftMs));
+      const remainingMs = next.arrivedMs + this.#lagMs - clock.monotonicMs();
+      if (remainingMs > 0) {
+        this.#timer = timers.setTimeout(() => this.#flush(), Math.ceil(remainingMs));
         return;
       }
       this.#queue.shift();

@@ -14,9 +14,9 @@ export function dealtQueues(
   const digest = createHash('sha256').update(`${schema}\0${distinguisher}`).digest();
   let hash = digest.readBigUInt64LE();
   const hand: number[] = [];
-  for (let left = queues; hand.length < Math.min(handSize, queues); left -= 1) {
-    let card = Number(hash % BigInt(left));
-    hash /= BigInt(left);
+  for (let remainingQueues = queues; hand.length < Math.min(handSize, queues); remainingQueues -= 1) {
+    let card = Number(hash % BigInt(remainingQueues));
+    hash /= BigInt(remainingQueues);
     // Skips the queues that have already been picked.
     for (const taken of [...hand].sort((a, b) => a - b)) if (card >= taken) card += 1;
     hand.push(card);

@@ -67,11 +67,11 @@ export class EventWindow {
 
   /** Drops events up to `revision` until the rest fits into `compactedWindowBytesMax`. */
   forgetHistory(revision: number): void {
-    let left = this.#bytes;
+    let remainingBytes = this.#bytes;
     let count = 0;
     for (const event of this.#events) {
-      if (event.revision > revision || left <= compactedWindowBytesMax) break;
-      left -= bytesHeldBy(event);
+      if (event.revision > revision || remainingBytes <= compactedWindowBytesMax) break;
+      remainingBytes -= bytesHeldBy(event);
       count += 1;
     }
     if (count > 0) this.#dropOldest(count);

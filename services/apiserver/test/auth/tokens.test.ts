@@ -27,8 +27,8 @@ t.test('tokens of service accounts', async (t) => {
       metadata: { name: 'robot', namespace: 'default' },
       spec: { audiences: ['https://kubernetes.default.svc.cluster.local'], expirationSeconds: 1200 },
     });
-    const leftMs = Date.parse(String(created.at('status.expirationTimestamp'))) - Date.now();
-    t.ok(leftMs > 1_100_000 && leftMs <= 1_200_000, `${leftMs} ms`);
+    const remainingMs = Date.parse(String(created.at('status.expirationTimestamp'))) - Date.now();
+    t.ok(remainingMs > 1_100_000 && remainingMs <= 1_200_000, `${remainingMs} ms`);
     const token = String(created.at('status.token'));
     const claims: unknown = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
     t.match(claims, {

@@ -62,14 +62,14 @@ t.test('packColdObjects() packs about 1 MiB per call, and skips caches with litt
     return { coldObjects: () => objects.filter(({ isPacked }) => !isPacked) };
   };
   const caches = [cacheOf(3, 1_000), cacheOf(6, 2 ** 18), cacheOf(1, 2 ** 18)];
-  for (const left of [
+  for (const expectedUnpackedCounts of [
     [3, 2, 1],
     [3, 0, 0],
   ]) {
     packColdObjects(caches);
     t.strictSame(
       caches.map((cache) => cache.coldObjects().length),
-      left,
+      expectedUnpackedCounts,
     );
   }
 });

@@ -107,8 +107,8 @@ export class Scenarios {
     if (this.#currentRun !== undefined)
       return `the scenario '${this.#currentRun.title}' is running: wait for it to finish`;
     if (this.#timer === undefined) return this.#loadError;
-    const left = this.#undoLog.entries.map(describeUndoEntry).join(', ');
-    return `chaos-0 is still undoing the last scenario (${left}); if this persists, see 'kubelab logs chaos-0'`;
+    const pendingChanges = this.#undoLog.entries.map(describeUndoEntry).join(', ');
+    return `chaos-0 is still undoing the last scenario (${pendingChanges}); if this persists, see 'kubelab logs chaos-0'`;
   }
 
   #undoLater(): void {

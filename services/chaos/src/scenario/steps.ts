@@ -92,8 +92,8 @@ export class StepRunner {
     for (const id of this.faultIds) {
       const record = engine.find(id);
       if (record?.state !== 'active') continue;
-      const leftMs = record.injectedAtMs + (record.fault.durationMs ?? 0) - world.clock.nowMs();
-      await this.#sleep(Math.max(0, leftMs), signal);
+      const remainingMs = record.injectedAtMs + (record.fault.durationMs ?? 0) - world.clock.nowMs();
+      await this.#sleep(Math.max(0, remainingMs), signal);
     }
   }
 

@@ -36,7 +36,7 @@ export class ElectionTimer {
   }
 
   /** Ticks until the member starts an election; 0 or less if it is due. */
-  get left(): number {
+  get remainingTicks(): number {
     return this.#timeout - this.elapsed;
   }
 

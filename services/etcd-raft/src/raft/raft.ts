@@ -102,8 +102,8 @@ export class Raft {
     const { electionTicks } = this.#core;
     if (this.#leading !== undefined)
       return Math.max(1, Math.min(electionTicks - this.#timer.elapsed, this.#leading.ticksUntilDue));
-    const { left } = this.#timer;
-    return left > 0 ? left : this.#mayCampaign() ? 1 : electionTicks;
+    const { remainingTicks } = this.#timer;
+    return remainingTicks > 0 ? remainingTicks : this.#mayCampaign() ? 1 : electionTicks;
   }
 
   /** Ticks since the member last heard from a leader, voted or changed its role. */
@@ -141,7 +141,7 @@ export class Raft {
     this.#timer.elapsed += 1;
     if (this.#timer.elapsed >= this.#core.electionTicks) this.#mayHaveHeardLeader = false;
     if (this.#leading === undefined) {
-      if (this.#timer.left > 0 || !this.#mayCampaign()) return;
+      if (this.#timer.remainingTicks > 0 || !this.#mayCampaign()) return;
       this.#timer.leaderUnresponsive();
       this.#campaign('preVote');
       return;

@@ -223,8 +223,8 @@ export class Lessor {
   }
 
   #scheduleCheckpoint(lease: MutableLease, nowMs: number): void {
-    const left = (this.#deadlines.at(lease.id) ?? 0) - nowMs;
-    if (left > leaseLimits.checkpointIntervalMs)
+    const remainingMs = (this.#deadlines.at(lease.id) ?? 0) - nowMs;
+    if (remainingMs > leaseLimits.checkpointIntervalMs)
       this.#checkpoints.set(lease.id, nowMs + leaseLimits.checkpointIntervalMs);
     else this.#checkpoints.remove(lease.id);
   }

@@ -35,9 +35,9 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
       await cluster.wait(3_000);
       t.equal((await server.leaseKeepAlive(id, caller())).ttl, 4);
     }
-    const left = await server.leaseTimeToLive({ id, keys: true }, caller());
+    const timeToLive = await server.leaseTimeToLive({ id, keys: true }, caller());
     // The remaining TTL is rounded down to whole seconds, as in etcd.
-    t.strictSame([left.ttl, left.grantedTtl, left.keys.map(text)], [3, 4, ['x', 'y']]);
+    t.strictSame([timeToLive.ttl, timeToLive.grantedTtl, timeToLive.keys.map(text)], [3, 4, ['x', 'y']]);
     t.strictSame((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
     const renewedMs = cluster.simulation.nowMs;
     const goneMs = await waitForDeletion(cluster, 'x');

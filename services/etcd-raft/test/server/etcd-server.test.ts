@@ -273,9 +273,9 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     t.strictSame((await restartedServer.memberList({ linearizable: true }, caller())).members, members);
     t.strictSame((await restartedServer.auth.roleList(caller())).roles, ['reader']);
     t.equal((await restartedServer.status(caller())).header.revision, statusBeforeCrash.header.revision);
-    const left = await restartedServer.leaseTimeToLive({ id, keys: true }, caller());
-    t.strictSame(left.keys.map(text), ['leased']);
-    t.ok(left.ttl > 590);
+    const timeToLive = await restartedServer.leaseTimeToLive({ id, keys: true }, caller());
+    t.strictSame(timeToLive.keys.map(text), ['leased']);
+    t.ok(timeToLive.ttl > 590);
     await restartedServer.leaseRevoke(id, caller());
     t.equal(await get(restartedServer, 'leased'), undefined);
   });

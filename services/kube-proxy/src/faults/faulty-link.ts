@@ -146,14 +146,14 @@ export class FaultyLink implements Link {
 
   /** Returns the time for which the connection still waits for its client to become known. */
   #unknownClientWaitMs(): number {
-    const leftMs = this.#openedMs + unknownClientMs - this.monotonicMs();
+    const remainingMs = this.#openedMs + unknownClientMs - this.monotonicMs();
     const { host } = this.#connection.backend;
     const mayBeSelected = ({ from, to }: ActivePodFault) =>
       (from.hasStartingPod && to.addresses.has(host)) || (to.hasStartingPod && from.addresses.has(host));
-    return leftMs > 0 &&
+    return remainingMs > 0 &&
       this.#dependencies.faults().some(mayBeSelected) &&
       !this.#dependencies.isPod(this.#client)
-      ? leftMs
+      ? remainingMs
       : 0;
   }
 }

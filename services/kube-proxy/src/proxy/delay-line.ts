@@ -83,9 +83,9 @@ export class DelayLine implements StreamReader {
       const arrivedMs = nextChunk?.arrivedMs ?? this.#brokenAtMs;
       if (arrivedMs === undefined) break;
       const holdMs = nextChunk?.holdMs?.() ?? 0;
-      const leftMs = arrivedMs + holdMs + link.delayMs(way) - link.monotonicMs();
-      if (leftMs > 0) {
-        this.#wait = link.wait(leftMs, () => this.#flush());
+      const remainingMs = arrivedMs + holdMs + link.delayMs(way) - link.monotonicMs();
+      if (remainingMs > 0) {
+        this.#wait = link.wait(remainingMs, () => this.#flush());
         break;
       }
       // Check again, because reset faults do not apply during a partition, which may have just ended.

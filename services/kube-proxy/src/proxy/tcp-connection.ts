@@ -136,18 +136,18 @@ export class TcpConnection implements MirroredConnection {
   }
 
   #connectAfterPartition(target: Backend, link: Link, untilMs: number): void {
-    const leftMs = untilMs - link.monotonicMs();
+    const remainingMs = untilMs - link.monotonicMs();
     if (Number.isFinite(link.delayMs('toBackend'))) {
       // Add the waiting time to the timestamp, so that a success is not recorded as having happened during
       // the partition.
-      this.#openedMs += Math.round(partitionedMsMax - leftMs);
+      this.#openedMs += Math.round(partitionedMsMax - remainingMs);
       this.#connect(target);
-    } else if (leftMs <= 0) {
+    } else if (remainingMs <= 0) {
       this.#options.settled('failed', this.#openedMs);
       this.trace?.tried(target, 'partitioned');
       this.trace?.giveUp();
       this.broken(this.#client);
-    } else this.#timeout = link.wait(leftMs, () => this.#connectAfterPartition(target, link, untilMs));
+    } else this.#timeout = link.wait(remainingMs, () => this.#connectAfterPartition(target, link, untilMs));
   }
 
   #connect(target: Backend): void {

@@ -42,8 +42,8 @@ class Unpacker {
   readonly #folder: Buffer;
   readonly #volume: string;
   readonly #order: EntryOrder;
-  /** The file being written. `left` is a stack of the extents whose data has not arrived yet. */
-  #currentFile: { readonly entry: TarEntry; readonly handle: FileHandle; readonly left: Extent[] } | undefined;
+  /** The file being written. `pendingExtents` is a stack of the extents whose data has not arrived yet. */
+  #currentFile: { readonly entry: TarEntry; readonly handle: FileHandle; readonly pendingExtents: Extent[] } | undefined;
   #chownFailures = 0;
 
   constructor(folder: string, volume: string) {
@@ -68,7 +68,7 @@ class Unpacker {
     const path = this.#pathOf(entry.path);
     if (entry.type === 'directory') await mkdir(path, { mode: 0o700 });
     else if (entry.type === 'file')
-      this.#currentFile = { entry, handle: await open(path, 'wx', 0o600), left: extentsOf(entry).toReversed() };
+      this.#currentFile = { entry, handle: await open(path, 'wx', 0o600), pendingExtents: extentsOf(entry).toReversed() };
     else if (entry.type === 'link') await link(await this.#linkedFile(entry), path);
     else {
       await symlink(Buffer.from(entry.target, 'latin1'), path);
@@ -84,14 +84,14 @@ class Unpacker {
     const file = this.#currentFile;
     if (file === undefined) return;
     for (let remainingData = piece; remainingData.length > 0; ) {
-      const extent = file.left.pop();
+      const extent = file.pendingExtents.pop();
       if (extent === undefined) return; // The rest is padding.
       const data = remainingData.subarray(0, extent.bytes);
       if (!data.equals(Buffer.alloc(data.length)))
         for (let at = 0; at < data.length; )
           at += (await file.handle.write(data, at, data.length - at, extent.at + at)).bytesWritten;
       if (data.length < extent.bytes)
-        file.left.push({ at: extent.at + data.length, bytes: extent.bytes - data.length });
+        file.pendingExtents.push({ at: extent.at + data.length, bytes: extent.bytes - data.length });
       remainingData = remainingData.subarray(data.length);
     }
   }

@@ -21,7 +21,7 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
     const containerRun = await selectRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
     const formatter = new LogFormatter(options);
-    let leftBytes = options.limitBytes;
+    let remainingBytes = options.limitBytes;
     let nextLine: number | undefined;
     while (!signal.aborted) {
       // Read the state first, so that the last read includes everything written before the container exited.
@@ -30,11 +30,11 @@ export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
       nextLine ??= dropped + lines.length - (options.tailLines ?? lines.length);
       const payload = formatter
         .format(lines.slice(Math.max(0, nextLine - dropped)).map(entryOf))
-        .subarray(0, leftBytes);
+        .subarray(0, remainingBytes);
       nextLine = dropped + lines.length;
-      leftBytes -= payload.length;
+      remainingBytes -= payload.length;
       if (payload.length > 0) stream.send({ head: {}, payload });
-      if (!options.follow || hasExited || leftBytes <= 0) return;
+      if (!options.follow || hasExited || remainingBytes <= 0) return;
       await stream.writable();
       await world.timers.sleep(followPollMs);
     }

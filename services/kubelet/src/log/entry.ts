@@ -105,24 +105,24 @@ export function countLines(data: Uint8Array): { readonly lines: number; readonly
 }
 
 /**
- * Finds the offset at which the last `count` lines begin. If `data` does not reach back that far, `left` is
+ * Finds the offset at which the last `count` lines begin. If `data` does not reach back that far, `remainingLines` is
  * the number of lines still to find in the previous log file. It can be 0, because a line can span two files.
  */
 export function tailOffset(
   data: Uint8Array,
   count: number,
   isNewestFile: boolean,
-): { readonly offset: number; readonly left: number | undefined } {
-  let left = count;
+): { readonly offset: number; readonly remainingLines: number | undefined } {
+  let remainingLines = count;
   let isLast = isNewestFile;
   for (let end = data.length; end > 0; ) {
     const start = end < 2 ? 0 : data.lastIndexOf(newline, end - 2) + 1;
     if (isLast || data[timeEndOf(data, start) + tagAt] === fullLineTag) {
-      if (left === 0) return { offset: end, left: undefined };
-      left -= 1;
+      if (remainingLines === 0) return { offset: end, remainingLines: undefined };
+      remainingLines -= 1;
     }
     isLast = false;
     end = start;
   }
-  return { offset: 0, left };
+  return { offset: 0, remainingLines };
 }

@@ -38,9 +38,9 @@ export async function readLogChunk(
   const file = await unlessAbsent(disk.open(`${logPath}/${part}`));
   if (file === undefined) return { isAtEnd: false, dropped: 0 };
   try {
-    const leftBytes = Math.max(0, (await file.size()) - offset);
-    const data = await file.read(offset, Math.min(leftBytes, chunkBytesMax));
-    const isLast = leftBytes <= chunkBytesMax;
+    const remainingBytes = Math.max(0, (await file.size()) - offset);
+    const data = await file.read(offset, Math.min(remainingBytes, chunkBytesMax));
+    const isLast = remainingBytes <= chunkBytesMax;
     // Include an unterminated entry only if it ends a complete file, or fills the whole chunk and would stall
     // the reader.
     joiner.read(data, Math.floor(clock.nowMs()), isLast ? isComplete : !data.includes(newline));

@@ -34,16 +34,16 @@ export class LogReader {
   /** Moves to the beginning of the last `count` lines. */
   async seekTail(count: number): Promise<void> {
     const parts = await partsOf(this.#world, this.#logPath);
-    let left = count;
+    let remainingLines = count;
     for (const part of [...parts].reverse()) {
       await this.#openPart(part, 0);
       const size = (await this.#file?.size()) ?? 0;
       const data = (await this.#file?.read(0, size)) ?? new Uint8Array();
       const whole = data.subarray(0, data.lastIndexOf(10) + 1);
-      const tail = tailOffset(whole, left, part === parts.at(-1));
+      const tail = tailOffset(whole, remainingLines, part === parts.at(-1));
       this.#offset = tail.offset;
-      if (tail.left === undefined) return;
-      left = tail.left;
+      if (tail.remainingLines === undefined) return;
+      remainingLines = tail.remainingLines;
     }
   }
 

@@ -32,7 +32,7 @@ import { ObjectCache } from './sources/object-cache.js';
 import { runtimeHandlerOf } from './sources/runtime-class.js';
 import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { envSources } from './sources/sources.js';
-import { activeMsLeft, graceMsOf, withUsedVolumes } from './spec.js';
+import { msUntilActiveDeadline, graceMsOf, withUsedVolumes } from './spec.js';
 import { PendingOperations } from './starts.js';
 import { StatusReporter, viewsOf } from './status/report.js';
 import { listRuns, type Runs } from './status/runs.js';
@@ -147,14 +147,14 @@ export class PodManager {
       await csi?.tearDown(key);
       return undefined;
     }
-    const leftMs = activeMsLeft(pod, this.#options.world.clock.nowMs());
+    const untilDeadlineMs = msUntilActiveDeadline(pod, this.#options.world.clock.nowMs());
     if (sandbox === undefined) await this.#admission.admit(pod, podState);
     if (podState.failure?.graceMs !== undefined)
       return this.#fail(pod, podState, sandbox, Math.min(podState.failure.graceMs, graceMsOf(pod)));
-    if (leftMs <= 0 && sandbox !== undefined) return this.#expire(pod, podState, sandbox);
+    if (untilDeadlineMs <= 0 && sandbox !== undefined) return this.#expire(pod, podState, sandbox);
     const syncResult = await this.#syncPod(this.#allocations.take(pod), podState, sandbox);
-    if (leftMs === Number.POSITIVE_INFINITY) return syncResult;
-    return { requeueAfterMs: Math.max(1, Math.min(leftMs, syncResult?.requeueAfterMs ?? leftMs)) };
+    if (untilDeadlineMs === Number.POSITIVE_INFINITY) return syncResult;
+    return { requeueAfterMs: Math.max(1, Math.min(untilDeadlineMs, syncResult?.requeueAfterMs ?? untilDeadlineMs)) };
   }
 
   /** Whether a change of the pod needs a reconciliation. */

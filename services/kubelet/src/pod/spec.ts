@@ -22,7 +22,7 @@ export function graceMsOf(pod: Pod): number {
  * Returns the time left until `activeDeadlineSeconds`, counted from the pod's start.
  * Infinity if it has no deadline.
  */
-export function activeMsLeft(pod: Pod, nowMs: number): number {
+export function msUntilActiveDeadline(pod: Pod, nowMs: number): number {
   const seconds = pod.spec?.activeDeadlineSeconds;
   const { startTime } = pod.status ?? {};
   if (seconds === undefined) return Number.POSITIVE_INFINITY;

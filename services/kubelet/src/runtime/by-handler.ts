@@ -79,8 +79,8 @@ export class RuntimeByHandler implements LocalRuntime {
       return await runtime.RunPodSandbox(config);
     } catch (error) {
       // A failed start may leave a sandbox, which this runtime has to remove.
-      const left = await runtime.ListPodSandbox();
-      if (!left.some(({ id }) => id === config.uid)) this.#bySandbox.delete(config.uid);
+      const sandboxes = await runtime.ListPodSandbox();
+      if (!sandboxes.some(({ id }) => id === config.uid)) this.#bySandbox.delete(config.uid);
       throw error;
     }
   }

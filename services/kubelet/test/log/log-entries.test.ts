@@ -51,9 +51,9 @@ t.test('tail counts lines, not log entries', (t) => {
   const log = Buffer.concat([encoded('a\nb'), encoded('b\nc'), encoded('c')]);
   // Returns the text of the last `count` lines, and how many lines remain to be found in the previous file.
   const readTail = (count: number, isNewestFile = true) => {
-    const { offset, left } = tailOffset(log, count, isNewestFile);
+    const { offset, remainingLines } = tailOffset(log, count, isNewestFile);
     const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => toText(content));
-    return [contents.join(''), left];
+    return [contents.join(''), remainingLines];
   };
   t.strictSame(
     [0, 1, 2, 3, 5].map((count) => readTail(count)),

@@ -175,12 +175,12 @@ async function awaitLinkDelay(
   }));
   for (;;) {
     const dueMs = holds.reduce((sum, { way, holdMs }) => sum + holdMs() + link.delayMs(way), startedMs);
-    const leftMs = dueMs - link.monotonicMs();
-    if (leftMs <= 0) return;
-    if (!Number.isFinite(leftMs)) {
+    const remainingMs = dueMs - link.monotonicMs();
+    if (remainingMs <= 0) return;
+    if (!Number.isFinite(remainingMs)) {
       onPartition?.();
       return dropped();
     }
-    await new Promise<void>((resolve) => link.wait(leftMs, resolve));
+    await new Promise<void>((resolve) => link.wait(remainingMs, resolve));
   }
 }

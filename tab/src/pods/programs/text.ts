@@ -24,12 +24,12 @@ const head: Program = async (task, args) => {
     task.stdout((await readAllText(inputOf(task, options.positionals))).slice(0, options.number('c', 0)));
     return 0;
   }
-  let left = options.number('n', 10);
-  if (left < 0) return printLines(task, (await allLines(task, options.positionals)).slice(0, left));
+  let remainingLines = options.number('n', 10);
+  if (remainingLines < 0) return printLines(task, (await allLines(task, options.positionals)).slice(0, remainingLines));
   for await (const line of linesOf(inputOf(task, options.positionals))) {
-    if (left > 0) printLines(task, [line]);
-    left -= 1;
-    if (left <= 0) break;
+    if (remainingLines > 0) printLines(task, [line]);
+    remainingLines -= 1;
+    if (remainingLines <= 0) break;
   }
   return 0;
 };

@@ -139,11 +139,11 @@ export class FaultPhase {
     const { observationMs } = this.#case;
     if (observationMs === 0 || this.#hasFailed()) return;
     // `#awaitRecovery` has already observed the first `healthyMs` of the period.
-    const leftMs = observationMs - healthyMs;
+    const remainingMs = observationMs - healthyMs;
     const fromMs = this.#nowMs();
-    this.#findings.observations.push({ fromMs, toMs: fromMs + leftMs });
+    this.#findings.observations.push({ fromMs, toMs: fromMs + remainingMs });
     this.isIntact = false;
-    await observePods(this.#session, leftMs);
+    await observePods(this.#session, remainingMs);
     await requireListening(this.#session, this.#servedPorts);
     if (this.#wasDisturbedSince(fromMs)) await this.#awaitRecovery();
     this.isIntact = true;

@@ -42,8 +42,8 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
     const { injectedAtMs, error } = await readFault(session, id);
     const dueMs = injectedAtMs + durationMs;
     if (error === undefined) {
-      const leftMs = Math.max(0, dueMs - clock.nowMs());
-      await (isAdaptive ? waitForOutcome(round, { leastMs, mostMs: leftMs }) : timers.sleep(leftMs, signal));
+      const remainingMs = Math.max(0, dueMs - clock.nowMs());
+      await (isAdaptive ? waitForOutcome(round, { leastMs, mostMs: remainingMs }) : timers.sleep(remainingMs, signal));
     }
     const healedMs = Math.min(dueMs, clock.nowMs());
     const record = await readFault(session, id);

@@ -127,7 +127,7 @@ export class Expressions {
       if (!(error instanceof EvaluationError || error instanceof BudgetError)) throw error;
       value = new ExpressionError(error.message);
     }
-    if (budget.left < 0) throw new OutOfBudgetError();
+    if (budget.remaining < 0) throw new OutOfBudgetError();
     if (value instanceof ExpressionError) throw value;
     return value;
   }

@@ -381,7 +381,7 @@ class RuleEvaluator {
       if (error instanceof BudgetError) {
         this.#stopped = true;
         refuse(
-          this.#budget.left <= 0
+          this.#budget.remaining <= 0
             ? 'validation failed due to running out of cost budget, no further validation rules will be run'
             : `'${error.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${ruleLabel}`,
         );

@@ -27,9 +27,9 @@ export const tokenCleaner: Controller = {
       const secret = secrets.get(key);
       const expires = fieldOf(secret, 'expiration');
       if (secret === undefined || secret.type !== tokenType || expires === '') return undefined;
-      const leftMs = Date.parse(expires) - context.world.clock.nowMs();
-      if (leftMs > 0) {
-        queue.addAfter(key, Math.min(leftMs, waitMaxMs));
+      const remainingMs = Date.parse(expires) - context.world.clock.nowMs();
+      if (remainingMs > 0) {
+        queue.addAfter(key, Math.min(remainingMs, waitMaxMs));
         return undefined;
       }
       const { namespace, name, uid } = secret.metadata;

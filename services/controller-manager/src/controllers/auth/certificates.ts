@@ -242,8 +242,8 @@ function cleanerOf<T extends KubeObject>(
       return async (key, callContext) => {
         const request = requests.get(key);
         if (request === undefined) return undefined;
-        const leftMs = expiryMsOf(request) - context.world.clock.nowMs();
-        if (leftMs > 0) return { requeueAfterMs: leftMs };
+        const remainingMs = expiryMsOf(request) - context.world.clock.nowMs();
+        if (remainingMs > 0) return { requeueAfterMs: remainingMs };
         const preconditions = { uid: request.metadata.uid };
         await ignoringNotFound(context.client.for(kind).delete(request.metadata, { preconditions }, callContext));
         return undefined;

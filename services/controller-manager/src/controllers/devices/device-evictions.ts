@@ -55,8 +55,8 @@ export async function evictFromDevices(
   }
   let requeueAfterMs = never;
   for (const [pod, atMs] of dueMs) {
-    const leftMs = atMs - world.clock.nowMs();
-    if (leftMs > 0) requeueAfterMs = Math.min(requeueAfterMs, leftMs);
+    const remainingMs = atMs - world.clock.nowMs();
+    if (remainingMs > 0) requeueAfterMs = Math.min(requeueAfterMs, remainingMs);
     else if (await disrupt(context, pod, disruptionReason, callContext))
       events.record(pod, {
         type: 'Normal',

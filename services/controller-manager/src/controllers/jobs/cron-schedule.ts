@@ -97,8 +97,8 @@ function matchesDay({ day, weekday }: CronFields, wall: WallClockTime): boolean 
 }
 
 function nextMidnight(zone: Zone, ms: number, wall: WallClockTime): number {
-  const left = dayMs - (wall.hour * 60 + wall.minute) * minuteMs;
-  const guess = ms + left;
+  const untilMidnightMs = dayMs - (wall.hour * 60 + wall.minute) * minuteMs;
+  const guess = ms + untilMidnightMs;
   // Correct the estimate if the time zone's offset changed in between.
   const shifted = guess - (zone(guess).offsetMs - wall.offsetMs);
   return shifted > ms ? shifted : guess;

@@ -34,8 +34,8 @@ export const ttlAfterFinishedController: Controller = {
       const atMs = expiresAtMs(job);
       if (job === undefined || atMs === undefined || job.metadata.deletionTimestamp !== undefined)
         return undefined;
-      const leftMs = atMs - context.world.clock.nowMs();
-      if (leftMs > 0) return { requeueAfterMs: leftMs };
+      const remainingMs = atMs - context.world.clock.nowMs();
+      if (remainingMs > 0) return { requeueAfterMs: remainingMs };
       const { namespace, name, uid } = job.metadata;
       // Read the current object, because the watch may be behind and the user may have extended the TTL.
       const live = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, callContext));

@@ -24,7 +24,7 @@ const requeueMinMs = 500;
 const requeueMaxMs = 8_000;
 const finalizer = 'kubernetes';
 
-const isEmpty = ({ kinds: left, failures }: NamespaceContent) => left.size + failures.length === 0;
+const isEmpty = ({ kinds: remainingContent, failures }: NamespaceContent) => remainingContent.size + failures.length === 0;
 
 /**
  * Deletes the content of a terminating namespace, kind by kind, and removes its
@@ -64,26 +64,26 @@ async function reconcile(
   const nonPodKinds = [...kindsOf(context.world), ...customKinds(context), ...aggregated.kinds].filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
-  const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
+  const remainingContent: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
   // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
   // delete.
-  let deleted = await deleteContent(context, name, nonPodKinds, left, callContext);
-  while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, nonPodKinds, left, callContext);
+  let deleted = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
+  while (deleted > 0 && isEmpty(remainingContent)) deleted = await deleteContent(context, name, nonPodKinds, remainingContent, callContext);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
-  const reported = left.kinds.has('pods.')
-    ? whilePodsRemain(name, hasOverduePods(context, name, left, waitedMs))
-    : left;
+  const reported = remainingContent.kinds.has('pods.')
+    ? whilePodsRemain(name, hasOverduePods(context, name, remainingContent, waitedMs))
+    : remainingContent;
   const latestNamespace = await writeConditions(
     context,
     namespace,
     { ...reported, undiscovered: aggregated.unavailableApis },
     callContext,
   );
-  const [failure] = left.failures;
+  const [failure] = remainingContent.failures;
   if (failure !== undefined) throw failure;
   // An unavailable API may have objects in the namespace.
-  if (!isEmpty(left) || aggregated.unavailableApis.length > 0) {
+  if (!isEmpty(remainingContent) || aggregated.unavailableApis.length > 0) {
     // Back off, so that namespaces that are stuck do not occupy all workers.
     return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, waitedMs / 10)) };
   }
@@ -100,10 +100,10 @@ async function reconcile(
 function hasOverduePods(
   context: ControllerContext,
   namespace: string,
-  left: NamespaceContent,
+  remainingContent: NamespaceContent,
   waitedMs: number,
 ): boolean {
-  if (left.finalizers.size > 0) return false;
+  if (remainingContent.finalizers.size > 0) return false;
   const pods = context.informer<Pod>(podKind).inNamespace(namespace);
   return (
     pods.length > 0 &&
@@ -116,13 +116,13 @@ async function deleteContent(
   context: ControllerContext,
   namespace: string,
   nonPodKinds: readonly KindInfo[],
-  left: NamespaceContent,
+  remainingContent: NamespaceContent,
   callContext: CallContext,
 ): Promise<number> {
   // Delete pods first, so that policies and quotas stay in force while they run (KEP-5080).
-  let deleted = await deleteKind(context, namespace, podKind, left, callContext);
-  if (left.kinds.size > 0) return deleted;
-  for (const kind of nonPodKinds) deleted += await deleteKind(context, namespace, kind, left, callContext);
+  let deleted = await deleteKind(context, namespace, podKind, remainingContent, callContext);
+  if (remainingContent.kinds.size > 0) return deleted;
+  for (const kind of nonPodKinds) deleted += await deleteKind(context, namespace, kind, remainingContent, callContext);
   return deleted;
 }
 
@@ -131,7 +131,7 @@ async function deleteKind(
   context: ControllerContext,
   namespace: string,
   kind: KindInfo,
-  left: NamespaceContent,
+  remainingContent: NamespaceContent,
   callContext: CallContext,
 ): Promise<number> {
   const client = context.client.for(kind);
@@ -146,13 +146,13 @@ async function deleteKind(
     if (live.length > 0) await deleteAll(client, namespace, live, callContext);
     const remaining = live.length === 0 ? items : (await client.list({ namespace }, callContext)).items;
     for (const { metadata } of remaining) {
-      increment(left.kinds, `${kind.resource}.${kind.group}`);
-      for (const held of metadata.finalizers ?? []) increment(left.finalizers, held);
+      increment(remainingContent.kinds, `${kind.resource}.${kind.group}`);
+      for (const held of metadata.finalizers ?? []) increment(remainingContent.finalizers, held);
     }
     return live.length;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (!isNotFound(error) || !(await isRemoved(context, kind, callContext))) left.failures.push(error);
+    if (!isNotFound(error) || !(await isRemoved(context, kind, callContext))) remainingContent.failures.push(error);
     return 0;
   }
 }

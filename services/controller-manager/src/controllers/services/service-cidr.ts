@@ -40,10 +40,10 @@ export const serviceCidrController: Controller = {
         await setReadyCondition(context, range, terminating, callContext);
         return true;
       }
-      const leftMs =
+      const remainingMs =
         Date.parse(range.metadata.deletionTimestamp ?? '') + deletionGraceMs - context.world.clock.nowMs();
-      if (leftMs > 0) queue.addAfter(range.metadata.name, leftMs);
-      return leftMs > 0;
+      if (remainingMs > 0) queue.addAfter(range.metadata.name, remainingMs);
+      return remainingMs > 0;
     };
     const reconcileFinalizer = protect(context, queue, { kind, finalizer, isInUse });
     return async (name, callContext) => {

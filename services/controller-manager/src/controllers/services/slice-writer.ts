@@ -92,13 +92,13 @@ export class SliceWriter {
   isBehind(key: string, { trace }: CallContext): boolean {
     const written = this.#written.get(key);
     if (written === undefined) return false;
-    const leftMs = written.untilMs - this.#context.world.clock.monotonicMs();
-    if (written.version <= this.#cacheVersion || leftMs <= 0) {
+    const remainingMs = written.untilMs - this.#context.world.clock.monotonicMs();
+    if (written.version <= this.#cacheVersion || remainingMs <= 0) {
       this.#written.delete(key);
       return false;
     }
     written.trace = trace ?? written.trace;
-    this.#queue.addAfter(key, leftMs);
+    this.#queue.addAfter(key, remainingMs);
     return true;
   }
 

@@ -251,11 +251,11 @@ class AttachDetach {
       }
       if (attachment.status?.attached === true || attachment.metadata.deletionTimestamp !== undefined)
         continue;
-      const leftMs =
+      const remainingMs =
         Date.parse(attachment.metadata.creationTimestamp ?? '') + attachTimeoutMs - world.clock.nowMs();
-      timeoutsMs.push(leftMs);
+      timeoutsMs.push(remainingMs);
       const timeoutMessage = `timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volume.spec?.csi?.volumeHandle}`;
-      const failure = attachment.status?.attachError?.message ?? (leftMs > 0 ? undefined : timeoutMessage);
+      const failure = attachment.status?.attachError?.message ?? (remainingMs > 0 ? undefined : timeoutMessage);
       if (failure !== undefined)
         for (const pod of pods)
           warn(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${failure}`);

@@ -41,11 +41,11 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: read
   const minAvailable = (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
   const steps: ScaleStep[] = [];
   const shrink = (sets: readonly ReplicaSet[], budget: number, removable: (set: ReplicaSet) => number) => {
-    let left = budget;
+    let remainingBudget = budget;
     return sets.map((set) => {
-      const less = Math.min(removable(set), left);
+      const less = Math.min(removable(set), remainingBudget);
       if (less <= 0 || set.spec === undefined) return set;
-      left -= less;
+      remainingBudget -= less;
       const replicas = sizeOf(set) - less;
       steps.push({ set, replicas });
       return { ...set, spec: { ...set.spec, replicas } };
@@ -127,6 +127,6 @@ function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number,
       : previousMax === 0
         ? 0
         : Math.round((sizeOf(set) * (desired + surgeOf(deployment))) / previousMax) - sizeOf(set);
-  const left = totalDelta - added;
-  return totalDelta > 0 ? Math.min(share, left) : Math.max(share, left);
+  const remainingDelta = totalDelta - added;
+  return totalDelta > 0 ? Math.min(share, remainingDelta) : Math.max(share, remainingDelta);
 }

@@ -85,8 +85,8 @@ async function reconcile(
   // does not increase the generation.
   if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
-  const leftMs = mayRoll ? deadlineInMs(next, nowMs) : undefined;
-  return leftMs === undefined ? undefined : { requeueAfterMs: Math.max(0, leftMs) + 1_000 };
+  const remainingMs = mayRoll ? deadlineInMs(next, nowMs) : undefined;
+  return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
 }
 
 async function claimSets(

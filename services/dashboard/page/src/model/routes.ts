@@ -86,12 +86,12 @@ interface Lane extends Point {
 function laneOf(card: Placed, layout: Layout): Lane {
   const { bus, width, isWide } = layout;
   const sides = inZone(layout, 'side');
-  const [left, right] = [
+  const [leftCards, right] = [
     sides.filter(({ x, railX }) => railX > x),
     sides.filter(({ x, railX }) => railX < x),
   ];
   const below = inZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
-  const allClients = [...left, ...below, ...right.toReversed()];
+  const allClients = [...leftCards, ...below, ...right.toReversed()];
   const positionIn = (cards: readonly Placed[]) =>
     Math.max(0, cards.indexOf(card) + 0.5) / Math.max(1, cards.length);
   const depthIn = (cards: readonly Placed[]) => {
@@ -99,8 +99,8 @@ function laneOf(card: Placed, layout: Layout): Lane {
     return index < 0 ? 0 : Math.min(2 * index, 2 * (cards.length - index) - 1) / cards.length;
   };
   const share = positionIn(allClients) - 0.5;
-  const y = bus.y + bus.height * depthIn(isWide ? [...left, ...right.toReversed()] : allClients);
-  const inwards = left.includes(card) ? 0.5 - positionIn(left) : positionIn(right) - 0.5;
+  const y = bus.y + bus.height * depthIn(isWide ? [...leftCards, ...right.toReversed()] : allClients);
+  const inwards = leftCards.includes(card) ? 0.5 - positionIn(leftCards) : positionIn(right) - 0.5;
   const x =
     isWide && card.zone === 'side'
       ? card.railX + inwards * (railRoom - 8)

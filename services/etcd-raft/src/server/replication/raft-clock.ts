@@ -132,9 +132,9 @@ export class RaftClock {
   #maybeExtendWait(nowMs: number): boolean {
     if (!this.#isFollowing()) return false;
     if (nowMs < this.#extendedUntilMs) return true;
-    const leftMs = extraTimeoutsMax * this.#options.electionTimeoutMs - this.#extraWaitMs;
-    if (this.#lateMs < lateThresholdMs || leftMs <= 0) return false;
-    const extensionMs = Math.min(leftMs, timeoutFactor * this.#lateMs);
+    const remainingMs = extraTimeoutsMax * this.#options.electionTimeoutMs - this.#extraWaitMs;
+    if (this.#lateMs < lateThresholdMs || remainingMs <= 0) return false;
+    const extensionMs = Math.min(remainingMs, timeoutFactor * this.#lateMs);
     this.#extraWaitMs += extensionMs;
     this.#extendedUntilMs = nowMs + extensionMs;
     return true;

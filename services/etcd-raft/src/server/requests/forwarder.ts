@@ -184,10 +184,10 @@ export class Forwarder {
   }
 
   /** Resolves when role, term or leader change, or after a delay. */
-  #waitForLeaderChange(leftMs: number, leaderKnown: boolean): Promise<void> {
+  #waitForLeaderChange(remainingMs: number, leaderKnown: boolean): Promise<void> {
     if (this.#leaderWaiters.size >= waitersMax) throw storeError('tooManyRequests');
     return new Promise((resolve) => {
-      const delayMs = leaderKnown ? Math.min(retryDelayMs, leftMs) : leftMs;
+      const delayMs = leaderKnown ? Math.min(retryDelayMs, remainingMs) : remainingMs;
       let timer: Timer | undefined;
       const wake = () => {
         timer?.cancel();

@@ -6,7 +6,7 @@ import { httpGetOnce } from '../../probes/http-get.js';
 import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
 
 /** The time that remains for SIGTERM even if the preStop hook used up the grace period, as in Kubernetes. */
-export const graceLeftMinMs = 2_000;
+export const remainingGraceMinMs = 2_000;
 /** A postStart hook occupies the pod's worker, so it times out after this long. */
 export const postStartMsMax = 120_000;
 

@@ -85,8 +85,8 @@ export async function ensureImage(
     return neverPullRetryMs;
   }
   const failedAtMs = containerState.pullFailed?.atMs ?? 0;
-  const leftMs = backoff.remainingMs(backoffKey, failedAtMs, world.clock.nowMs());
-  if (leftMs > 0 && containerState.pullFailed !== undefined) {
+  const remainingMs = backoff.remainingMs(backoffKey, failedAtMs, world.clock.nowMs());
+  if (remainingMs > 0 && containerState.pullFailed !== undefined) {
     const message = `Back-off pulling image "${image}"`;
     if (containerState.waiting?.reason !== 'ImagePullBackOff') {
       event('Normal', 'BackOff', message);
@@ -94,7 +94,7 @@ export async function ensureImage(
     }
     const detail = `${message}: ErrImagePull: ${containerState.pullFailed.message}`;
     containerState.waiting = { reason: 'ImagePullBackOff', message: detail };
-    return leftMs;
+    return remainingMs;
   }
   containerState.pull = await startPull(dependencies, image, reference);
   return waitForPull(dependencies, containerState.pull, containerState, backoffKey);

@@ -5,7 +5,7 @@ import type { World } from '@kubelab/world';
 import type { ProbeClient } from '../../probes/client.js';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
 import { containersOf, graceMsOf } from '../spec.js';
-import { graceLeftMinMs, runHook } from './hooks.js';
+import { remainingGraceMinMs, runHook } from './hooks.js';
 import { isSidecar } from './restart-policy.js';
 
 export interface PodStopperDependencies {
@@ -41,14 +41,14 @@ export class PodStopper {
       containerStatuses.filter(({ state }) => state === 'CONTAINER_RUNNING').map((containerRun) => [containerRun.name, containerRun]),
     );
     const deadlineMs = world.clock.monotonicMs() + graceMs;
-    const leftMs = () =>
-      graceMs === 0 ? 0 : Math.max(graceLeftMinMs, deadlineMs - world.clock.monotonicMs());
+    const remainingGraceMs = () =>
+      graceMs === 0 ? 0 : Math.max(remainingGraceMinMs, deadlineMs - world.clock.monotonicMs());
     const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
     const regular = [...runningContainers.values()].filter(({ name }) => !sidecars.includes(name));
     await Promise.all(regular.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)));
     for (const name of sidecars.reverse()) {
       const containerRun = runningContainers.get(name);
-      if (containerRun !== undefined) await this.stop(pod, containerRun, sandbox, leftMs());
+      if (containerRun !== undefined) await this.stop(pod, containerRun, sandbox, remainingGraceMs());
     }
   }
 
@@ -72,8 +72,8 @@ export class PodStopper {
         );
       }
     }
-    const leftMs = graceMs - (world.clock.monotonicMs() - startedMs);
+    const remainingGraceMs = graceMs - (world.clock.monotonicMs() - startedMs);
     const ranHook = hook !== undefined && graceMs > 0;
-    await runtime.StopContainer(containerRun.id, ranHook ? Math.max(graceLeftMinMs, leftMs) : graceMs);
+    await runtime.StopContainer(containerRun.id, ranHook ? Math.max(remainingGraceMinMs, remainingGraceMs) : graceMs);
   }
 }

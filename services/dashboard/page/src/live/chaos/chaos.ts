@@ -94,11 +94,11 @@ export async function heal(id?: string): Promise<void> {
       'chaos.heal',
       id === undefined ? {} : { id },
     );
-    const left = response.notHealed.map((fault) => `${fault.id}: ${fault.why}`).join('; ');
+    const unhealed = response.notHealed.map((fault) => `${fault.id}: ${fault.why}`).join('; ');
     chaosMessage.value =
-      left === ''
+      unhealed === ''
         ? `Healed ${response.healed.join(', ') || 'nothing, because no fault was active'}`
-        : `Not healed: ${left}`;
+        : `Not healed: ${unhealed}`;
   });
 }
 

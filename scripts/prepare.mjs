@@ -78,8 +78,8 @@ export function install({ development = true } = {}) {
     if (installsAll) args.push('--include=dev');
     else args.push('--omit=dev', ...productWorkspaces.map((path) => `--workspace=./${path}`));
     // On Windows, `npm` is a batch file that only a shell can start.
-    const script = process.env.npm_execpath;
-    const [command, ...prefix] = script?.endsWith('npm-cli.js') ? [process.execPath, script] : ['npm'];
+    const npmCliPath = process.env.npm_execpath;
+    const [command, ...prefix] = npmCliPath?.endsWith('npm-cli.js') ? [process.execPath, npmCliPath] : ['npm'];
     run(command, [...prefix, ...args], 'npm could not install the packages');
   });
 }

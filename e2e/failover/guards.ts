@@ -10,13 +10,13 @@ import { mustRun, run, runInBackground, until } from '../src/run.js';
 
 const succeeding = "setInterval(() => console.log('kubelab ok'), 100);";
 const exitsWith = (code: number) => `process.on('SIGTERM', () => process.exit(${code}));`;
-const script = (code: string) => ({ image: 'kubelab/node', args: ['-e', code] });
+const scriptContainer = (code: string) => ({ image: 'kubelab/node', args: ['-e', code] });
 const job = (code: string) => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name: 'client' },
   spec: {
-    template: { spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', ...script(code) }] } },
+    template: { spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', ...scriptContainer(code) }] } },
   },
 });
 const harmless = { patch: { object: 'service/web', merge: { metadata: { labels: { touched: 'yes' } } } } };
@@ -38,8 +38,8 @@ const rows: readonly (readonly [name: string, fields: object, code: number, outp
     /1 passed/,
   ],
   ['never healthy', { client: { http: 'http://web/missing' } }, 1, /not healthy before.*status 404/s],
-  ['silent', { client: script(`setInterval(() => {}, 100); ${exitsWith(0)}`) }, 1, /reported nothing/],
-  ['exits early', { client: script("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
+  ['silent', { client: scriptContainer(`setInterval(() => {}, 100); ${exitsWith(0)}`) }, 1, /reported nothing/],
+  ['exits early', { client: scriptContainer("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
   [
     'ignores SIGTERM',
     { client: { job: job(`${succeeding} process.on('SIGTERM', () => {})`) } },
@@ -50,7 +50,7 @@ const rows: readonly (readonly [name: string, fields: object, code: number, outp
     'judged by its exit code, with a password in its output',
     {
       client: {
-        ...script(`console.log('tried', process.env.PASSWORD); setTimeout(process.exit, 15000, 7)`),
+        ...scriptContainer(`console.log('tried', process.env.PASSWORD); setTimeout(process.exit, 15000, 7)`),
         env: { PASSWORD: 'hunter2' },
         operations: false,
         runsFor: '15s',
@@ -75,7 +75,7 @@ export async function checkGuards(t: Test): Promise<void> {
   const setupScenario = {
     cluster: { nodes: 1 },
     manifests: [join(failoverExamples, 'web/naive-app.yaml')],
-    client: script(''),
+    client: scriptContainer(''),
     timeout: '2m',
   };
   await writeFile(scenarioFile, JSON.stringify({ ...base, ...setupScenario }));

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 
-const script = await readFile(new URL('../../src/text-faults.browser.mjs', import.meta.url), 'utf8');
+const textFaultsScript = await readFile(new URL('../../src/text-faults.browser.mjs', import.meta.url), 'utf8');
 
 /**
  * Waits for three animation frames, because a resize reaches a diagram in three steps: the layout, its
@@ -14,5 +14,5 @@ const waitForLayoutScript = `(async () => {
 /** Describes each text on the page that overlaps another, is cut off, leaves its box or is too small. */
 export async function textLayoutProblems(page: Page): Promise<string[]> {
   await page.evaluate(waitForLayoutScript);
-  return page.evaluate(`(() => { ${script}; return findTextFaults(); })()`);
+  return page.evaluate(`(() => { ${textFaultsScript}; return findTextFaults(); })()`);
 }

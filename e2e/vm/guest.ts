@@ -6,7 +6,7 @@ import { cached } from '../src/foreign-clients.js';
 import { writeLayout } from '../src/machine-images.js';
 import { mustRun, runInBackground, until } from '../src/run.js';
 
-const scripts = join(root, 'e2e/vm');
+const scriptsFolder = join(root, 'e2e/vm');
 const waitOptions = { timeoutMs: 900_000 };
 const checkout = '/home/ann/kubelab';
 const smallCluster = `apiVersion: kubelab.dev/v1
@@ -32,7 +32,7 @@ export interface Guest {
 }
 
 async function fetchGuest(): Promise<string> {
-  const recipe = join(scripts, 'build-guest.sh');
+  const recipe = join(scriptsFolder, 'build-guest.sh');
   const hash = createHash('sha256').update(readFileSync(recipe)).digest('hex').slice(0, 12);
   const cacheDirectory = await cached(`vm-guest-${hash}`, async (directory) => {
     await mustRun('unshare', ['--mount', 'bash', recipe, join(directory, 'root')], waitOptions);
@@ -72,7 +72,7 @@ export async function bootGuest({ work, image }: { work: string; image: string }
   mkdirSync(join(work, 'shared'));
   const consoleLog = join(work, 'console.log');
   const boot = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
-  const machine = runInBackground('sh', ['-c', boot, join(scripts, 'boot.sh'), debian, work, consoleLog]);
+  const machine = runInBackground('sh', ['-c', boot, join(scriptsFolder, 'boot.sh'), debian, work, consoleLog]);
   const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   let jobs = 0;
   return {

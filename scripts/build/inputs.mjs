@@ -5,8 +5,8 @@ import { isAbsolute, join, relative } from 'node:path';
 import { root } from '../prepare.mjs';
 import { manifests } from './sources.mjs';
 
-const scripts = readdirSync(join(root, 'scripts/build')).filter((name) => name.endsWith('js'));
-const commonInputs = ['package-lock.json', ...manifests, ...scripts.map((name) => `scripts/build/${name}`)];
+const buildScripts = readdirSync(join(root, 'scripts/build')).filter((name) => name.endsWith('js'));
+const commonInputs = ['package-lock.json', ...manifests, ...buildScripts.map((name) => `scripts/build/${name}`)];
 const digests = new Map();
 
 function digest(path) {

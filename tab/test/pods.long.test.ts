@@ -18,7 +18,7 @@ function createPod(name: string, container: object, spec: object = {}): Promise<
 }
 
 const env = (name: string, value: string) => ({ env: [{ name, value }] });
-const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
+const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const mount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
 
 t.test('simulated pods fail for the same reasons as real pods', async (t) => {
@@ -64,7 +64,7 @@ t.test('simulated pods fail for the same reasons as real pods', async (t) => {
 });
 
 t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) => {
-  await createPod('client', script('trap "exit 0" TERM; sleep 3600 & wait'), { nodeName: 'node-1' });
+  await createPod('client', scriptContainer('trap "exit 0" TERM; sleep 3600 & wait'), { nodeName: 'node-1' });
   await sh(
     'kubectl create deploy web --image=kubelab/echo -r 2; kubectl expose deploy web --port=80 --target-port=8080; sleep 2',
   );
@@ -105,7 +105,7 @@ t.test('pods survive a kubelet failure, and PVCs survive a machine failure', asy
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
   await createPod(
     'diary',
-    { ...script('echo start >> /data/index.html; httpd -f -h /data'), ...mount },
+    { ...scriptContainer('echo start >> /data/index.html; httpd -f -h /data'), ...mount },
     { volumes, tolerations: [{ operator: 'Exists' }] },
   );
   await sh('kubectl wait --for=condition=Ready pod/diary');
@@ -124,13 +124,13 @@ t.test('a pod reads an image as a volume, and a variable from a file', async (t)
   await createPod(
     'reader',
     {
-      ...script('echo $WHO; cat /site/index.html; touch /site/new'),
+      ...scriptContainer('echo $WHO; cat /site/index.html; touch /site/new'),
       env: [{ name: 'WHO', valueFrom }],
       volumeMounts: [{ name: 'site', mountPath: '/site', subPath: 'usr/local/apache2/htdocs' }],
     },
     {
       restartPolicy: 'Never',
-      initContainers: [{ name: 'init', ...script(`echo "WHO='Ann'" > /data/env`), ...mount }],
+      initContainers: [{ name: 'init', ...scriptContainer(`echo "WHO='Ann'" > /data/env`), ...mount }],
       volumes: [
         { name: 'data', emptyDir: {} },
         { name: 'site', image: { reference: 'httpd' } },
@@ -167,7 +167,7 @@ t.test(
   '`kubelab trace` shows a connection from a pod on one line, with its DNS query and the verdict of a policy',
   async (t) => {
     await sh('kubectl run target --image=nginx --port=80; kubectl expose pod target');
-    await createPod('caller', script('while true; do wget -qO- target; sleep 1; done'));
+    await createPod('caller', scriptContainer('while true; do wget -qO- target; sleep 1; done'));
     const captureTrace = () => sh('sleep 5; kubelab trace --follow --about service/target --limit 2');
     t.match(
       await captureTrace(),

@@ -53,7 +53,7 @@ const ingress = (className: string) =>
   });
 const client = (name = 'client') =>
   `K run ${name} --image=busybox -- sh -c 'sleep 2; while true; do wget -qO /dev/null web; sleep 1; done'`;
-const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
+const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const neverStarts = { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 };
 /** Creates a Job whose container fails once, and succeeds if it is restarted in the same pod. */
 const job = (backoffLimit: number, restartPolicy: string) =>
@@ -68,7 +68,7 @@ const job = (backoffLimit: number, restartPolicy: string) =>
             {
               name: 'main',
               volumeMounts: [{ name: 'data', mountPath: '/data' }],
-              ...script('test -e /data/tried && exit 0; touch /data/tried; exit 3'),
+              ...scriptContainer('test -e /data/tried && exit 0; touch /data/tried; exit 3'),
             },
           ],
         },
@@ -104,7 +104,7 @@ const workload = (kind: string, spec: object, podSpec: object = {}) =>
       ...(kind !== 'Job' && { selector: { matchLabels: { app: 'web' } } }),
       template: {
         metadata: { labels: { app: 'web' } },
-        spec: { containers: [{ name: 'main', ...script('sleep 3600') }], ...podSpec },
+        spec: { containers: [{ name: 'main', ...scriptContainer('sleep 3600') }], ...podSpec },
       },
       ...spec,
     },
@@ -152,7 +152,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: [...server, client()],
     change: [
       patch('deployment web', {
-        template: { spec: { initContainers: [{ name: 'wait', ...script('sleep 3600') }] } },
+        template: { spec: { initContainers: [{ name: 'wait', ...scriptContainer('sleep 3600') }] } },
       }),
     ],
     ask: 'deployment/web',
@@ -199,7 +199,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   hang: {
     setUp: [
       deployment('web', {
-        ...script('sleep 3600'),
+        ...scriptContainer('sleep 3600'),
         readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/hung'] }, periodSeconds: 2 },
       }),
       applyService('web'),
@@ -240,7 +240,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: [
       deployment(
         'web',
-        script('if [ -n "$APP_PORT" ]; then echo "bad address $APP_PORT"; exit 1; fi; sleep 3600'),
+        scriptContainer('if [ -n "$APP_PORT" ]; then echo "bad address $APP_PORT"; exit 1; fi; sleep 3600'),
       ),
       applyService('web'),
     ],
@@ -250,7 +250,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     incident: /exit code 1/,
   },
   'secret-in-log': {
-    setUp: [secret, deployment('web', { envFrom, ...script('echo "login with $PW failed"; exit 1') })],
+    setUp: [secret, deployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') })],
     ask: 'deployment/web',
     shows: /Last log line: login with .* failed/,
     hides: /swordfish/,
@@ -260,7 +260,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       secret,
       deployment('web', {
         envFrom,
-        ...script('sleep 3600'),
+        ...scriptContainer('sleep 3600'),
         readinessProbe: { exec: { command: ['test', '!', '-e', '/tmp/rejected'] }, periodSeconds: 2 },
       }),
       applyService('web'),

@@ -11,7 +11,7 @@ import { withMachineWatch } from '../src/machine-watch.adapter.js';
  * The main process of a "machine", a Docker Compose container that stands for a host. It holds a FIFO open
  * while it runs.
  */
-const script = fileURLToPath(new URL('../../../../deploy/compose/machine.sh', import.meta.url));
+const machineScript = fileURLToPath(new URL('../../../../deploy/compose/machine.sh', import.meta.url));
 const identity = { commonName: 'node-1', organizations: [] };
 const noop = () => undefined;
 /** A connection that receives no packets, as after Docker has removed the machine's interface. */
@@ -33,7 +33,7 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     network.connect({ address: { host, port: 1 }, tls, messageBytesMax: 1, timeoutMs: 1 });
   const lock = `${folder}/machine-1`;
   for (const host of ['machine-1', '192.0.2.101']) {
-    const machine = spawn(script, [lock, '192.0.2.101']);
+    const machine = spawn(machineScript, [lock, '192.0.2.101']);
     t.teardown(() => machine.kill());
     while (!existsSync(lock)) await setTimeout(10);
     const codes: number[] = [];

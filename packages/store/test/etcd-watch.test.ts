@@ -50,7 +50,7 @@ const put = (key: string, revision: number, version = 1) => ({
 });
 const deletion = (key: string, revision: number) => ({ ...put(key, revision, 0), type: 'delete' as const });
 
-interface Script {
+interface StreamScript {
   readonly responses: readonly (EtcdResponse | GrpcError)[];
 }
 
@@ -65,7 +65,7 @@ const defaultServer: FakeServer = {
 };
 
 /** Opens a watch whose streams each send the responses of one script, then nothing. */
-function scriptedWatch(request: WatchRequest, scripts: readonly Script[], server: FakeServer = defaultServer) {
+function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], server: FakeServer = defaultServer) {
   const sent: unknown[] = [];
   let opened = 0;
   const watch: EtcdWatch = new EtcdWatch(world, request, {

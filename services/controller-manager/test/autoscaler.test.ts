@@ -205,7 +205,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   };
   cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
-    script: () => ({ readyAfterMs: 500 }),
+    podBehavior: () => ({ readyAfterMs: 500 }),
     mockResponse,
   });
   const lab = cluster;
@@ -259,7 +259,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   };
   cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
-    script: () => ({ readyAfterMs: 500 }),
+    podBehavior: () => ({ readyAfterMs: 500 }),
     mockResponse,
   });
   const lab = cluster;
@@ -307,7 +307,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
 t.test('without a metrics API the autoscaler sets ScalingActive to False and does not scale', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
-    script: () => ({ readyAfterMs: 500 }),
+    podBehavior: () => ({ readyAfterMs: 500 }),
   });
   await cluster.create(deploymentKind, deployment());
   await cluster.create(autoscalerKind, autoscaler());

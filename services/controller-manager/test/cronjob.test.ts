@@ -4,7 +4,7 @@ import { parseSchedule } from '../src/controllers/jobs/cron-schedule.js';
 import { mostRecentScheduleTime } from '../src/controllers/jobs/cronjob.js';
 import { cronJobKind, jobKind } from '../src/kinds.js';
 import { controllerReference } from '../src/owners.js';
-import { type PodScript, TestCluster } from './harness.js';
+import { type PodBehavior, TestCluster } from './harness.js';
 
 const iso = (ms: number | undefined) =>
   ms === undefined ? 'never' : new Date(ms).toISOString().slice(0, 16);
@@ -65,8 +65,8 @@ const cronJob = (spec: object = {}): CronJob => ({
 });
 const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
-  script: (pod: Pod) => PodScript = () => ({ readyAfterMs: 100, exitAfterMs: 1_000 }),
-) => TestCluster.start(t, { controllers: ['cronjob', 'job', 'garbage-collector'], script });
+  podBehavior: (pod: Pod) => PodBehavior = () => ({ readyAfterMs: 100, exitAfterMs: 1_000 }),
+) => TestCluster.start(t, { controllers: ['cronjob', 'job', 'garbage-collector'], podBehavior });
 const jobs = async (cluster: TestCluster) =>
   (await cluster.list<Job>(jobKind)).map(({ metadata }) => metadata.name).sort();
 const minute = 60_000;

@@ -45,7 +45,7 @@ t.test(
   async (t) => {
     const cluster = await TestCluster.start(t, {
       controllers: ['horizontalpodautoscaling', 'disruption'],
-      script: () => ({ readyAfterMs: 100 }),
+      podBehavior: () => ({ readyAfterMs: 100 }),
     });
     await cluster.create(crdKind, crd);
     const find = async () =>

@@ -1,7 +1,7 @@
 import { type ControllerRevision, type DaemonSet, nodeKind, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
 import { controllerRevisionKind, daemonSetKind } from '../src/kinds.js';
-import { type PodScript, TestCluster, template } from './harness.js';
+import { type PodBehavior, TestCluster, template } from './harness.js';
 
 const labels = { app: 'agent' };
 const daemonSet = (overrides: object = {}, spec: Record<string, unknown> = {}): DaemonSet => ({
@@ -13,8 +13,8 @@ const daemonSet = (overrides: object = {}, spec: Record<string, unknown> = {}): 
 const nodes = ['node-1', 'node-2', 'node-3'];
 const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
-  script: (pod: Pod) => PodScript = () => ({ readyAfterMs: 1_000 }),
-) => TestCluster.start(t, { controllers: ['daemonset', 'garbage-collector'], nodes, script });
+  podBehavior: (pod: Pod) => PodBehavior = () => ({ readyAfterMs: 1_000 }),
+) => TestCluster.start(t, { controllers: ['daemonset', 'garbage-collector'], nodes, podBehavior });
 const status = async (cluster: TestCluster) => (await cluster.get<DaemonSet>(daemonSetKind, 'agent')).status;
 const image = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({

@@ -1,6 +1,6 @@
 import { type Deployment, deploymentKind, type Pod, type ReplicaSet, replicaSetKind } from '@kubelab/api';
 import t from 'tap';
-import { type PodScript, TestCluster, template } from './harness.js';
+import { type PodBehavior, TestCluster, template } from './harness.js';
 
 const labels = { app: 'web' };
 const deployment = (replicas: number, overrides: object = {}): Deployment => ({
@@ -16,12 +16,12 @@ const withImage = (name: string) => ({
 /** By default, pods become ready after a second, except those with the image `bad`. */
 const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
-  script: (pod: Pod) => PodScript = (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 1_000 }),
+  podBehavior: (pod: Pod) => PodBehavior = (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 1_000 }),
 ) =>
   TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'garbage-collector'],
     nodes: ['node-1', 'node-2'],
-    script,
+    podBehavior,
   });
 const get = (cluster: TestCluster) => cluster.get<Deployment>(deploymentKind, 'web');
 const status = async (cluster: TestCluster) => (await get(cluster)).status;

@@ -39,7 +39,7 @@ const status = async (cluster: TestCluster) =>
 t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the replica count', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'disruption'],
-    script: () => ({ readyAfterMs: 500 }),
+    podBehavior: () => ({ readyAfterMs: 500 }),
   });
   await cluster.create(deploymentKind, deployment(4));
   await cluster.waitUntil(
@@ -64,7 +64,7 @@ t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the rep
 t.test('an unready pod uses up the budget; unmanaged pods do not count towards expectedPods', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'disruption'],
-    script: () => ({ readyAfterMs: 500 }),
+    podBehavior: () => ({ readyAfterMs: 500 }),
   });
   await cluster.create(deploymentKind, deployment(3));
   await cluster.create(disruptionBudgetKind, budget({ maxUnavailable: 1 }));

@@ -22,7 +22,7 @@ const makeService = (overrides: object = {}): Service => ({
 const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {
     controllers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
-    script: () => ({ readyAfterMs: 200, stopAfterMs: 5_000 }),
+    podBehavior: () => ({ readyAfterMs: 200, stopAfterMs: 5_000 }),
   });
 const addPod = (cluster: TestCluster, name: string) =>
   cluster.create(podKind, {
@@ -123,7 +123,7 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
 t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a label', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['endpoints', 'endpointslice'],
-    script: () => ({ readyAfterMs: 200 }),
+    podBehavior: () => ({ readyAfterMs: 200 }),
   });
   await cluster.create(serviceKind, makeService({ clusterIP: 'None', publishNotReadyAddresses: true }));
   await addPod(cluster, 'a');
@@ -205,7 +205,7 @@ t.test('slices have the labels of their Service, and the protocols of its ports'
 t.test('each IP family of a Service has its own slices', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
-    script: () => ({ readyAfterMs: 200 }),
+    podBehavior: () => ({ readyAfterMs: 200 }),
     serviceCidr: '10.96.0.0/16,fd00:96::/112',
   });
   const addresses = async () =>

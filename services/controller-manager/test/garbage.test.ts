@@ -38,7 +38,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
       'root-ca-publisher',
       'serviceaccount',
     ],
-    script: () => ({ readyAfterMs: 200, stopAfterMs: 1_000 }),
+    podBehavior: () => ({ readyAfterMs: 200, stopAfterMs: 1_000 }),
   });
 const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) => {
   const cluster = await startCluster(t);

@@ -6,7 +6,7 @@ import { type ControllerOptions, runControllers } from '../src/controller.js';
 import { controllers as every } from '../src/controllers/index.js';
 
 /** How the simulated kubelets treat a pod: when it becomes ready and how it exits. */
-export interface PodScript {
+export interface PodBehavior {
   /** If undefined, the pod never becomes ready. */
   readonly readyAfterMs?: number;
   /** The pod's containers exit after this time. */
@@ -20,7 +20,7 @@ export interface ClusterSetup extends Versioned {
   readonly controllers: readonly string[];
   readonly nodes?: readonly string[];
   /** Enables the simulated kubelets and scheduler, and defines how each pod behaves. */
-  readonly script?: (pod: Pod) => PodScript;
+  readonly podBehavior?: (pod: Pod) => PodBehavior;
   readonly options?: Partial<ControllerOptions>;
   /** Prepares the cluster before the controllers start. */
   readonly beforeControllers?: (cluster: TestCluster) => Promise<void>;
@@ -70,7 +70,7 @@ export class TestCluster extends SimulatedCluster {
     const cluster = new TestCluster(simulated, options);
     await cluster.waitUntil('the apiserver is ready', () => simulated.apiserver.ready());
     for (const name of setup.nodes ?? ['node-1']) await cluster.addNode(name);
-    if (setup.script !== undefined) cluster.#startFakeKubelets(setup.script);
+    if (setup.podBehavior !== undefined) cluster.#startFakeKubelets(setup.podBehavior);
     await setup.beforeControllers?.(cluster);
     cluster.#runControllers(setup);
     t.teardown(() => cluster.#stop());
@@ -97,12 +97,12 @@ export class TestCluster extends SimulatedCluster {
     return pods.sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   }
 
-  #startFakeKubelets(script: (pod: Pod) => PodScript): void {
+  #startFakeKubelets(podBehavior: (pod: Pod) => PodBehavior): void {
     const { world, client } = this;
     const { log } = silentTelemetry(world, 'kubelet', 'node-1');
     const pods = new Informer<Pod>(client, podKind, { world, log });
     const nodes = new Informer<Node>(client, nodeKind, { world, log });
-    const kubelet = new FakeKubelet(this, pods, nodes, script);
+    const kubelet = new FakeKubelet(this, pods, nodes, podBehavior);
     pods.handle({
       changed: (pod) => {
         this.podHistory.push(pod);
@@ -145,7 +145,7 @@ class FakeKubelet {
   readonly #cluster: TestCluster;
   readonly #pods: Informer<Pod>;
   readonly #nodes: Informer<Node>;
-  readonly #script: (pod: Pod) => PodScript;
+  readonly #podBehavior: (pod: Pod) => PodBehavior;
   readonly #scheduledActions = new Set<string>();
   #address = 1;
 
@@ -153,18 +153,18 @@ class FakeKubelet {
     cluster: TestCluster,
     pods: Informer<Pod>,
     nodes: Informer<Node>,
-    script: (pod: Pod) => PodScript,
+    podBehavior: (pod: Pod) => PodBehavior,
   ) {
     this.#cluster = cluster;
     this.#pods = pods;
     this.#nodes = nodes;
-    this.#script = script;
+    this.#podBehavior = podBehavior;
   }
 
   /** Schedules the pod's next step: binding, becoming ready, exiting or terminating. */
   look(pod: Pod): void {
     const { uid, deletionTimestamp, namespace, name } = pod.metadata;
-    const behavior = this.#script(pod);
+    const behavior = this.#podBehavior(pod);
     const { client } = this.#cluster;
     if ((pod.spec?.nodeName ?? '') === '') {
       const target = this.#chooseNode(pod);

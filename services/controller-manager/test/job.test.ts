@@ -4,7 +4,7 @@ import { countPods, trackingFinalizer } from '../src/controllers/jobs/job-accoun
 import { formatIndexes, parseIndexes } from '../src/controllers/jobs/job-indexes.js';
 import { judgeFailure, meetsSuccessPolicy } from '../src/controllers/jobs/job-policy.js';
 import { jobKind } from '../src/kinds.js';
-import { type PodScript, TestCluster } from './harness.js';
+import { type PodBehavior, TestCluster } from './harness.js';
 
 const job = (spec: object = {}, restartPolicy = 'Never'): Job => ({
   apiVersion: 'batch/v1',
@@ -18,13 +18,13 @@ const job = (spec: object = {}, restartPolicy = 'Never'): Job => ({
     ...spec,
   },
 });
-const exits = (exitCode = 0, exitAfterMs = 2_000): PodScript => ({
+const exits = (exitCode = 0, exitAfterMs = 2_000): PodBehavior => ({
   readyAfterMs: 200,
   exitAfterMs,
   exitCode,
 });
-const startCluster = (t: Parameters<typeof TestCluster.start>[0], script: (pod: Pod) => PodScript = () => exits()) =>
-  TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], script });
+const startCluster = (t: Parameters<typeof TestCluster.start>[0], podBehavior: (pod: Pod) => PodBehavior = () => exits()) =>
+  TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], podBehavior });
 const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
 const condition = async (cluster: TestCluster, type: string) =>
   (await status(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
@@ -67,7 +67,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
   let rejectedCount = 0;
   const cluster = await TestCluster.start(t, {
     controllers: ['job'],
-    script: () => exits(),
+    podBehavior: () => exits(),
     refuse: ({ method, path, body }) => {
       const isCompletionWrite =
         method === 'PUT' && path.endsWith('/status') && /"Complete"/.test(new TextDecoder().decode(body));

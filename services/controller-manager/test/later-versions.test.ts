@@ -25,11 +25,11 @@ import { baseObject, Scene } from './scene.js';
 const workload = { selector: { matchLabels: { app: 'web' } }, template: template({ app: 'web' }) };
 
 async function startCluster(t: Test, controllerNames: readonly string[], overrides: Partial<ClusterSetup> = {}) {
-  const script = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
+  const podBehavior = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
   const lab = await TestCluster.start(t, {
     controllers: controllerNames,
     kubernetesVersion: newestVersion,
-    script,
+    podBehavior,
     ...overrides,
   });
   const create = async (kind: KindInfo, name: string, spec: object) => {

@@ -50,7 +50,7 @@ t.test(
     const cluster = await TestCluster.start(t, {
       controllers: ['node-lifecycle', 'taint-eviction'],
       nodes,
-      script: () => ({ readyAfterMs: 200 }),
+      podBehavior: () => ({ readyAfterMs: 200 }),
     });
     const alive = new Set(nodes);
     keepAlive(cluster, alive);
@@ -130,7 +130,7 @@ t.test("a user's NoExecute taint evicts each pod when its toleration expires", a
   const cluster = await TestCluster.start(t, {
     controllers: ['taint-eviction'],
     nodes: ['node-1'],
-    script: () => ({ readyAfterMs: 200 }),
+    podBehavior: () => ({ readyAfterMs: 200 }),
   });
   await cluster.create(podKind, makePod('plain', 'node-1'));
   await cluster.create(
@@ -152,7 +152,7 @@ t.test("a user's NoExecute taint evicts each pod when its toleration expires", a
 t.test('a changed taint or toleration is evaluated again', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['taint-eviction'],
-    script: () => ({ readyAfterMs: 200 }),
+    podBehavior: () => ({ readyAfterMs: 200 }),
   });
   const taint = (value: string) =>
     cluster.patch(nodeKind, 'node-1', { spec: { taints: [{ key: 'a', value, effect: 'NoExecute' }] } });

@@ -28,7 +28,7 @@ const encoded = (text: string) => Buffer.from(text).toString('base64');
 t.test('a new quota counts existing objects, and subtracts finished and deleted pods', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['resourcequota'],
-    script: ({ metadata }) => (metadata.name === 'ends' ? { exitAfterMs: 60_000 } : { readyAfterMs: 100 }),
+    podBehavior: ({ metadata }) => (metadata.name === 'ends' ? { exitAfterMs: 60_000 } : { readyAfterMs: 100 }),
   });
   const makePod = (name: string, cpu: string) => ({
     apiVersion: 'v1',

@@ -19,7 +19,7 @@ const barePod = (name: string, overrides: Partial<Pod['metadata']> = {}): Pod =>
 const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {
     controllers: ['replicaset', 'replicationcontroller'],
-    script: () => ({ readyAfterMs: 500 }),
+    podBehavior: () => ({ readyAfterMs: 500 }),
   });
 
 t.test('a ReplicaSet creates its pods once, counts them, and reports them in its status', async (t) => {

@@ -8,7 +8,7 @@ import {
 import t from 'tap';
 import { layOut, planStatefulSet } from '../src/controllers/workloads/statefulset-plan.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../src/kinds.js';
-import { type PodScript, TestCluster, template } from './harness.js';
+import { type PodBehavior, TestCluster, template } from './harness.js';
 
 const labels = { app: 'db' };
 const set = (replicas: number, overrides: object = {}): StatefulSet => ({
@@ -35,12 +35,12 @@ const withImage = (name: string) => ({
 });
 const startCluster = (
   t: Parameters<typeof TestCluster.start>[0],
-  script: (pod: Pod) => PodScript = () => ({ readyAfterMs: 1_000 }),
+  podBehavior: (pod: Pod) => PodBehavior = () => ({ readyAfterMs: 1_000 }),
 ) =>
   TestCluster.start(t, {
     controllers: ['statefulset', 'garbage-collector', 'persistentvolumeclaim-protection'],
     nodes: ['node-1', 'node-2'],
-    script,
+    podBehavior,
   });
 const status = async (cluster: TestCluster) => (await cluster.get<StatefulSet>(statefulSetKind, 'db')).status;
 const listPodNames = async (cluster: TestCluster) => (await cluster.listPods()).map((pod) => pod.metadata.name);

@@ -48,7 +48,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
       'garbage-collector',
     ],
     nodes: ['node-1', 'node-2'],
-    script: () => ({ readyAfterMs: 200 }),
+    podBehavior: () => ({ readyAfterMs: 200 }),
   });
 const getClaim = (cluster: TestCluster, name = 'c') =>
   cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, name);

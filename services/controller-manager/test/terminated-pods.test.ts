@@ -30,7 +30,7 @@ t.test('terminated pods are deleted in order: evicted, then oldest; running ones
 t.test('the number of terminated pods is limited', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['pod-garbage-collector'],
-    script: () => ({ readyAfterMs: 10, exitAfterMs: 100 }),
+    podBehavior: () => ({ readyAfterMs: 10, exitAfterMs: 100 }),
     options: { terminatedPodsMax: 2 },
   });
   for (const name of ['a', 'b', 'c', 'd']) {

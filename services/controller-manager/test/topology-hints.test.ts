@@ -97,7 +97,7 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['endpointslice'],
     nodes: [],
-    script: () => ({ readyAfterMs: 100 }),
+    podBehavior: () => ({ readyAfterMs: 100 }),
   });
   const labels = { app: 'web' };
   await cluster.create(serviceKind, { ...auto, spec: { selector: labels, ports: [{ port: 80 }] } });

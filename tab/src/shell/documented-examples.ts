@@ -29,7 +29,7 @@ const workload = (kind: string, name: string, labels: Labels, container: object,
 const job = (container: object, restartPolicy: string) => ({
   template: { spec: { containers: [container], restartPolicy } },
 });
-const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
+const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const nginx = (tag = 'latest') => ({ name: 'nginx', image: `nginx:${tag}`, ports: [{ containerPort: 80 }] });
 const nginxDeployment = (tag: string, replicas: number) =>
   workload('Deployment', 'nginx-deployment', { app: 'nginx' }, nginx(tag), { replicas });
@@ -46,12 +46,12 @@ const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.40';
 const examples = new Map(
   Object.entries<object | object[]>({
     'pods/simple-pod': makePod('nginx', nginx('1.14.2')),
-    'pods/commands': makePod('command-demo', script('echo "pod $HOSTNAME finds the API at $KUBERNETES_PORT"'), {
+    'pods/commands': makePod('command-demo', scriptContainer('echo "pod $HOSTNAME finds the API at $KUBERNETES_PORT"'), {
       restartPolicy: 'OnFailure',
     }),
     'pods/pod-nginx': makePod('nginx', nginx(), { nodeSelector: { disktype: 'ssd' } }),
     'pods/probe/exec-liveness': makePod('liveness-exec', {
-      ...script('for state in well ill; do echo $state | tee /tmp/state; sleep 30; done; sleep 86400'),
+      ...scriptContainer('for state in well ill; do echo $state | tee /tmp/state; sleep 30; done; sleep 86400'),
       livenessProbe: {
         exec: { command: ['grep', 'well', '/tmp/state'] },
         initialDelaySeconds: 5,
@@ -83,7 +83,7 @@ const examples = new Map(
     }),
     'debug/counter-pod': makePod('counter', {
       name: 'count',
-      ...script('while sleep 1; do lines=$((lines + 1)); echo "line $lines of $HOSTNAME"; done'),
+      ...scriptContainer('while sleep 1; do lines=$((lines + 1)); echo "line $lines of $HOSTNAME"; done'),
     }),
     'admin/dns/dnsutils': makePod('dnsutils', { image: agnhost }),
     'application/shell-demo': makePod('shell-demo', nginxWithVolume('pages'), { volumes: [{ name: 'pages' }] }),
@@ -109,7 +109,7 @@ const examples = new Map(
     'application/job/cronjob': makeObject('batch/v1 CronJob', 'hello', {
       schedule: '* * * * *',
       jobTemplate: {
-        spec: job({ name: 'hello', ...script('echo "Hello, $HOSTNAME ran on schedule"') }, 'OnFailure'),
+        spec: job({ name: 'hello', ...scriptContainer('echo "Hello, $HOSTNAME ran on schedule"') }, 'OnFailure'),
       },
     }),
     'application/php-apache': [

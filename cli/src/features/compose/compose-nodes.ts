@@ -13,7 +13,7 @@ export const nodesFolder = '/nodes';
 export const nodesVolume = `nodes:${nodesFolder}`;
 export const runtimeFileName = 'runtime';
 
-const scripts = 'deploy/compose';
+const scriptsFolder = 'deploy/compose';
 export const imageStore = '/images';
 export const imagesVolume = `images:${imageStore}`;
 /** Tells the CLI where its container has mounted the `images` volume. */
@@ -39,7 +39,7 @@ const lockPathOf = (nodeNumber: number) => `${nodesFolder}/${machineName(nodeNum
 /**
  * Returns the entry point that starts a component only after the supervisor allows it to join the cluster.
  */
-export const admissionEntrypoint = (name: string): string[] => [`${scripts}/admit.sh`, name, './start'];
+export const admissionEntrypoint = (name: string): string[] => [`${scriptsFolder}/admit.sh`, name, './start'];
 
 /** The settings of kubelets. They get their runtime from deploy/compose/kubelet.sh. */
 export const nodeSettings = {
@@ -64,7 +64,7 @@ export function machineService(nodeNumber: number, network: ComposeService['fiel
     ],
     fields: {
       '<<': '*component',
-      entrypoint: [`${scripts}/machine.sh`, lockPathOf(nodeNumber), machineIp(netExpression, nodeNumber)],
+      entrypoint: [`${scriptsFolder}/machine.sh`, lockPathOf(nodeNumber), machineIp(netExpression, nodeNumber)],
       stop_grace_period: '0s',
       // A change of the runtime makes Compose recreate the machine, which clears the addresses of old pods.
       environment: { KUBELAB_RUNTIME: runtimeExpression },
@@ -88,7 +88,7 @@ export function machineService(nodeNumber: number, network: ComposeService['fiel
  * existing mounts.
  */
 export function fieldsOnMachine(nodeNumber: number, { name, description }: Instance, volumes: readonly string[]) {
-  const onMachine = [`${scripts}/on-machine.sh`, lockPathOf(nodeNumber)];
+  const onMachine = [`${scriptsFolder}/on-machine.sh`, lockPathOf(nodeNumber)];
   const shared = {
     entrypoint: [...onMachine, ...admissionEntrypoint(name)],
     volumes: [...volumes, ...(kindsWithDisks.includes(description.kind) ? ['disks:/disks'] : [])],
@@ -108,7 +108,7 @@ export function fieldsOnMachine(nodeNumber: number, { name, description }: Insta
     ...shared,
     entrypoint: [
       ...onMachine,
-      `${scripts}/kubelet.sh`,
+      `${scriptsFolder}/kubelet.sh`,
       `${nodesFolder}/${runtimeFileName}`,
       ...admissionEntrypoint(name),
     ],
@@ -118,7 +118,7 @@ export function fieldsOnMachine(nodeNumber: number, { name, description }: Insta
       KUBELAB_RUNTIME: runtimeExpression,
       ...Object.fromEntries(proxies),
     },
-    extends: { file: `${scripts}/rights.yml`, service: `\${KUBELAB_RUNTIME:-namespace}` },
+    extends: { file: `${scriptsFolder}/rights.yml`, service: `\${KUBELAB_RUNTIME:-namespace}` },
     // Clears the default options of all components, so that those in rights.yml apply.
     security_opt: [],
   };

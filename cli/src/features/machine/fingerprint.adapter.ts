@@ -37,7 +37,7 @@ export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>
     ...kubelabPrograms.map(inRoot),
     ...kubelabScripts
       .map(inRoot)
-      .flatMap((scripts) => readdirSync(scripts).map((name) => `${scripts}/${name}`)),
+      .flatMap((scriptFolder) => readdirSync(scriptFolder).map((name) => `${scriptFolder}/${name}`)),
     bundledUnshare,
     host.node,
     `/var/lib/systemd/linger/${currentUser().name}`,

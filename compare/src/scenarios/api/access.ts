@@ -2,7 +2,7 @@
 // the responses are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, script } from './script.js';
+import { idleSpec, runScript } from './script.js';
 
 const rbac = 'rbac.authorization.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1';
@@ -13,7 +13,7 @@ export const accessScenarios: readonly Scenario[] = [
   {
     name: 'api-roles',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${rbac}/roles {metadata: {name: a}, rules: [{apiGroups: [''], resources: [pods, pods/log],
@@ -56,7 +56,7 @@ export const accessScenarios: readonly Scenario[] = [
   {
     name: 'api-create-rights',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${rbac}/roles quiet {metadata: {name: a}, rules: [{apiGroups: [''], resources: ['*'], verbs:
@@ -71,7 +71,7 @@ export const accessScenarios: readonly Scenario[] = [
   {
     name: 'api-node-rights',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         GET v1/secrets/a ${asNode}
@@ -90,7 +90,7 @@ export const accessScenarios: readonly Scenario[] = [
   {
     name: 'api-tokens',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/serviceaccounts/default/token {}

@@ -2,7 +2,7 @@
 // responses are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, script, workload } from './script.js';
+import { idleSpec, runScript, workload } from './script.js';
 
 const security = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';
@@ -16,7 +16,7 @@ export const admissionScenarios: readonly Scenario[] = [
   {
     name: 'api-pod-admission',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/serviceaccounts {metadata: {name: a}, imagePullSecrets: [{name: a}], secrets: [{name: b}]}
@@ -44,7 +44,7 @@ export const admissionScenarios: readonly Scenario[] = [
   {
     name: 'api-limit-ranges',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/limitranges {metadata: {name: a}, spec: {limits: [{type: Container, max: {cpu: 2}, min:
@@ -67,7 +67,7 @@ export const admissionScenarios: readonly Scenario[] = [
   {
     name: 'api-pod-security',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/pods quiet {metadata: {name: b}, spec: {hostPID: true, ${idleSpec}}}
@@ -92,7 +92,7 @@ export const admissionScenarios: readonly Scenario[] = [
   {
     name: 'api-policies',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${policies} {metadata: {name: $NS}, spec: {paramKind: {apiVersion: v1, kind: ConfigMap},
@@ -120,7 +120,7 @@ export const admissionScenarios: readonly Scenario[] = [
   {
     name: 'api-absent-webhook',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${admissionPath}/validatingwebhookconfigurations {metadata: {name: $NS}, webhooks: [{name:

@@ -2,7 +2,7 @@
 // are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { script } from './script.js';
+import { runScript } from './script.js';
 
 const configMap = 'apiVersion: v1, kind: ConfigMap, metadata: {name: a}';
 const podTemplate = 'apiVersion: v1, kind: PodTemplate, metadata: {name: a}';
@@ -11,7 +11,7 @@ export const applyScenarios: readonly Scenario[] = [
   {
     name: 'api-apply-owners',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         APPLY v1/configmaps/a {${configMap}}
@@ -41,7 +41,7 @@ export const applyScenarios: readonly Scenario[] = [
   {
     name: 'api-apply-lists',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         APPLY v1/podtemplates/a?fieldManager=a {${podTemplate}, template: {metadata: {creationTimestamp: null},
@@ -67,7 +67,7 @@ export const applyScenarios: readonly Scenario[] = [
   {
     name: 'api-kubectl-apply',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         kubectl apply -f - < {${configMap}, data: {a: a, b: b}}

@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { bindings, inNamespace, policies, secretCreationRule } from './admission.js';
-import { idleSpec, script, workload } from './script.js';
+import { idleSpec, runScript, workload } from './script.js';
 
 const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secretCreationRule}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],
@@ -14,7 +14,7 @@ export const auditScenarios: readonly Scenario[] = [
     name: 'api-audit-log',
     alone: true,
     run: async (session) => {
-      await script(
+      await runScript(
         session,
         `
         MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {pod-security.kubernetes.io/audit:

@@ -2,7 +2,7 @@
 // responses are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { script } from './script.js';
+import { runScript } from './script.js';
 
 const longAgo = "'2001-01-01T00:00:00Z'";
 const runningStatus = 'ready: true, started: true, restartCount: 1, state: {running: {}}';
@@ -14,7 +14,7 @@ export const columnScenarios: readonly Scenario[] = [
   {
     name: 'api-pod-columns',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/pods table {metadata: {name: a, finalizers: [a.io/b]}, spec: {schedulerName: none,
@@ -46,7 +46,7 @@ export const columnScenarios: readonly Scenario[] = [
   {
     name: 'api-other-columns',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/events?dryRun=All table {metadata: {name: a}, involvedObject: {kind: Pod, namespace: $NS},

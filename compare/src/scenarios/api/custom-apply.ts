@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { anySchema, crds, crdPrefix, things } from './custom.js';
-import { script } from './script.js';
+import { runScript } from './script.js';
 
 const version = (versionName: string, properties: string) =>
   `{name: ${versionName}, served: true, storage: ${versionName === 'v1'}, schema: {openAPIV3Schema: {type: object,
@@ -25,7 +25,7 @@ export const customApplyScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-apply-unknown',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
@@ -44,7 +44,7 @@ export const customApplyScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-apply-list-keys',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
@@ -59,7 +59,7 @@ export const customApplyScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-apply-map-types',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', tags('atomic'))},
@@ -75,7 +75,7 @@ export const customApplyScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-apply-same-schemas',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
@@ -94,7 +94,7 @@ export const customApplyScenarios: readonly Scenario[] = [
     divergence:
       'an apply that omits a map entry, when an update through another version owns one of its fields',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
@@ -109,7 +109,7 @@ export const customApplyScenarios: readonly Scenario[] = [
     name: 'api-custom-apply-removed-version',
     divergence: versionDivergence,
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
@@ -127,7 +127,7 @@ export const customApplyScenarios: readonly Scenario[] = [
     name: 'api-custom-apply-missing-field',
     divergence: versionDivergence,
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', 'more: {type: integer}')},

@@ -2,7 +2,7 @@
 // script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { script } from './script.js';
+import { runScript } from './script.js';
 
 export const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const crdNames = 'names: {plural: things, kind: Thing}';
@@ -19,7 +19,7 @@ export const customScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-objects',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} {${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources:
@@ -62,7 +62,7 @@ export const customScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-schemas',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
@@ -111,7 +111,7 @@ export const customScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-nested-rules',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds}?dryRun=All quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
@@ -125,7 +125,7 @@ export const customScenarios: readonly Scenario[] = [
   {
     name: 'api-custom-versions',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,

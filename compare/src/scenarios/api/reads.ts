@@ -2,7 +2,7 @@
 // Kubernetes and on kubelab, and the responses are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { script } from './script.js';
+import { runScript } from './script.js';
 
 const network = '/apis/networking.k8s.io/v1';
 
@@ -10,7 +10,7 @@ export const readScenarios: readonly Scenario[] = [
   {
     name: 'api-selectors',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/secrets quiet {metadata: {name: a, labels: {tier: web, size: '3'}}}
@@ -53,7 +53,7 @@ export const readScenarios: readonly Scenario[] = [
   {
     name: 'api-paths',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         GET v1/configmaps/absent
@@ -83,7 +83,7 @@ export const readScenarios: readonly Scenario[] = [
   {
     name: 'api-discovery',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         GET /api/v1
@@ -114,7 +114,7 @@ export const readScenarios: readonly Scenario[] = [
   {
     name: 'api-first-objects',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         GET /api/v1/namespaces/kube-system
@@ -134,7 +134,7 @@ export const readScenarios: readonly Scenario[] = [
     name: 'api-service-ranges',
     alone: true,
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/services {metadata: {name: a}, spec: {clusterIP: 10.96.0.77, ports: [{port: 80}]}}

@@ -23,7 +23,7 @@ const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.t
  *
  * $UID(configmaps/a) is the uid of an object, and $VERSION(configmaps/a) its resourceVersion.
  */
-export async function script(session: Session, text: string): Promise<void> {
+export async function runScript(session: Session, text: string): Promise<void> {
   const indentation = /\n */.exec(text)?.[0] ?? '\n';
   const steps = text
     .replaceAll('$NS', session.namespace)
@@ -40,7 +40,7 @@ export async function script(session: Session, text: string): Promise<void> {
 }
 
 export function scripted(name: string, steps: string): Scenario {
-  return { name, steps, run: (session) => script(session, steps) };
+  return { name, steps, run: (session) => runScript(session, steps) };
 }
 
 /** The steps that are not plain requests, by their first word. */

@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
-import { idleSpec, script, template, workload } from './script.js';
+import { idleSpec, runScript, template, workload } from './script.js';
 
 const scale = 'apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}';
 
@@ -11,7 +11,7 @@ export const writeScenarios: readonly Scenario[] = [
   {
     name: 'api-create',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/configmaps {metadata: {name: a, uid: u, generation: 5, selfLink: x, labels: {}}, data: {a:
@@ -39,7 +39,7 @@ export const writeScenarios: readonly Scenario[] = [
   {
     name: 'api-update',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/configmaps {metadata: {name: a}, data: {a: b}}
@@ -69,7 +69,7 @@ export const writeScenarios: readonly Scenario[] = [
     name: 'api-slips',
     divergence: 'client errors that kube-apiserver reports as server errors',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         GET v1/serviceaccounts/default?resourceVersion=x
@@ -80,7 +80,7 @@ export const writeScenarios: readonly Scenario[] = [
   {
     name: 'api-patch',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/podtemplates quiet {metadata: {name: a, labels: {a: b}}, ${template}}
@@ -116,7 +116,7 @@ export const writeScenarios: readonly Scenario[] = [
   {
     name: 'api-delete',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/configmaps {metadata: {name: a, labels: {a: b}, finalizers: [a.io/b]}}
@@ -152,7 +152,7 @@ export const writeScenarios: readonly Scenario[] = [
   {
     name: 'api-scale',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST apps/v1/deployments {metadata: {name: a}, spec: {replicas: 0, paused: true, ${workload}}}
@@ -182,7 +182,7 @@ export const writeScenarios: readonly Scenario[] = [
   {
     name: 'api-binding',
     run: (session) =>
-      script(
+      runScript(
         session,
         `
         POST v1/pods {metadata: {name: a}, spec: {schedulingGates: [{name: a}], ${idleSpec}}}

@@ -5,7 +5,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import { type Handler, listen, send, serve } from '@kubelab/e2e/https-server';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { anySchema, crdPrefix } from '../api/custom.js';
-import { script } from '../api/script.js';
+import { runScript } from '../api/script.js';
 import { certificateFor, createCa } from '../authority.js';
 
 /**
@@ -201,7 +201,7 @@ const conversions: Scenario = {
   async run(session) {
     const { namespace } = session;
     const client = JSON.stringify(await startWebhook(conversionReplies));
-    await script(
+    await runScript(
       session,
       `
       create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${crdPrefix}, conversion: {strategy:
@@ -215,7 +215,7 @@ const conversions: Scenario = {
       const path = `/apis/${namespace}.io/v1beta1/namespaces/${namespace}/things/${name}`;
       await session.request({ label: name, path, select: withoutPorts });
     }
-    await script(
+    await runScript(
       session,
       `
       DELETE /apis/apiextensions.k8s.io/v1/customresourcedefinitions/things.$NS.io quiet
@@ -260,7 +260,7 @@ const connections: Scenario = {
       late: { ...viaUrl(good), timeoutSeconds: 1 },
       refused: viaUrl(await listen(closed)),
     };
-    await script(
+    await runScript(
       session,
       `
       POST v1/services quiet {metadata: {name: alias}, spec: {type: ExternalName, externalName: 127.0.0.1}}

@@ -4,7 +4,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
-import { script } from '../api/script.js';
+import { runScript } from '../api/script.js';
 import { createCa } from '../authority.js';
 import { grant, encodedCsr, csrsPath } from './parts.js';
 
@@ -18,7 +18,7 @@ export const certificateScenarios: readonly Scenario[] = [
     async run(session) {
       // 28,800 s is 8 hours, below which Kubernetes' signer treats a certificate as short-lived.
       for (const seconds of [600, 28_799, 28_800, 36_000]) {
-        await script(
+        await runScript(
           session,
           `
           POST ${csrsPath} quiet {metadata: {name: $NS-${seconds}}, spec: {expirationSeconds: ${seconds}, usages: [client auth],
@@ -44,7 +44,7 @@ export const certificateScenarios: readonly Scenario[] = [
     name: 'certificate-status',
     async run(session) {
       const { certPem } = await createCa('a');
-      await script(
+      await runScript(
         session,
         `
     ${grant('$NS', 'certificatesigningrequests/status, certificatesigningrequests/approval')}

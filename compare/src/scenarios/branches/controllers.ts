@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindings, policies } from '../api/admission.js';
-import { script, scripted, workload } from '../api/script.js';
+import { runScript, scripted, workload } from '../api/script.js';
 import { podYaml, pvcSpec } from './parts.js';
 
 const createDaemonSet = (
@@ -34,7 +34,7 @@ const surgeTie = (name: string): Scenario => ({
     ]);
     const pods = await session.list<Pod>('pods');
     session.record('seconds', new Set(pods.map(({ metadata }) => metadata.creationTimestamp)).size);
-    await script(
+    await runScript(
       session,
       `
         phase pods/m Running
@@ -80,7 +80,7 @@ export const controllerScenarios: readonly Scenario[] = [
     alone: true,
     async run(session) {
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
-      await script(
+      await runScript(
         session,
         `
         ${createDaemonSet('web')}

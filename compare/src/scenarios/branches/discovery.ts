@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeObject } from '@kubelab/api';
 import { type Handler, send, serve } from '@kubelab/e2e/https-server';
 import type { Scenario } from '../../contract.js';
-import { script, scripted } from '../api/script.js';
+import { runScript, scripted } from '../api/script.js';
 import { createCa } from '../authority.js';
 
 const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
@@ -97,7 +97,7 @@ export const discoveryScenarios: readonly Scenario[] = [
         widget('garbage', { namespace: 'default', ownerReferences }),
       ]);
       const { port } = await serve(await createCa('server'), widgetServer(apiVersion, widgets));
-      await script(
+      await runScript(
         session,
         `
         ${createSecretOwnedBy('early', 'apiVersion: $NS.io/v1, kind: Widget')}
@@ -109,7 +109,7 @@ export const discoveryScenarios: readonly Scenario[] = [
       );
       // Wait for Kubernetes' quota controller, which discovers new kinds every 30 s.
       await sleep(35_000);
-      await script(
+      await runScript(
         session,
         `
         POST v1/resourcequotas quiet {metadata: {name: a}, spec: {hard: {count/widgets.$NS.io: 5}}}

@@ -5,7 +5,7 @@ import type { KubeObject } from '@kubelab/api';
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Scenario, Session } from '../../contract.js';
 import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
-import { script } from '../api/script.js';
+import { runScript } from '../api/script.js';
 import { certificateFor, createCa } from '../authority.js';
 import { header, podTemplate, selector, web } from './parts.js';
 
@@ -31,7 +31,7 @@ export function withWebhook(name: string, respond: Respond, steps: string): Scen
     });
     const client = `{url: 'https://127.0.0.1:${server.port}', caBundle: ${btoa(authority.certPem)}}`;
     try {
-      await script(session, steps.replaceAll('$CLIENT', client));
+      await runScript(session, steps.replaceAll('$CLIENT', client));
     } finally {
       server.stop();
     }

@@ -8,7 +8,7 @@ import { diskGuardPrefix } from '@kubelab/api/machine-disks';
 import { ignoring, type World, writeToPipe } from '@kubelab/world';
 import { csiPaths } from './paths.js';
 
-const script = fileURLToPath(new URL('../../../assets/disk-guard.sh', import.meta.url));
+const guardScript = fileURLToPath(new URL('../../../assets/disk-guard.sh', import.meta.url));
 const killPodScript = fileURLToPath(new URL('../end-pod-main.js', import.meta.url));
 const releasePollMs = 10;
 const releaseWaitMs = 5_000;
@@ -31,7 +31,7 @@ export async function ensureGuard(world: World, dataDirectory: string, target: s
   await new Promise<void>((resolve, reject) => {
     const started = world.processes.spawn({
       command: '/bin/sh',
-      args: [script, guard.pipe, process.execPath, killPodScript, dataDirectory, guard.uid],
+      args: [guardScript, guard.pipe, process.execPath, killPodScript, dataDirectory, guard.uid],
       env: { PATH: '/usr/local/bin:/usr/bin:/bin' },
       workingDirectory: '/',
       outputPath: `${dirname(target)}/guard.err`,

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 
-const script = fileURLToPath(new URL('../../../assets/shim.sh', import.meta.url));
+const shimScriptPath = fileURLToPath(new URL('../../../assets/shim.sh', import.meta.url));
 
 /**
  * Returns the command that runs a container's `command` under a shim (assets/shim.sh). The shim is a parent
@@ -12,5 +12,5 @@ export function shimCommand(
   command: readonly string[],
 ): { readonly command: string; readonly args: string[] } {
   const { directory, input, logWriter } = files;
-  return { command: '/bin/sh', args: [script, `${directory}/exit`, input, logWriter, ...command] };
+  return { command: '/bin/sh', args: [shimScriptPath, `${directory}/exit`, input, logWriter, ...command] };
 }

@@ -308,7 +308,7 @@ export async function textOf(stream: AsyncIterable<Uint8Array>): Promise<string>
 }
 
 /** Returns a container `main` that runs a script. */
-export function script(text: string, overrides: Partial<Container> = {}): Container {
+export function scriptContainer(text: string, overrides: Partial<Container> = {}): Container {
   return { name: 'main', command: ['sh', '-c', text], ...overrides };
 }
 

@@ -20,7 +20,7 @@ import t, { type Test } from 'tap';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
 import { NamespaceImages } from '../../src/runtime/namespace/image/images.js';
-import { TestNode, script, TestPod, world } from './harness.js';
+import { TestNode, scriptContainer, TestPod, world } from './harness.js';
 import { tarArchive } from './tar-archive.js';
 
 const missingPrerequisites = await findNamespaceRuntimeProblems(world);
@@ -174,7 +174,7 @@ test('a container cannot write to the cache or to its hard links, even through a
   const pod = TestPod.create(node, 'writer', {
     restartPolicy: 'Never',
     volumes: hostPaths.map(([name, path]) => ({ name, hostPath: { path } })),
-    containers: [script(writeScript, { volumeMounts: hostPaths.map(([name]) => ({ name, mountPath: `/${name}` })) })],
+    containers: [scriptContainer(writeScript, { volumeMounts: hostPaths.map(([name]) => ({ name, mountPath: `/${name}` })) })],
   });
   t.equal((await pod.output()).trim(), '/above');
 });

@@ -24,7 +24,7 @@ import {
 import { nodeNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
 import { recordedProcess } from '../../src/runtime/recorded.js';
-import { TestNode, script, TestPod, world } from './harness.js';
+import { TestNode, scriptContainer, TestPod, world } from './harness.js';
 import { forwardPackets } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';
 import { skipCgroupTests } from './without-cgroups.js';
@@ -199,7 +199,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       const pod = createPod(node, 'race', {
         restartPolicy: 'OnFailure',
         volumes: [{ name: 'data', emptyDir: {} }],
-        containers: [script('ls /in; echo end', { volumeMounts })],
+        containers: [scriptContainer('ls /in; echo end', { volumeMounts })],
       });
       await pod.until('refused', () => pod.events().some((event) => /^Failed .*\/part/.test(event)));
       rmSync(subPathDirectory);
@@ -221,7 +221,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
           },
         ],
         containers: [
-          script('cat /etc/localtime /inside/name', {
+          scriptContainer('cat /etc/localtime /inside/name', {
             volumeMounts: volumeMounts.map((mount) => ({ name: 'data', ...mount })),
           }),
         ],
@@ -257,10 +257,10 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       hostPID: true,
       volumes: ['data', 'more'].map((name) => ({ name, emptyDir: {} })),
       initContainers: [
-        { ...script(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }), name: 'first' },
+        { ...scriptContainer(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }), name: 'first' },
       ],
       containers: targets.map((_, index) => ({
-        ...script('true', { volumeMounts: [dataMount, { name: 'more', mountPath: `/data/${index}/new` }] }),
+        ...scriptContainer('true', { volumeMounts: [dataMount, { name: 'more', mountPath: `/data/${index}/new` }] }),
         name: `link-${index}`,
       })),
     });
@@ -278,7 +278,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       const pod = createPod(node, 'process-one', {
         ...neverRestart,
         shareProcessNamespace: true,
-        containers: [script(inspection, { securityContext })],
+        containers: [scriptContainer(inspection, { securityContext })],
       });
       t.match(await pod.output(), /^0\n\/memfd:.*\nCapPrm:\s+0+\n$/);
       await node.dropPods();
@@ -288,12 +288,12 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a restarted kubelet finds running containers, and reports exits that it missed',
     async (t) => {
-      const runningPod = createPod(node, 'lives', { containers: [script('echo up; exec sleep 300')] });
+      const runningPod = createPod(node, 'lives', { containers: [scriptContainer('echo up; exec sleep 300')] });
       const exitingPod = createPod(node, 'ends', {
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script('echo up; until [ -e /data/end ]; do sleep 0.05; done; exit 3', {
+          scriptContainer('echo up; until [ -e /data/end ]; do sleep 0.05; done; exit 3', {
             volumeMounts: [{ name: 'data', mountPath: '/data' }],
           }),
         ],
@@ -320,7 +320,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   );
 
   await t.test('a container that an earlier kubelet did not record is killed, not duplicated', async (t) => {
-    const pod = createPod(node, 'begun', { containers: [script('exec sleep 300')] });
+    const pod = createPod(node, 'begun', { containers: [scriptContainer('exec sleep 300')] });
     await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-begun/containers/main_0`;
     const init = await recordedProcess(world, `${folder}/init`);
@@ -352,7 +352,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a pod whose pause process was killed gets new namespaces, and keeps its address',
     async (t) => {
-      const pod = createPod(node, 'paused', { containers: [script('echo up; exec sleep 300')] });
+      const pod = createPod(node, 'paused', { containers: [scriptContainer('echo up; exec sleep 300')] });
       await pod.untilReady();
       const ip = pod.pod?.status?.podIP;
       const pause = await recordedProcess(world, `${node.directory}/node/pods/uid-paused/pause`);
@@ -385,7 +385,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   await t.test(
     'a container’s first process can be killed, although it is not a process group leader',
     async (t) => {
-      await createPod(node, 'first', { ...neverRestart, containers: [script('exec sleep 300')] }).untilReady();
+      await createPod(node, 'first', { ...neverRestart, containers: [scriptContainer('exec sleep 300')] }).untilReady();
       const init = await recordedProcess(
         world,
         `${node.directory}/node/pods/uid-first/containers/main_0/init`,
@@ -396,7 +396,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   );
 
   await t.test('a container keeps running when the kubelet restarts with another OCI runtime', async (t) => {
-    const pod = createPod(node, 'stays', { containers: [script('exec sleep 300')] });
+    const pod = createPod(node, 'stays', { containers: [scriptContainer('exec sleep 300')] });
     await pod.untilReady();
     await node.restart((await findOciRuntimes(world))[0]?.name);
     t.equal(await pod.exec('echo', 'reachable'), 'reachable\n');
@@ -404,7 +404,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   });
 
   await t.test('a pod from an older kubelab without OCI bundles is restarted immediately', async (t) => {
-    const pod = createPod(node, 'earlier', { containers: [script('exec sleep 300')] });
+    const pod = createPod(node, 'earlier', { containers: [scriptContainer('exec sleep 300')] });
     await pod.untilReady();
     const folder = `${node.directory}/node/pods/uid-earlier`;
     const oldProcesses = await Promise.all(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import type { Behaviour } from './behaviour.js';
-import { script, TestPod, uniqueName, world } from './harness.js';
+import { scriptContainer, TestPod, uniqueName, world } from './harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createTestPod = TestPod.create;
@@ -22,7 +22,7 @@ export const nodeFacilities: readonly Behaviour[] = [
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
           volumes: [{ name: 'data', emptyDir: { medium: 'Memory', ...emptyDir } }],
           containers: [
-            script('touch /data/x; stat -c %g /data/x; echo $(($(stat -f -c "%b * %S" /data) >> 20))', {
+            scriptContainer('touch /data/x; stat -c %g /data/x; echo $(($(stat -f -c "%b * %S" /data) >> 20))', {
               volumeMounts: [{ name: 'data', mountPath: '/data' }],
               resources: { limits },
             }),
@@ -47,7 +47,7 @@ export const nodeFacilities: readonly Behaviour[] = [
         createTestPod(node, name, {
           ...neverRestart,
           subdomain: 'db',
-          containers: [script('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
+          containers: [scriptContainer('uname -n; tail -n 1 /etc/hosts | cut -f 2-')],
           ...spec,
         });
       const full = createPod('fqdn', { setHostnameAsFQDN: true });
@@ -63,7 +63,7 @@ export const nodeFacilities: readonly Behaviour[] = [
     name: 'hostPath /var/log, /var/log/pods and /var/log/containers show the logs of the node’s pods',
     not: { process: 'only in arguments that begin with the mount path' },
     run: async (node) => {
-      const talker = createTestPod(node, 'talker', { containers: [script('echo collect me; exec sleep 300')] });
+      const talker = createTestPod(node, 'talker', { containers: [scriptContainer('echo collect me; exec sleep 300')] });
       const logFiles = [
         '/host/pods/default_talker_uid-talker/main/0.log',
         '/var/log/pods/default_talker_*/main/0.log',
@@ -82,7 +82,7 @@ export const nodeFacilities: readonly Behaviour[] = [
       const collector = createTestPod(node, 'collector', {
         volumes: mounts.map(({ name, path }) => ({ name, hostPath: { path, type: 'Directory' } })),
         containers: [
-          script('exec sleep 300', {
+          scriptContainer('exec sleep 300', {
             volumeMounts: mounts.map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
           }),
         ],
@@ -102,11 +102,11 @@ export const nodeFacilities: readonly Behaviour[] = [
   {
     name: 'an ephemeral container sees the processes of its targetContainerName',
     run: async (node) => {
-      const pod = createTestPod(node, 'debugged', { containers: [script('echo up; exec sleep 7654')] });
+      const pod = createTestPod(node, 'debugged', { containers: [scriptContainer('echo up; exec sleep 7654')] });
       await pod.untilLogged('up');
       // A minimal Debian has no ps.
       const listProcessesScript = String.raw`ps -eo args || cat /proc/[0-9]*/cmdline | tr '\0' '\n'`;
-      const debug = script(`${listProcessesScript}; echo; echo end`, { name: 'debug', image: 'busybox' });
+      const debug = scriptContainer(`${listProcessesScript}; echo; echo end`, { name: 'debug', image: 'busybox' });
       const ephemeralContainers = [{ ...debug, targetContainerName: 'main' }];
       node.api.changePod(pod.name, (currentPod) => ({
         ...currentPod,

@@ -33,7 +33,7 @@ const unsupportedExpansions: readonly UnsupportedSyntax[] = [
 export interface CommandParsers {
   /** Parses commands up to and including the closing parenthesis. */
   readonly substitution: () => Command;
-  readonly script: (source: Source) => Command;
+  readonly parseScript: (source: Source) => Command;
   readonly document: (source: Source) => Word;
 }
 
@@ -132,7 +132,7 @@ export class WordParser {
       case '`': {
         const escapes = isQuoted ? /\\([$`\\"])/g : /\\([$`\\])/g;
         const script = this.#readQuotedText(/(\\.|[^`\\])*`/sy).replace(escapes, '$1');
-        return { kind: 'output', isQuoted, command: this.#commands.script(source.nestedSource(script)) };
+        return { kind: 'output', isQuoted, command: this.#commands.parseScript(source.nestedSource(script)) };
       }
       case '$(':
         return { kind: 'output', isQuoted, command: this.#substitution() };

@@ -40,7 +40,7 @@ const unsupportedArguments: readonly UnsupportedSyntax[] = [
  * valid bash that this interpreter lacks.
  */
 export function parseScript(text: string): Command {
-  return new Parser(new Source(text)).script();
+  return new Parser(new Source(text)).parseAll();
 }
 
 /** Whether further lines can complete the script. */
@@ -64,12 +64,12 @@ class Parser {
     this.#source = source;
     this.#wordParser = new WordParser(source, {
       substitution: () => this.#substitution(),
-      script: (inner) => new Parser(inner).script(),
+      parseScript: (inner) => new Parser(inner).parseAll(),
       document: (inner) => new Parser(inner).#wordParser.document(),
     });
   }
 
-  script(): Command {
+  parseAll(): Command {
     const command = this.#parseList();
     if (!this.#source.isAtEnd) throw this.#source.unexpected();
     this.#readDocuments();

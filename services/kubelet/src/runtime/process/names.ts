@@ -18,7 +18,7 @@ const probeTimeoutMs = 5_000;
  * Gives a command a mount namespace in which `$0` is /etc/resolv.conf. Later mounts of
  * the machine still appear there.
  */
-const script = 'PATH=/usr/bin:/bin mount --bind "$0" /etc/resolv.conf && exec "$@"';
+const bindMountScript = 'PATH=/usr/bin:/bin mount --bind "$0" /etc/resolv.conf && exec "$@"';
 const withResolvConf = (resolvConfPath: string) => [
   '/usr/bin/unshare',
   '--mount',
@@ -26,7 +26,7 @@ const withResolvConf = (resolvConfPath: string) => [
   'slave',
   '/bin/sh',
   '-c',
-  script,
+  bindMountScript,
   resolvConfPath,
 ];
 

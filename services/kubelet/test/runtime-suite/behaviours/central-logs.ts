@@ -4,7 +4,7 @@ import { watchOnce } from '../../../src/log/watch.adapter.js';
 import { log } from '../../cluster.js';
 import { LogCollector } from '../../log/log-collector.js';
 import type { Behaviour } from '../behaviour.js';
-import { script, TestPod, world } from '../harness.js';
+import { scriptContainer, TestPod, world } from '../harness.js';
 
 /**
  * Tests that each runtime's container logs are shipped to history-0, the cluster's central log store.
@@ -18,7 +18,7 @@ export const centralLogs: readonly Behaviour[] = [
       const mainScript = `if [ ! -e "$0/ran" ]; then : > "$0/ran"; echo crash >&2; exit 1; fi
         trap 'printf bye; exit' TERM; printf 'caf\\351 '; echo au lait; while :; do sleep 0.1; done 2>/dev/null`;
       const spec = {
-        initContainers: [script('echo prepared', { name: 'init' })],
+        initContainers: [scriptContainer('echo prepared', { name: 'init' })],
         containers: [{ name: 'main', command: ['sh', '-c', mainScript, '/state'], volumeMounts }],
         volumes: [{ name: 'state', emptyDir: {} }],
         terminationGracePeriodSeconds: 60,
@@ -30,7 +30,7 @@ export const centralLogs: readonly Behaviour[] = [
       let disconnect = connect();
       try {
         await waitForLine('o caf\xe9 au lait');
-        const ephemeralContainers = [{ image: 'busybox', ...script('echo debug', { name: 'debugger' }) }];
+        const ephemeralContainers = [{ image: 'busybox', ...scriptContainer('echo debug', { name: 'debugger' }) }];
         node.api.changePod(pod.name, (currentPod) => ({
           ...currentPod,
           spec: { containers: [], ...currentPod.spec, ephemeralContainers },

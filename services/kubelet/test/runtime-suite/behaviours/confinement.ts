@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
-import { script, TestPod, world } from '../harness.js';
+import { scriptContainer, TestPod, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -17,7 +17,7 @@ export const confinement: readonly Behaviour[] = [
       process: /hostUsers: false requires a user namespace/,
       cri: /hostUsers: false is not supported/,
     },
-    createRejectedPod: (node, name) => createPod(node, name, { hostUsers: false, containers: [script('true')] }),
+    createRejectedPod: (node, name) => createPod(node, name, { hostUsers: false, containers: [scriptContainer('true')] }),
     run: async (node) => {
       const inspection = [
         'set -e; cat /proc/self/uid_map; touch /data/new /etc/new /dev/new; chown 7:8 /data/new',
@@ -29,7 +29,7 @@ export const confinement: readonly Behaviour[] = [
           hostUsers: false,
           volumes: [{ name: 'data', emptyDir: {} }],
           containers: [
-            script(inspection.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
+            scriptContainer(inspection.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
           ],
         });
       const pods = [withUserNamespace('users-1'), withUserNamespace('users-2')] as const;
@@ -61,7 +61,7 @@ export const confinement: readonly Behaviour[] = [
       const runCheckScript = (name: string, type: string, addedCapabilities: readonly string[]) =>
         createPod(node, name, {
           ...neverRestart,
-          containers: [script(inspection, withSeccomp(type, addedCapabilities))],
+          containers: [scriptContainer(inspection, withSeccomp(type, addedCapabilities))],
         }).output();
       const [filtered, admin, unconfined] = await Promise.all([
         runCheckScript('filtered', 'RuntimeDefault', []),
@@ -72,7 +72,7 @@ export const confinement: readonly Behaviour[] = [
       assert.doesNotMatch(filtered, /unshared/);
       assert.match(admin, /Seccomp:\s+2[\s\S]*unshared/);
       const execPod = createPod(node, 'served', {
-        containers: [script('exec sleep 300', withSeccomp('RuntimeDefault', []))],
+        containers: [scriptContainer('exec sleep 300', withSeccomp('RuntimeDefault', []))],
       });
       await execPod.untilReady();
       assert.match(await execPod.exec('grep', '-w', 'Seccomp', '/proc/self/status'), /Seccomp:\s+2/);
@@ -96,14 +96,14 @@ export const confinement: readonly Behaviour[] = [
   {
     name: 'a Localhost seccomp profile is loaded from the node’s file',
     rejectedBy: { process: /seccomp profile "strict.json" is not supported/ },
-    createRejectedPod: (node, name) => createPod(node, name, { containers: [script('true', strictProfile)] }),
+    createRejectedPod: (node, name) => createPod(node, name, { containers: [scriptContainer('true', strictProfile)] }),
     run: async (node) => {
       // Makes mkdir fail with errno 30 (EROFS).
       const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
       const profile = { defaultAction: 'SCMP_ACT_ALLOW', syscalls: [rules] };
       await world.disk.makeDirectory(`${node.directory}/node/seccomp`);
       await world.disk.writeFileAtomic(`${node.directory}/node/seccomp/strict.json`, JSON.stringify(profile));
-      const mkdirContainer = script('mkdir /tmp/new 2>&1; echo "code $?"', strictProfile);
+      const mkdirContainer = scriptContainer('mkdir /tmp/new 2>&1; echo "code $?"', strictProfile);
       const pod = createPod(node, 'strict', { ...neverRestart, containers: [mkdirContainer] });
       assert.match(await pod.output(), /Read-only file system[\s\S]*code 1/);
     },

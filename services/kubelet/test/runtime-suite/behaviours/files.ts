@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { KubeObject } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, script, TestPod, textOf, uniqueName, world } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod, textOf, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -91,8 +91,8 @@ export const fileBehaviours: readonly Behaviour[] = [
       const pod = createPod(node, 'empty-dir', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          { ...script('echo written >file; exec sleep 60', mounted), name: 'writer' },
-          script('until [ -s file ]; do sleep 0.05; done; cat file; exec sleep 60', mounted),
+          { ...scriptContainer('echo written >file; exec sleep 60', mounted), name: 'writer' },
+          scriptContainer('until [ -s file ]; do sleep 0.05; done; cat file; exec sleep 60', mounted),
         ],
       });
       await pod.untilLogged('written\n');
@@ -114,7 +114,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: { medium: 'Memory' } }],
         containers: [
-          script('echo kept >file && cat file && stat -f -c %T .', {
+          scriptContainer('echo kept >file && cat file && stat -f -c %T .', {
             volumeMounts: [{ name: 'data', mountPath: '/data' }],
             workingDir: '/data',
           }),
@@ -205,9 +205,9 @@ export const fileBehaviours: readonly Behaviour[] = [
           { name: 'stays', command: ['ln', '-s', '.', '/data/in'], volumeMounts: [mount] },
         ],
         containers: [
-          script('exec sleep 60', { volumeMounts: [{ ...mount, mountPath: '/in', subPath: 'in/new' }] }),
+          scriptContainer('exec sleep 60', { volumeMounts: [{ ...mount, mountPath: '/in', subPath: 'in/new' }] }),
           {
-            ...script('exec sleep 60', {
+            ...scriptContainer('exec sleep 60', {
               volumeMounts: [{ ...mount, mountPath: '/out', subPath: 'out/new' }],
             }),
             name: 'out',
@@ -232,7 +232,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script('echo here >/srv/a/b/file; cd /srv/a; cat b/file; cat /srv/a/b/../b/file', {
+          scriptContainer('echo here >/srv/a/b/file; cd /srv/a; cat b/file; cat /srv/a/b/../b/file', {
             volumeMounts: [{ name: 'data', mountPath: '/srv/a/b' }],
           }),
         ],
@@ -248,7 +248,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script('exec 2>&1; echo x >/data/file || echo refused; grep -c " /data " /proc/mounts', {
+          scriptContainer('exec 2>&1; echo x >/data/file || echo refused; grep -c " /data " /proc/mounts', {
             volumeMounts: [{ name: 'data', mountPath: '/data', readOnly: true }],
           }),
         ],
@@ -261,7 +261,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'logs', {
         ...neverRestart,
-        containers: [script('for n in 1 2 3; do echo out $n; echo err $n >&2; done; printf last')],
+        containers: [scriptContainer('for n in 1 2 3; do echo out $n; echo err $n >&2; done; printf last')],
       });
       // stdout and stderr are separate pipes: the order is kept within each, but not between them, as in
       // Kubernetes.
@@ -272,7 +272,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.match(await pod.output(), /last/);
       const again = createPod(node, 'logs-again', {
         ...neverRestart,
-        containers: [script('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four')],
+        containers: [scriptContainer('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four')],
       });
       assert.equal(await again.output(), 'one\ntwo\nthree\nfour');
     },
@@ -283,7 +283,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       const pod = createPod(node, 'exec', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script('exec sleep 60', {
+          scriptContainer('exec sleep 60', {
             volumeMounts: [{ name: 'data', mountPath: '/data' }],
             workingDir: '/data',
             env: [
@@ -312,7 +312,7 @@ export const fileBehaviours: readonly Behaviour[] = [
   {
     name: 'exec at a terminal',
     run: async (node) => {
-      const pod = createPod(node, 'exec-tty', { containers: [script('exec sleep 60')] });
+      const pod = createPod(node, 'exec-tty', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
       const session = await pod.talk(
         [
@@ -342,7 +342,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       const pod = createPod(node, 'attach', {
         ...neverRestart,
         containers: [
-          script('while read line; do echo "<$line>"; done; echo end', { stdin: true, stdinOnce: true }),
+          scriptContainer('while read line; do echo "<$line>"; done; echo end', { stdin: true, stdinOnce: true }),
         ],
       });
       await pod.untilReady();
@@ -359,7 +359,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'tty', {
         ...neverRestart,
-        containers: [script('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true })],
+        containers: [scriptContainer('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true })],
       });
       assert.match(await pod.output(), /xterm/);
       assert.equal((await pod.terminated()).exitCode, 6);

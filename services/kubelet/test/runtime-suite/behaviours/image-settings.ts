@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Container } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, script, TestPod, textOf } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod, textOf } from '../harness.js';
 
 /** The runtimes that skip most of these tests, with the reason. */
 const not = { process: 'processes have no OCI images' };
@@ -28,7 +28,7 @@ export const imageSettings: readonly Behaviour[] = [
     sinceContainerd: '2.2',
     not,
     rejectedBy: { cri: /image volumes need containerd 2\.1/ },
-    createRejectedPod: (node, name) => withImageVolume(node, name, 'app', script('true')),
+    createRejectedPod: (node, name) => withImageVolume(node, name, 'app', scriptContainer('true')),
     run: async (node) => {
       const mounts = (mountPath: string, subPath: string) => ({
         volumeMounts: [
@@ -37,14 +37,14 @@ export const imageSettings: readonly Behaviour[] = [
         ],
       });
       const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
-      const pod = withImageVolume(node, 'of-image', 'app', script(scriptText, mounts('/part', 'opt/data')));
+      const pod = withImageVolume(node, 'of-image', 'app', scriptContainer(scriptText, mounts('/part', 'opt/data')));
       assert.match(await pod.output(), /^(of the image\n){2}.*Read-only file system\n.* ro,.*nodev/);
       for (const [name, reference, overrides, event] of [
         ['image-lacks', 'app', mounts('/part', 'var/run'), /"var\/run" is not a folder of the image/],
         ['image-absent', 'absent', {}, /Failed to pull image "absent"/],
         ['image-nested', 'app', mounts('/image/new', 'data'), /Failed .*\/image\/new|read-only/i],
       ] as const) {
-        const failing = withImageVolume(node, name, reference, script('true', overrides));
+        const failing = withImageVolume(node, name, reference, scriptContainer('true', overrides));
         await failing.until(String(event), () => event.test(failing.events().join('\n')));
       }
     },
@@ -67,7 +67,7 @@ export const imageSettings: readonly Behaviour[] = [
     run: async (node) => {
       const ids = 'echo $(id -u) $(id -g) $HOME; cat /proc/self/status';
       const identityOf = async (name: string, securityContext: object) => {
-        const output = await createAppPod(node, name, script(ids), { securityContext }).output();
+        const output = await createAppPod(node, name, scriptContainer(ids), { securityContext }).output();
         return `${output.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(output)?.[1]}`;
       };
       const identities = await Promise.all([
@@ -93,7 +93,7 @@ export const imageSettings: readonly Behaviour[] = [
         'cat /data/seed; for at in /data /cache /opt; do touch $at/x 2>/dev/null && echo $at; done';
       const securityContext = { readOnlyRootFilesystem: true, runAsUser: 0 };
       assert.equal(
-        await createAppPod(node, 'image-volume', script(scriptText, { securityContext })).output(),
+        await createAppPod(node, 'image-volume', scriptContainer(scriptText, { securityContext })).output(),
         'of the image\n/data\n/cache\n',
       );
     },
@@ -103,7 +103,7 @@ export const imageSettings: readonly Behaviour[] = [
     not,
     run: async (node) => {
       const scriptText = 'trap "exit 3" QUIT; trap "exit 15" TERM; echo up; while :; do sleep 0.05; done';
-      const pod = createAppPod(node, 'stop-signal', script(scriptText));
+      const pod = createAppPod(node, 'stop-signal', scriptContainer(scriptText));
       await pod.untilLogged('up');
       await pod.untilReady();
       assert.equal((await pod.delete(30))[0]?.state?.terminated?.exitCode, 3);
@@ -122,7 +122,7 @@ export const imageSettings: readonly Behaviour[] = [
       const volumeMounts = [{ name: 'about', mountPath: '/var/run/about' }];
       const scriptText = 'test -f /run/resolver/resolv.conf && cat /run/missing/about/name';
       assert.equal(
-        await createAppPod(node, 'dangling', script(scriptText, { volumeMounts }), { volumes }).output(),
+        await createAppPod(node, 'dangling', scriptContainer(scriptText, { volumeMounts }), { volumes }).output(),
         'dangling',
       );
     },
@@ -175,9 +175,9 @@ export const imageSettings: readonly Behaviour[] = [
       const pod = createAppPod(
         node,
         'streams',
-        script('echo up >/dev/stderr; exec sleep 60', { readinessProbe }),
+        scriptContainer('echo up >/dev/stderr; exec sleep 60', { readinessProbe }),
       );
-      const terminal = createAppPod(node, 'streams-tty', script('echo $(tty) >/dev/stderr', { tty: true }));
+      const terminal = createAppPod(node, 'streams-tty', scriptContainer('echo $(tty) >/dev/stderr', { tty: true }));
       await pod.untilLogged('up');
       await pod.untilReady();
       const piped = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);

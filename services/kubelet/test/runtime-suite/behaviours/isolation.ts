@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readlink } from 'node:fs/promises';
 import { get } from 'node:http';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, script, TestPod, textOf, uniqueName, world } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod, textOf, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -123,7 +123,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'host-network', {
         hostNetwork: true,
-        containers: [script('ls /sys/class/net; echo .; exec sleep 60')],
+        containers: [scriptContainer('ls /sys/class/net; echo .; exec sleep 60')],
       });
       await pod.untilReady();
       assert.equal(pod.pod?.status?.podIP, node.nodeIp);
@@ -136,7 +136,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'interfaces', {
         ...neverRestart,
-        containers: [script('ls /sys/class/net; ip -4 -o addr show eth0')],
+        containers: [scriptContainer('ls /sys/class/net; ip -4 -o addr show eth0')],
       });
       const bits = node.runtimeName === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
       assert.equal(
@@ -160,7 +160,7 @@ export const isolation: readonly Behaviour[] = [
           searches: ['a.local'],
           options: [{ name: 'ndots', value: '2' }],
         },
-        containers: [script('hostname; cat /etc/hostname /etc/resolv.conf /etc/hosts')],
+        containers: [scriptContainer('hostname; cat /etc/hostname /etc/resolv.conf /etc/hosts')],
       });
       const text = await pod.output();
       assert.match(text, /^box\nbox\nnameserver 10\.9\.9\.9\nsearch a\.local\noptions ndots:2\n/);
@@ -175,7 +175,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'pids', {
         ...neverRestart,
-        containers: [script('echo $$$$; ls /proc | grep -c "^[0-9]"')],
+        containers: [scriptContainer('echo $$$$; ls /proc | grep -c "^[0-9]"')],
       });
       const [pid, processCount] = (await pod.output()).split('\n');
       assert.equal(pid, '1');
@@ -186,13 +186,13 @@ export const isolation: readonly Behaviour[] = [
     name: 'shareProcessNamespace: containers see each other, orphans are reaped',
     rejectedBy: { process: /shareProcessNamespace requires a PID namespace/ },
     createRejectedPod: (node, name) =>
-      createPod(node, name, { shareProcessNamespace: true, containers: [script('true')] }),
+      createPod(node, name, { shareProcessNamespace: true, containers: [scriptContainer('true')] }),
     run: async (node) => {
       const pod = createPod(node, 'shared-pids', {
         shareProcessNamespace: true,
         containers: [
-          { ...script('exec sleep 4242'), name: 'other' },
-          script(
+          { ...scriptContainer('exec sleep 4242'), name: 'other' },
+          scriptContainer(
             'until pgrep -f "sleep 4242" >/dev/null; do sleep 0.05; done; (sh -c "sleep 0.1 & exit" &); sleep 0.5; echo zombies: $(ps -eo stat | grep -c "^Z"); trap "exit 0" TERM; while :; do sleep 0.05; done',
           ),
         ],
@@ -207,7 +207,7 @@ export const isolation: readonly Behaviour[] = [
       const pod = createPod(node, 'host-pid', {
         ...neverRestart,
         hostPID: true,
-        containers: [script('readlink /proc/self/ns/pid')],
+        containers: [scriptContainer('readlink /proc/self/ns/pid')],
       });
       assert.equal((await pod.output()).trim(), await readlink('/proc/self/ns/pid'));
     },
@@ -218,8 +218,8 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'shm', {
         containers: [
-          { ...script('echo shared >/dev/shm/isolation; exec sleep 60'), name: 'writer' },
-          script(
+          { ...scriptContainer('echo shared >/dev/shm/isolation; exec sleep 60'), name: 'writer' },
+          scriptContainer(
             'until [ -s /dev/shm/isolation ]; do sleep 0.05; done; cat /dev/shm/isolation; exec sleep 60',
           ),
         ],
@@ -234,7 +234,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const text =
         'echo mine >/etc/isolation-kubelab; echo mine >/usr/bin/isolation-kubelab; cat /etc/isolation-kubelab; ls /tmp | grep -vc kubelab; cat /etc/shadow /etc/shadow- /etc/ssl/private/* 2>/dev/null | wc -c';
-      const pod = createPod(node, 'rootfs', { ...neverRestart, containers: [script(text)] });
+      const pod = createPod(node, 'rootfs', { ...neverRestart, containers: [scriptContainer(text)] });
       assert.equal(await pod.output(), 'mine\n0\n0\n');
       assert.ok(!(await world.disk.exists('/etc/isolation-kubelab')));
     },
@@ -250,7 +250,7 @@ export const isolation: readonly Behaviour[] = [
         ...neverRestart,
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script(text, {
+          scriptContainer(text, {
             securityContext: { capabilities: { add: ['MKNOD'] } },
             volumeMounts: [{ name: 'data', mountPath: '/data' }],
           }),
@@ -270,7 +270,7 @@ export const isolation: readonly Behaviour[] = [
           { name: 'opt', emptyDir: { medium: 'Memory' } },
         ],
         containers: [
-          script(
+          scriptContainer(
             'for at in /x /etc/x /usr/x /tmp/x /opt/x; do touch $at 2>/dev/null && echo $at; done; echo done',
             {
               securityContext: { readOnlyRootFilesystem: true },
@@ -294,7 +294,7 @@ export const isolation: readonly Behaviour[] = [
         securityContext: { runAsUser: 1234, runAsGroup: 2345, supplementalGroups: [3456], fsGroup: 4567 },
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script(
+          scriptContainer(
             'id -u; id -g; id -G; touch /data/file; stat -c %u:%g /data/file; touch /etc/x 2>/dev/null || echo no; echo out >/dev/stdout; echo why >/dev/termination-log',
             {
               volumeMounts: [{ name: 'data', mountPath: '/data' }],
@@ -312,7 +312,7 @@ export const isolation: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'non-root', {
         securityContext: { runAsNonRoot: true },
-        containers: [script('true')],
+        containers: [scriptContainer('true')],
       });
       const waitingState = await pod.until(
         'waits',
@@ -331,14 +331,14 @@ export const isolation: readonly Behaviour[] = [
       const capabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
-      const defaults = createPod(node, 'caps-usual', { ...neverRestart, containers: [script(text)] });
+      const defaults = createPod(node, 'caps-usual', { ...neverRestart, containers: [scriptContainer(text)] });
       const none = createPod(node, 'caps-none', {
         ...neverRestart,
-        containers: [script(text, capabilities([], ['ALL']))],
+        containers: [scriptContainer(text, capabilities([], ['ALL']))],
       });
       const withOneCapability = createPod(node, 'caps-one', {
         ...neverRestart,
-        containers: [script(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
+        containers: [scriptContainer(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
       });
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
       const bits = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
@@ -351,13 +351,13 @@ export const isolation: readonly Behaviour[] = [
     name: 'sysctls of the pod’s own namespaces',
     rejectedBy: { process: /sysctl "net.ipv4.ip_unprivileged_port_start" requires a network namespace/ },
     createRejectedPod: (node, name) =>
-      createPod(node, name, { securityContext: { sysctls }, containers: [script('true')] }),
+      createPod(node, name, { securityContext: { sysctls }, containers: [scriptContainer('true')] }),
     run: async (node) => {
       const pod = createPod(node, 'sysctls', {
         ...neverRestart,
         securityContext: { sysctls },
         containers: [
-          script(
+          scriptContainer(
             'cat /proc/sys/net/ipv4/ip_unprivileged_port_start; echo 1 >/proc/sys/net/ipv4/ip_forward || echo protected',
           ),
         ],
@@ -369,7 +369,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'usage of CPU and memory is measured',
     run: async (node) => {
       const pod = createPod(node, 'usage', {
-        containers: [script('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60')],
+        containers: [scriptContainer('n=0; while [ $n -lt 20000 ]; do n=$((n+1)); done; echo done; exec sleep 60')],
       });
       await pod.untilLogged('done');
       await pod.untilReady();
@@ -393,7 +393,7 @@ export const isolation: readonly Behaviour[] = [
       createPod(node, name, {
         volumes: [{ name: 'host', hostPath: { path: node.directory } }],
         containers: [
-          script('true', {
+          scriptContainer('true', {
             volumeMounts: [{ name: 'host', mountPath: '/host', mountPropagation: 'Bidirectional' }],
           }),
         ],
@@ -406,7 +406,7 @@ export const isolation: readonly Behaviour[] = [
       const securityContext = { seLinuxOptions: { level: 's0' } };
       const pod = createPod(node, 'selinux', {
         restartPolicy: 'Never',
-        containers: [script('true', { securityContext })],
+        containers: [scriptContainer('true', { securityContext })],
       });
       assert.equal((await pod.terminated()).exitCode, 0);
       await pod.until('the warning', () => pod.events().join().includes('without SELinux options'));

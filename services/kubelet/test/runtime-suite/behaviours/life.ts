@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Behaviour } from '../behaviour.js';
-import { script, TestPod, world } from '../harness.js';
+import { scriptContainer, TestPod, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createTestPod = TestPod.create;
@@ -19,7 +19,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'a pod runs, is ready, and has an address of its node’s range',
     run: async (node) => {
-      const pod = createTestPod(node, 'runs', { containers: [script('exec sleep 60')] });
+      const pod = createTestPod(node, 'runs', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
       assert.equal(pod.pod?.status?.phase, 'Running');
       assert.match(
@@ -43,7 +43,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       // containerd records the start time late, so without the sleep a container could finish before its
       // start.
       const pods = codes.map((code) =>
-        createTestPod(node, `exits-${code}`, { ...neverRestart, containers: [script(`sleep 0.5; exit ${code}`)] }),
+        createTestPod(node, `exits-${code}`, { ...neverRestart, containers: [scriptContainer(`sleep 0.5; exit ${code}`)] }),
       );
       for (const [index, pod] of pods.entries()) {
         const { exitCode, reason, startedAt, finishedAt } = await pod.terminated();
@@ -60,7 +60,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const pod = createTestPod(node, 'signalled', {
         ...neverRestart,
         containers: [
-          script(
+          scriptContainer(
             "sh -c 'kill -9 $$$$'; one=$?; sh -c 'kill -SEGV $$$$'; two=$?; [ $one$two = 137139 ] && exit 7",
           ),
         ],
@@ -74,7 +74,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const pod = createTestPod(node, 'on-failure', {
         ...withDataVolume,
         restartPolicy: 'OnFailure',
-        containers: [script('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inDataVolume)],
+        containers: [scriptContainer('echo x >>runs; [ "$(wc -l <runs)" -gt 2 ]', inDataVolume)],
       });
       await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
       assert.equal(pod.status()?.restartCount, 2);
@@ -83,7 +83,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'restartPolicy Always: CrashLoopBackOff; lastState and the previous log show the run before',
     run: async (node) => {
-      const pod = createTestPod(node, 'always', { containers: [script('echo run; exit 4')] });
+      const pod = createTestPod(node, 'always', { containers: [scriptContainer('echo run; exit 4')] });
       await pod.until('waits', () => pod.status()?.state?.waiting?.reason === 'CrashLoopBackOff');
       await pod.until('told', () => pod.events().some((event) => event.startsWith('BackOff')));
       await pod.until('again', () => (pod.status()?.restartCount ?? 0) >= 1);
@@ -95,7 +95,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'init containers run one after the other before all others',
     run: async (node) => {
-      const init = (name: string, text: string) => ({ ...script(text, inDataVolume), name });
+      const init = (name: string, text: string) => ({ ...scriptContainer(text, inDataVolume), name });
       const pod = createTestPod(node, 'init', {
         ...withDataVolume,
         ...neverRestart,
@@ -103,7 +103,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
           init('one', 'echo 1 >>order; sleep 0.2; echo 1 >>order'),
           init('two', 'echo 2 >>order'),
         ],
-        containers: [script('cat order', inDataVolume)],
+        containers: [scriptContainer('cat order', inDataVolume)],
       });
       assert.equal(await pod.output(), '1\n1\n2\n');
     },
@@ -113,8 +113,8 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createTestPod(node, 'init-fails', {
         ...neverRestart,
-        initContainers: [{ ...script('exit 9'), name: 'bad' }],
-        containers: [script('echo never')],
+        initContainers: [{ ...scriptContainer('exit 9'), name: 'bad' }],
+        containers: [scriptContainer('echo never')],
       });
       await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
       assert.equal(pod.status('bad')?.state?.terminated?.exitCode, 9);
@@ -125,7 +125,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'a sidecar (restartable init container) starts before the others and ends after them',
     run: async (node) => {
       const sidecar = {
-        ...script(
+        ...scriptContainer(
           'trap "echo end >>order; exit 0" TERM; echo start >>order; while :; do sleep 0.05; done',
           inDataVolume,
         ),
@@ -142,7 +142,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         ...withDataVolume,
         ...neverRestart,
         initContainers: [sidecar],
-        containers: [script('echo main >>order; cat order', inDataVolume)],
+        containers: [scriptContainer('echo main >>order; cat order', inDataVolume)],
       });
       assert.equal(await pod.output(), 'start\nmain\n');
       await pod.until('succeeded', () => pod.pod?.status?.phase === 'Succeeded');
@@ -156,7 +156,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const pod = createTestPod(node, 'probed', {
         ...withDataVolume,
         containers: [
-          script('sleep 0.3; touch started; exec sleep 60', {
+          scriptContainer('sleep 0.3; touch started; exec sleep 60', {
             ...inDataVolume,
             startupProbe: { ...sh('test -e started'), ...probeTiming },
             readinessProbe: { ...sh('test -e ready'), ...probeTiming, failureThreshold: 1 },
@@ -207,7 +207,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const pod = createTestPod(node, 'hooked', {
         ...withDataVolume,
         containers: [
-          script('trap "cat hooks; exit 5" TERM; while :; do sleep 0.05; done', {
+          scriptContainer('trap "cat hooks; exit 5" TERM; while :; do sleep 0.05; done', {
             ...inDataVolume,
             lifecycle: { postStart: sh('echo post >>hooks'), preStop: sh('echo pre >>hooks') },
           }),
@@ -223,7 +223,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'SIGTERM goes to the container’s first process, whose exit code is reported',
     run: async (node) => {
       const pod = createTestPod(node, 'told', {
-        containers: [script('trap "exit 42" TERM; echo up; while :; do sleep 0.05; done')],
+        containers: [scriptContainer('trap "exit 42" TERM; echo up; while :; do sleep 0.05; done')],
       });
       await pod.untilLogged('up');
       await pod.untilReady();
@@ -235,7 +235,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'a container that ignores SIGTERM is killed after the grace period, with all its processes',
     run: async (node) => {
       const pod = createTestPod(node, 'deaf', {
-        containers: [script('trap "" TERM; sleep 300 & echo up; while :; do sleep 0.05; done')],
+        containers: [scriptContainer('trap "" TERM; sleep 300 & echo up; while :; do sleep 0.05; done')],
       });
       await pod.untilLogged('up');
       await pod.untilReady();
@@ -260,7 +260,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createTestPod(node, 'late', {
         activeDeadlineSeconds: 1,
-        containers: [script('trap "exit 0" TERM; while :; do sleep 0.05; done')],
+        containers: [scriptContainer('trap "exit 0" TERM; while :; do sleep 0.05; done')],
       });
       await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
       assert.equal(pod.pod?.status?.reason, 'DeadlineExceeded');
@@ -270,7 +270,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'termination messages: from the file, or with FallbackToLogsOnError from the end of the log',
     run: async (node) => {
       const createPod = (name: string, text: string, overrides = {}) =>
-        createTestPod(node, name, { ...neverRestart, containers: [script(text, overrides)] });
+        createTestPod(node, name, { ...neverRestart, containers: [scriptContainer(text, overrides)] });
       const defaultPathPod = createPod('message', 'echo why >/dev/termination-log; exit 1');
       const customPathPod = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',

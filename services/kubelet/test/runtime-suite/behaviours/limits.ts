@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Behaviour } from '../behaviour.js';
-import { script, TestPod, world } from '../harness.js';
+import { scriptContainer, TestPod, world } from '../harness.js';
 import { readPodPidsMax } from './pids.js';
 import { scrapeCadvisor } from './usage.js';
 
@@ -58,7 +58,7 @@ export const limits: readonly Behaviour[] = [
       const resources = { limits: { memory: '96Mi' } };
       const pod = createPod(node, 'own-limit', {
         ...neverRestart,
-        containers: [script(inspection, { resources })],
+        containers: [scriptContainer(inspection, { resources })],
       });
       const program = createPod(node, 'node-limit', {
         ...neverRestart,
@@ -73,7 +73,7 @@ export const limits: readonly Behaviour[] = [
     not: { process: noCgroups },
     run: async (node) => {
       const pod = createPod(node, 'cpu', {
-        containers: [script('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
+        containers: [scriptContainer('while :; do :; done', { resources: { limits: { cpu: '50m' } } })],
         terminationGracePeriodSeconds: 0,
       });
       await pod.untilReady();
@@ -103,7 +103,7 @@ export const limits: readonly Behaviour[] = [
     name: 'process limits: a pod cannot use up the host’s PIDs',
     not: { process: noCgroups, cri: 'the runtime’s own configuration applies' },
     run: async (node) => {
-      const pod = createPod(node, 'pid-limit', { containers: [script('exec sleep 60')] });
+      const pod = createPod(node, 'pid-limit', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
       assert.equal(await readPodPidsMax(`${node.directory}/node`, 'uid-pid-limit'), '4096');
     },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, stat, symlink, writeFile } from 'node:fs/promises';
 import { localProvisioner, type PodSpec, provisionedByAnnotation, type Volume } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, script, TestPod } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod } from '../harness.js';
 
 /** The runtimes that skip these tests, with the reason. */
 const not = { process: 'everything runs as the kubelet’s user' };
@@ -18,7 +18,7 @@ function runWithVolume(
   return TestPod.create(node, name, {
     restartPolicy: 'Never',
     volumes: [{ name: 'v', ...volume }],
-    containers: [script(`exec 2>&1; cd /v; ${scriptText}`, { volumeMounts })],
+    containers: [scriptContainer(`exec 2>&1; cd /v; ${scriptText}`, { volumeMounts })],
     ...spec,
   }).output();
 }
@@ -55,7 +55,7 @@ export const owners: readonly Behaviour[] = [
           volume,
           ...spec,
         });
-      const otherUser = script('true', { name: 'init', securityContext: { runAsUser: 7 } });
+      const otherUser = scriptContainer('true', { name: 'init', securityContext: { runAsUser: 7 } });
       const output = await Promise.all([
         inspect('token-any', {}),
         inspect('token-user', { securityContext: { runAsUser: 1000 } }),
@@ -132,7 +132,7 @@ export const owners: readonly Behaviour[] = [
         securityContext: { fsGroup: 2000 },
         volumes: [{ name: 'v', ...volume }],
         containers: [
-          script('chmod 600 /v/old; echo changed; exec sleep 300', {
+          scriptContainer('chmod 600 /v/old; echo changed; exec sleep 300', {
             volumeMounts: [{ name: 'v', mountPath: '/v' }],
           }),
         ],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { hostDevices } from '../../../src/runtime/namespace/host/host.adapter.js';
 import type { Behaviour } from '../behaviour.js';
-import { script, TestPod } from '../harness.js';
+import { scriptContainer, TestPod } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -16,11 +16,11 @@ export const processes: readonly Behaviour[] = [
       const unusualPath = "/a\"b 'c' `id` $(id -u)";
       const created = createPod(node, 'odd-folder', {
         ...neverRestart,
-        containers: [script('pwd', { workingDir: unusualPath })],
+        containers: [scriptContainer('pwd', { workingDir: unusualPath })],
       });
       const invalidPathPod = createPod(node, 'no-folder', {
         ...neverRestart,
-        containers: [script('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
+        containers: [scriptContainer('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
       });
       assert.equal(await created.output(), `${unusualPath}\n`);
       const { reason, message = '' } = await invalidPathPod.terminated();
@@ -51,7 +51,7 @@ export const processes: readonly Behaviour[] = [
       const inspection = 'ls /proc/self/fd; umask; stat -c %a /; grep -E "^Sig(Ign|Blk)" /proc/self/status';
       // The fourth descriptor is the folder that `ls` reads.
       const expected = /^0\n1\n2\n3\n0022\n755\nSigBlk:\s+0+\nSigIgn:\s+0+[04]\n/;
-      const pod = createPod(node, 'start-state', { containers: [script(`${inspection}; exec sleep 60`)] });
+      const pod = createPod(node, 'start-state', { containers: [scriptContainer(`${inspection}; exec sleep 60`)] });
       assert.match(await pod.untilLogged('SigIgn'), expected);
       await pod.untilReady();
       assert.match(await pod.exec('sh', '-c', inspection), expected);
@@ -61,7 +61,7 @@ export const processes: readonly Behaviour[] = [
     name: 'a process that a command leaves in the background keeps running; a command that times out is killed',
     not: { process: 'all processes of a command are killed when it exits' },
     run: async (node) => {
-      const pod = createPod(node, 'background', { containers: [script('exec sleep 60')] });
+      const pod = createPod(node, 'background', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
       const session = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
       assert.equal(await session.exited, 0);
@@ -83,7 +83,7 @@ export const processes: readonly Behaviour[] = [
       const postStart = { exec: { command: ['sh', '-c', '(sleep 1; echo late && touch /tmp/late) &'] } };
       const scriptText = 'until [ -e /tmp/late ]; do sleep 0.05; done; echo written; exec sleep 60';
       await createPod(node, 'hook-child', {
-        containers: [script(scriptText, { lifecycle: { postStart } })],
+        containers: [scriptContainer(scriptText, { lifecycle: { postStart } })],
       }).untilLogged('written');
     },
   },
@@ -92,7 +92,7 @@ export const processes: readonly Behaviour[] = [
     not: { process: hostProcessReason },
     run: async (node) => {
       const scriptText = 'exec >/dev/null 2>&1 </dev/null; sleep 0.3; echo again >/dev/console; sleep 0.3';
-      const pod = createPod(node, 'reopened', { ...neverRestart, containers: [script(scriptText, { tty: true })] });
+      const pod = createPod(node, 'reopened', { ...neverRestart, containers: [scriptContainer(scriptText, { tty: true })] });
       assert.match(await pod.output(), /^again/);
     },
   },
@@ -101,7 +101,7 @@ export const processes: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'killed', {
         ...neverRestart,
-        containers: [script('echo own; exec sleep 60')],
+        containers: [scriptContainer('echo own; exec sleep 60')],
       });
       await pod.untilLogged('own');
       await pod.untilReady();
@@ -118,10 +118,10 @@ export const processes: readonly Behaviour[] = [
       const inspection = `for at in /dev/left ${devices.join(' ')}; do test -e $at && echo $at; done; true`;
       const pod = createPod(node, 'own-dev', {
         ...neverRestart,
-        initContainers: [{ ...script('echo x >/dev/left'), name: 'first' }],
+        initContainers: [{ ...scriptContainer('echo x >/dev/left'), name: 'first' }],
         containers: [
-          script(inspection),
-          { ...script(inspection, { securityContext: { privileged: true } }), name: 'all' },
+          scriptContainer(inspection),
+          { ...scriptContainer(inspection, { securityContext: { privileged: true } }), name: 'all' },
         ],
       });
       assert.equal(await pod.output(), '');
@@ -154,7 +154,7 @@ export const processes: readonly Behaviour[] = [
           ...neverRestart,
           securityContext: { sysctls: [sysctl] },
           containers: [
-            script('cat /proc/sys/kernel/shm_rmid_forced', { securityContext: { privileged: true } }),
+            scriptContainer('cat /proc/sys/kernel/shm_rmid_forced', { securityContext: { privileged: true } }),
           ],
         });
       const slashes = withSysctl('sysctl-slash', { name: 'kernel/shm_rmid_forced', value: '1' });
@@ -171,7 +171,7 @@ export const processes: readonly Behaviour[] = [
       const securityContext = { capabilities: { add: ['NET_BIND'], drop: ['NO_SUCH'] } };
       const pod = createPod(node, 'unknown-capability', {
         ...neverRestart,
-        containers: [script('echo ran', { securityContext })],
+        containers: [scriptContainer('echo ran', { securityContext })],
       });
       assert.equal(await pod.output(), 'ran\n');
     },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, script, TestPod } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod } from '../harness.js';
 import { createBoundPvc } from './owners.js';
 
 const neverRestart = { restartPolicy: 'Never' };
@@ -12,7 +12,7 @@ const recursivelyReadOnly = (node: TestNode, name: string, recursiveReadOnly: st
     ...neverRestart,
     volumes: [{ name: 'dev', hostPath: { path: '/dev' } }],
     containers: [
-      script('grep " /mounted/shm " /proc/mounts | tail -n 1; echo end', {
+      scriptContainer('grep " /mounted/shm " /proc/mounts | tail -n 1; echo end', {
         volumeMounts: [{ name: 'dev', mountPath: '/mounted', readOnly: true, recursiveReadOnly }],
       }),
     ],
@@ -21,7 +21,7 @@ const recursivelyReadOnly = (node: TestNode, name: string, recursiveReadOnly: st
 const withAppArmor = (node: TestNode, name: string) =>
   createPod(node, name, {
     securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'kubelab-test-absent' } },
-    containers: [script('true')],
+    containers: [scriptContainer('true')],
   });
 
 /** Tests of less common pod spec fields, run against each container runtime. */
@@ -33,7 +33,7 @@ export const settings: readonly Behaviour[] = [
       const pod = createPod(node, 'restart-rules', {
         volumes: [{ name: 'data', emptyDir: {} }],
         containers: [
-          script('[ -e ran ] && exit 1; touch ran; exit 42', {
+          scriptContainer('[ -e ran ] && exit 1; touch ran; exit 42', {
             restartPolicy: 'Never',
             restartPolicyRules,
             volumeMounts: [{ name: 'data', mountPath: '/data' }],
@@ -61,7 +61,7 @@ export const settings: readonly Behaviour[] = [
         ...neverRestart,
         resources: { limits: { memory: '200Mi' } },
         initContainers: [
-          script('true', { name: 'init', resources: { limits: { cpu: '4001m' }, requests: { cpu: '1m' } } }),
+          scriptContainer('true', { name: 'init', resources: { limits: { cpu: '4001m' }, requests: { cpu: '1m' } } }),
         ],
         containers: [
           { name: 'main', command: ['env'], env, envFrom: [{ configMapRef: { name: 'digits' } }] },
@@ -78,7 +78,7 @@ export const settings: readonly Behaviour[] = [
       const pod = createPod(node, 'harmless', {
         ...neverRestart,
         volumes: [{ name: 'unused', secret: { secretName: 'absent' } }],
-        containers: [script('echo runs', { securityContext: { seLinuxOptions: {} } })],
+        containers: [scriptContainer('echo runs', { securityContext: { seLinuxOptions: {} } })],
       });
       assert.equal(await pod.output(), 'runs\n');
     },
@@ -93,7 +93,7 @@ export const settings: readonly Behaviour[] = [
       const pod = createPod(node, 'read-only-claim', {
         ...neverRestart,
         volumes: [{ name: 'data', persistentVolumeClaim: { ...persistentVolumeClaim, readOnly: true } }],
-        containers: [script('touch /data/x', { volumeMounts: [{ name: 'data', mountPath: 'data' }] })],
+        containers: [scriptContainer('touch /data/x', { volumeMounts: [{ name: 'data', mountPath: 'data' }] })],
       });
       assert.match(await pod.output(), /Read-only file system/);
     },

@@ -217,10 +217,10 @@ async function extract(
   archive: AsyncIterable<Buffer> | number,
 ): Promise<void> {
   const owners = hasSingleId() ? ['--no-same-owner'] : [];
-  const script = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
+  const scriptArgs = [scriptPath('extract-layer.sh'), root, toolsDirectory, toolsMountPoint];
   // `recursive` accepts an existing mount point, which earlier versions left in the layers they unpacked.
   await mkdir(`${root}${toolsMountPoint}`, { recursive: true });
-  const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...script, ...extractCommand, ...owners], {
+  const child = spawn('unshare', ['--mount', '--', '/bin/sh', ...scriptArgs, ...extractCommand, ...owners], {
     cwd: '/',
     env: { PATH: systemPath, LC_ALL: 'C' },
     stdio: [typeof archive === 'number' ? archive : 'pipe', 'ignore', 'pipe'],

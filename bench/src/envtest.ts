@@ -26,7 +26,7 @@ interface Round {
  */
 export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOptions): Promise<void> {
   const tempDirectory = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));
-  const rows: { name: string; folder: string; env: object; measured: Round[] }[] = [
+  const configurations: { name: string; folder: string; env: object; measured: Round[] }[] = [
     { name: 'kubelab', folder: tempDirectory, env: {}, measured: [] },
     {
       name: 'kubelab, all controllers',
@@ -36,15 +36,15 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
     },
   ];
   if (assets !== undefined)
-    rows.push({ name: 'etcd and kube-apiserver', folder: assets, env: {}, measured: [] });
+    configurations.push({ name: 'etcd and kube-apiserver', folder: assets, env: {}, measured: [] });
   try {
     execFileSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'envtest', '--directory', tempDirectory]);
     for (let round = 0; round <= rounds; round += 1)
-      for (const { folder, env, measured } of rows) measured.push(await measure(folder, env));
+      for (const { folder, env, measured } of configurations) measured.push(await measure(folder, env));
   } finally {
     rmSync(tempDirectory, { recursive: true, force: true });
   }
-  const figures = rows.map(({ name, measured }) => {
+  const figures = configurations.map(({ name, measured }) => {
     const medianOf = (metric: keyof Round) =>
       Math.round(median(measured.slice(1).map((round) => round[metric])));
     return {

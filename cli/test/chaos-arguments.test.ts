@@ -3,7 +3,7 @@ import t from 'tap';
 import { ignoredFlags, parseFaultArguments } from '../src/features/faults/chaos-arguments.js';
 
 /** Each case has the arguments of `kubelab chaos inject`, its flags, and the expected fault. */
-const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
+const validCases: readonly (readonly [string, FaultOptions, Fault])[] = [
   ['kill leader', {}, { kind: 'kill', target: 'leader' }],
   ['power-off node-of/shop/role=primary', {}, { kind: 'powerOff', target: 'node-of/shop/role=primary' }],
   ['kill zone=a', {}, { kind: 'kill', target: 'zone=a', wholeNode: true }],
@@ -91,7 +91,7 @@ const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
 ];
 
 t.test('a fault is parsed from command-line arguments', async (t) => {
-  for (const [words, options, fault] of rows)
+  for (const [words, options, fault] of validCases)
     t.strictSame(parseFaultArguments(words.split(' '), options), fault, words);
 });
 

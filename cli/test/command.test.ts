@@ -22,7 +22,7 @@ const runKubelab = (...args: readonly string[]) =>
   });
 
 t.test('a wrong command line gets an error with the expected usage and the help command', async (t) => {
-  const rows: readonly (readonly [args: readonly string[], code: number, stderr: RegExp])[] = [
+  const cases: readonly (readonly [args: readonly string[], code: number, stderr: RegExp])[] = [
     [['chaos', 'inject'], 2, /missing required argument 'what'\n\(see 'kubelab chaos inject --help'\)/],
     [
       ['chaos', 'inject', 'explode', 'leader'],
@@ -45,7 +45,7 @@ t.test('a wrong command line gets an error with the expected usage and the help 
     [['scenario', 'run', '--app', '/nowhere/app'], 2, /^kubelab: \/nowhere\/app does not exist\n$/],
     [['trace', 'replay', '/nowhere/at-all'], 1, /^kubelab: \/nowhere\/at-all does not exist\n$/],
   ];
-  for (const [args, code, stderr] of rows) {
+  for (const [args, code, stderr] of cases) {
     const result = runKubelab(...args);
     t.match(result.stderr, stderr, args.join(' '));
     t.equal(result.status, code, args.join(' '));

@@ -72,7 +72,7 @@ t.test("the probe's address and protocol are derived from the manifests and --en
       { port: 81, targetPort: 3000 },
     ],
   };
-  const rows: readonly (readonly [object[], string | undefined, object])[] = [
+  const cases: readonly (readonly [object[], string | undefined, object])[] = [
     [shop, '/cart?a=b', { http: 'http://web:80/cart?a=b' }],
     [shop, 'https://api:80', { http: 'https://api:80/' }],
     [shop, 'service/db', { tcp: 'db:6379', send: 'EXISTS kubelab\r\n', response: ':0' }],
@@ -87,7 +87,7 @@ t.test("the probe's address and protocol are derived from the manifests and --en
     [[...shop, ...tier('injector', { calls: 'web' }), webhook], undefined, { http: 'http://web:80/' }],
     [tier('a', { service: headless }), undefined, { http: 'http://a:3000/' }],
   ];
-  for (const [objects, entry, client] of rows)
+  for (const [objects, entry, client] of cases)
     t.strictSame((await derive(t, { 'a.yaml': objects }, { entry })).plan.client, {
       ...client,
       timeout: '2s',
@@ -97,7 +97,7 @@ t.test("the probe's address and protocol are derived from the manifests and --en
 t.test('an error names the flag or the file to change', async (t) => {
   const overlay = 'resources: [../base/]';
   const base = { 'base/a.yaml': shop, 'base/kustomization.yaml': 'resources: [a.yaml]' };
-  const rows: readonly (readonly [Files, AppFlags, RegExp])[] = [
+  const cases: readonly (readonly [Files, AppFlags, RegExp])[] = [
     [{ 'a.yaml': [...tier('a'), ...tier('b')] }, {}, /several entry points.*--entry a:80.*--entry b:80/s],
     [{ 'a.yaml': shop }, { entry: 'web:81' }, /matches nothing.*--entry web:80/s],
     [{ 'a.yaml': shop }, { values: ['a.yaml'] }, /need a Helm chart/],
@@ -112,7 +112,7 @@ t.test('an error names the flag or the file to change', async (t) => {
     [{ 'Chart.yaml': 'name: shop', 'bin/helm': '#!/bin/sh\necho no tag >&2; exit 1' }, {}, /failed: no tag/],
     [{}, {}, /there is no manifest/],
   ];
-  for (const [files, flags, error] of rows) t.match(await derive(t, files, flags).catch(messageOf), error);
+  for (const [files, flags, error] of cases) t.match(await derive(t, files, flags).catch(messageOf), error);
 });
 
 t.test('a chart is rendered once, and the saved plan yields the same test', async (t) => {

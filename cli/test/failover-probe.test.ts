@@ -24,7 +24,7 @@ const mirror = () =>
 const order = { via: 'localhost', method: 'DELETE', headers: { token: 't' }, body: 'é' };
 
 /** Each case has the protocol, the server, the probe's options, and the line that the probe must print. */
-const rows: readonly (readonly [string, Server, object, string])[] = [
+const cases: readonly (readonly [string, Server, object, string])[] = [
   ['http', web(200), {}, 'ok'],
   ['http', web(200), { keepAlive: true, response: 'ell' }, 'ok'],
   ['http', web(503), {}, 'fail status 503'],
@@ -37,7 +37,7 @@ const rows: readonly (readonly [string, Server, object, string])[] = [
   ['tcp', createServer({ allowHalfOpen: true }), { timeoutMs: 100 }, 'fail timeout'],
 ];
 
-for (const [protocol, server, options, expected] of rows) {
+for (const [protocol, server, options, expected] of cases) {
   t.test(`${protocol} ${JSON.stringify(options)}: ${expected}`, async (t) => {
     const sockets: Socket[] = [];
     await once(server.on('connection', (socket) => sockets.push(socket)).listen(0, '127.0.0.1'), 'listening');

@@ -7,7 +7,7 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
   const { containerRuntimeEndpoint } = remote;
   // Each case has the flags, the existing cluster's options (undefined for a new cluster), and the expected
   // result or error.
-  const rows = [
+  const cases = [
     [{}, undefined, { runtime: undefined }],
     [{ runtime: 'namespace' }, undefined, { runtime: 'namespace' }],
     [{ containerRuntimeEndpoint }, undefined, remote],
@@ -26,7 +26,7 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
     [{ containerRuntimeEndpoint }, { runtime: 'namespace' }, /created with --runtime namespace/],
     [{ containerRuntimeEndpoint }, { runtime: 'process' }, /created with --runtime process/],
   ] as const;
-  for (const [requested, before, expected] of rows) {
+  for (const [requested, before, expected] of cases) {
     const name = JSON.stringify([requested, before]);
     if (expected instanceof RegExp) t.throws(() => chooseRuntime(requested, before), expected, name);
     else t.strictSame(chooseRuntime(requested, before), expected, name);

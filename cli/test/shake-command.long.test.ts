@@ -125,13 +125,13 @@ t.test('an operator that never settles is reported even without a fault', { time
 });
 
 t.test('the exit code is 2 for invalid input or an operator that cannot start', { timeout }, async (t) => {
-  const rows: Readonly<Record<string, RegExp>> = {
+  const errorsByArguments: Readonly<Record<string, RegExp>> = {
     "shop.yaml -- sh -c 'printf oops; exit 7'": /exited with 7 before its first request.*\n.*\n {2}oops/,
     '--timeout 200ms shop.yaml -- sleep 600': /sent no request within 200 ?ms/,
     [`${quotedPath('fault.yaml')} -- true`]: /fault\.yaml, line 2: shake cannot run/,
     [`${quotedPath('typo.yaml')} -- ${nodePath} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
   };
-  for (const [args, stderr] of Object.entries(rows))
+  for (const [args, stderr] of Object.entries(errorsByArguments))
     t.match(await runShell(`${shake} ${args}`), { code: 2, stderr }, args);
 });
 

@@ -22,7 +22,7 @@ const table = readFileSync(join(directory, 'README.md'), 'utf8');
  * The README's table of bugs. Each match captures the operator, the bug's name, and the fault plan that
  * exposes the bug.
  */
-const rows = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|.*\| `(step .*)` \|$/gm)];
+const bugRows = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|.*\| `(step .*)` \|$/gm)];
 const commands = { shop: [process.execPath, 'dist/shop.js'], team: ['python3', 'team.py'] };
 /** The difference that each bug must cause. */
 const symptoms: Readonly<Record<string, RegExp>> = {
@@ -63,7 +63,7 @@ function settingsOf(command: readonly string[], patienceMs: number): RunSettings
 t.setTimeout(450_000);
 t.jobs = 2;
 t.strictSame(
-  rows.map(([, , mistake]) => mistake),
+  bugRows.map(([, , mistake]) => mistake),
   Object.keys(symptoms),
   'the README has a plan for each bug',
 );
@@ -84,7 +84,7 @@ for (const [operator, command] of Object.entries(commands))
         baseline = new Baseline(stages, [...baseline.runs, run], builtInIgnores);
       }
       const derived = derivePlans(baseline).map(planText);
-      for (const [, , mistake = '', planName = ''] of rows.filter((row) => row[1] === operator)) {
+      for (const [, , mistake = '', planName = ''] of bugRows.filter((row) => row[1] === operator)) {
         const plan = parsePlan(planName);
         assert(plan !== undefined, planName);
         t.ok(derived.includes(planName), `${planName} is derived`);

@@ -81,12 +81,12 @@ t.test('every plan name in a report can be parsed by --plan', async (t) => {
 });
 
 t.test('a plan passes only if its fault fired, and a difference counts only if it repeats', async (t) => {
-  const rows: [string, (request: RunRequest) => Partial<Run>][] = [
+  const cases: [string, (request: RunRequest) => Partial<Run>][] = [
     ['notFired', () => ({ hasFired: false })],
     ['inconclusive', () => ({ hasFired: false, differences: [missingObject] })],
     ['inconclusive', ({ timeoutFactor }) => ({ differences: timeoutFactor === undefined ? [missingObject] : [] })],
   ];
-  for (const [outcome, result] of rows) {
+  for (const [outcome, result] of cases) {
     const report = await searchWith(result, { plans: [{ kind: 'restart', step: 1 }] });
     t.equal(report.plans[0]?.outcome, outcome);
     t.equal(exitCodeOf(report), 3);

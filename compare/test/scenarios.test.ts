@@ -32,9 +32,9 @@ t.test('scenario names are unique', async (t) => {
 
 t.test('each intentional divergence has a row in docs/reference/differences.md', async (t) => {
   const page = readFileSync(new URL('../../../docs/reference/differences.md', import.meta.url), 'utf8');
-  const rows = scenarios.flatMap(({ divergence }) => divergence ?? []);
+  const divergences = scenarios.flatMap(({ divergence }) => divergence ?? []);
   t.strictSame(
-    rows.filter((row) => !page.includes(`\n| ${row} |`)),
+    divergences.filter((divergence) => !page.includes(`\n| ${divergence} |`)),
     [],
   );
 });

@@ -73,21 +73,21 @@ function results(outcomes: readonly Outcome[]): string[] {
 
 function summary(outcomes: readonly Outcome[]): string[] {
   return [
-    row(['area', ...outcomeStates]),
-    row(['---', ...outcomeStates.map(() => '---:')]),
+    formatRow(['area', ...outcomeStates]),
+    formatRow(['---', ...outcomeStates.map(() => '---:')]),
     ...[...countsByArea(outcomes)].map(([area, counts]) =>
-      row([area, ...outcomeStates.map((state) => String(counts[state]))]),
+      formatRow([area, ...outcomeStates.map((state) => String(counts[state]))]),
     ),
   ];
 }
 
 function notPassingTable(outcomes: readonly Outcome[]): string[] {
   return [
-    row(['check', 'result', 'reason']),
-    row(['---', '---', '---']),
+    formatRow(['check', 'result', 'reason']),
+    formatRow(['---', '---', '---']),
     ...outcomes
       .filter(({ state }) => state !== 'passes')
-      .map(({ title, state, note }) => row([title, state, note])),
+      .map(({ title, state, note }) => formatRow([title, state, note])),
   ];
 }
 
@@ -129,6 +129,6 @@ export function regressions(recordedOutcomes: readonly Outcome[], outcomes: read
   );
 }
 
-function row(cells: readonly string[]): string {
+function formatRow(cells: readonly string[]): string {
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('<', '&lt;')).join(' | ')} |`;
 }

@@ -104,7 +104,7 @@ const faultObjectsTest: ClusterTest = {
  * These tests need examples/echo.yaml, and `kubelab verdict` (the consistency checker) must have been
  * started.
  */
-export const chaosFaultRows: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
+export const chaosFaultTests: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
 
 const contractTest: ClusterTest = {
   title: 'node faults and pod faults keep their contract',
@@ -122,4 +122,4 @@ const contractTest: ClusterTest = {
   },
 };
 
-export const contractRows: readonly ClusterTest[] = isBrief ? [] : [contractTest];
+export const faultContractTests: readonly ClusterTest[] = isBrief ? [] : [contractTest];

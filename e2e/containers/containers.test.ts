@@ -17,20 +17,20 @@ import {
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
 import { afterComposeUp, composeUp, tour, withDocker } from '../src/tours.js';
-import { chaosFaultRows, contractRows } from './chaos-faults.js';
+import { chaosFaultTests, faultContractTests } from './chaos-faults.js';
 import { type ClusterTest, composeCluster, docker, freeNetwork, waitTimeoutMs } from './compose-cluster.js';
-import { courseRows } from './course.js';
-import { dockerFaultRows } from './docker-faults.js';
+import { courseTests } from './course.js';
+import { dockerFaultTests } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
 import { untilEchoRuns } from './echo-and-verdict.js';
-import { failoverRows } from './failover.js';
-import { nodeRows } from './nodes.js';
+import { failoverTests } from './failover.js';
+import { nodeTests } from './nodes.js';
 import { blockUpstreamDns, takeTourWithDashboard } from './offline-tour.js';
-import { reconfigureRows, replacesDamagedMember } from './reconfigure.js';
-import { restartRows } from './restarts.js';
-import { serviceRows } from './services.js';
+import { reconfigureTests, replacesDamagedMember } from './reconfigure.js';
+import { restartTests } from './restarts.js';
+import { serviceTests } from './services.js';
 import { windowsCheckout } from './windows-checkout.js';
-import { wrapperRows } from './wrapper.js';
+import { wrapperTests } from './wrapper.js';
 
 const buildMsMax = 900_000;
 const auditPolicy = `apiVersion: audit.k8s.io/v1
@@ -63,8 +63,8 @@ t.teardown(async () => {
   for (const cleanUp of cleanUps.reverse()) await cleanUp();
 });
 
-function runTests(rows: readonly ClusterTest[]): void {
-  for (const { title, run } of rows) t.test(title, (t) => run(t, cluster));
+function runTests(tests: readonly ClusterTest[]): void {
+  for (const { title, run } of tests) t.test(title, (t) => run(t, cluster));
 }
 
 t.test(
@@ -154,21 +154,21 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
   await t.resolves(cluster.untilReady());
 });
 
-runTests([...wrapperRows, ...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
+runTests([...wrapperTests, ...failoverTests, ...serviceTests, ...nodeTests, ...faultContractTests, ...courseTests]);
 
 t.test('the tour in docs/start/tour.md works from the tools container', async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);
   await cluster.kubectl('delete', '-f', `${checkout.path}/examples/web.yaml`);
 });
 
-runTests(restartRows);
+runTests(restartTests);
 
 t.test('the consistency checker (`kubelab verdict`) starts', async (t) => {
   await cluster.untilReady();
   t.match(await cluster.kubelab('verdict', 'start'), /./);
 });
 
-runTests([...dockerFaultRows, ...chaosFaultRows, ...reconfigureRows]);
+runTests([...dockerFaultTests, ...chaosFaultTests, ...reconfigureTests]);
 
 t.test('the state is the same after all containers have exited and started', async (t) => {
   await cluster.kubelab('verdict', 'stop');

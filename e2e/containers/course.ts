@@ -5,7 +5,7 @@ import { expectNoTemporaryGrant, outageLabs } from '../src/labs.js';
 import type { ClusterTest } from './compose-cluster.js';
 
 /** Tests of the teaching commands (exercises, outage labs and the static site) under Docker Compose. */
-export const courseRows: readonly ClusterTest[] = [
+export const courseTests: readonly ClusterTest[] = [
   {
     title: 'an exercise fails its check until it is solved',
     run: async (t, { wrapper, kubectl }) => {

@@ -231,4 +231,4 @@ const longPartition: ClusterTest = {
 /**
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  */
-export const dockerFaultRows: readonly ClusterTest[] = isBrief ? everyKind : [...everyKind, longPartition];
+export const dockerFaultTests: readonly ClusterTest[] = isBrief ? everyKind : [...everyKind, longPartition];

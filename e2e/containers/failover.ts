@@ -87,7 +87,7 @@ const killedMachines: ClusterTest = {
   },
 };
 
-export const failoverRows: readonly ClusterTest[] = [
+export const failoverTests: readonly ClusterTest[] = [
   reportedOutageTest,
   ...(isBrief ? [] : [killedMachines]),
 ];

@@ -212,7 +212,7 @@ const faults: ClusterTest = {
 };
 
 /** These tests need a cluster whose pods are containers, and a stand-in for Docker Hub that has nginx. */
-export const nodeRows: readonly ClusterTest[] = [
+export const nodeTests: readonly ClusterTest[] = [
   isolation,
   limits,
   podFaults,

@@ -125,7 +125,7 @@ const losesTwoDisks: ClusterTest = {
  * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
  * Afterwards, some components have different names.
  */
-export const reconfigureRows: readonly ClusterTest[] = [growsAndShrinks, losesTwoDisks];
+export const reconfigureTests: readonly ClusterTest[] = [growsAndShrinks, losesTwoDisks];
 
 /** This test needs a cluster whose COMPOSE_FILE is set in the shell. */
 export const replacesDamagedMember: ClusterTest = {

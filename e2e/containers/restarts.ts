@@ -70,7 +70,7 @@ function matrix(): ClusterTest[] {
 }
 
 /** These tests need examples/echo.yaml. */
-export const restartRows: readonly ClusterTest[] = [
+export const restartTests: readonly ClusterTest[] = [
   recoversAfter('docker compose restart'),
   isRepairedAfter(`${recreate} machine-2`),
   ...(isBrief ? [] : matrix()),

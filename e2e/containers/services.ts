@@ -59,7 +59,7 @@ async function ingressMachine({ kubectl }: ComposeCluster): Promise<number> {
 }
 
 /** The first test creates the objects, and the last deletes them. 30080 and 30081 must be free. */
-export const serviceRows: readonly ClusterTest[] = [
+export const serviceTests: readonly ClusterTest[] = [
   {
     title: 'NodePorts, load balancers and the Ingress answer at 127.0.0.1',
     run: async (t, cluster) => {

@@ -32,4 +32,4 @@ const idleContainer: ClusterTest = {
   },
 };
 
-export const wrapperRows: readonly ClusterTest[] = [idleContainer];
+export const wrapperTests: readonly ClusterTest[] = [idleContainer];

@@ -27,7 +27,7 @@ const base = {
   steps: [harmless],
 };
 
-const rows: readonly (readonly [name: string, fields: object, code: number, output: RegExp])[] = [
+const cases: readonly (readonly [name: string, fields: object, code: number, output: RegExp])[] = [
   [
     'a TCP probe, with an object to remove',
     {
@@ -95,7 +95,7 @@ export async function checkGuards(t: Test): Promise<void> {
       { timeoutMs: 180_000 },
     );
     const kubelab = [kubelabEntry, '--data', dataDirectory];
-    for (const [name, fields, code, output] of rows) {
+    for (const [name, fields, code, output] of cases) {
       await writeFile(scenarioFile, JSON.stringify({ ...base, ...fields }));
       const result = await run(process.execPath, [...kubelab, 'scenario', 'run', scenarioFile], {
         timeoutMs: 120_000,

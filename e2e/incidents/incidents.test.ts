@@ -26,7 +26,7 @@ if (unknown !== undefined)
   throw new Error(
     `no row matches ${unknown}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
   );
-const rows = matrixRows.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
+const selectedRows = matrixRows.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
 const cluster = await composeCluster({
   project: 'kubelab-incidents',
   checkout: root,
@@ -43,7 +43,7 @@ t.test('the cluster serves examples/echo.yaml', { bail: true }, async (t) => {
   await t.resolves(untilEchoRuns(cluster));
 });
 
-for (const row of rows) t.test(row.name, (t) => runRow(t, row));
+for (const row of selectedRows) t.test(row.name, (t) => runRow(t, row));
 
 async function runRow(t: Test, row: MatrixRow): Promise<void> {
   await spreadPods();

@@ -66,7 +66,7 @@ const actions: Readonly<Record<string, Action>> = {
   },
 };
 
-function rowsOf({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
+function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
   const usable = Object.entries(actions).filter(([verb]) => hasOwnNetwork || verb !== 'disconnect');
   return usable.flatMap(([verb, act]) =>
     ['one', 'all'].slice(0, services.length).map((extent) => ({
@@ -111,4 +111,4 @@ const faultRows = Object.entries(faults).map(
   }),
 );
 
-export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(rowsOf), ...faultRows];
+export const matrixRows: readonly MatrixRow[] = [...containerTypes.flatMap(buildDockerRows), ...faultRows];

@@ -47,14 +47,14 @@ const printedRoots =
 export function goNamesOf(schema, structs) {
   const printed = new Set(printedRoots);
   for (const name of printed) for (const { inner } of schema.get(name) ?? []) printed.add(inner);
-  const rows = (typeNames, fieldsOf) =>
+  const buildRows = (typeNames, fieldsOf) =>
     [...typeNames]
       .filter((name) => structs.has(name))
       .sort()
       .map((name) => [name.split('.').slice(-3).join('.'), fieldsOf(name).join(' ')])
       .filter(([, text]) => text !== '');
   return {
-    named: rows(schema.keys(), (name) => namedTypes(structs.get(name), schema.get(name))),
-    internal: rows(printed, (name) => internalFields(structs, name)),
+    named: buildRows(schema.keys(), (name) => namedTypes(structs.get(name), schema.get(name))),
+    internal: buildRows(printed, (name) => internalFields(structs, name)),
   };
 }

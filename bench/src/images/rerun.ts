@@ -19,12 +19,12 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
     await kubelab(checkout, args, cacheEnvironment(image));
     const exitedMs = Date.now();
     const {
-      cases: [row],
+      cases: [testCase],
     }: { cases: [Record<'fromMs' | 'toMs', number>] } = JSON.parse(
       await readFile(join(reportDirectory, 'report.json'), 'utf8'),
     );
-    const setup = (row.fromMs - startedMs) / 1_000;
-    const cleanup = (exitedMs - row.toMs) / 1_000;
+    const setup = (testCase.fromMs - startedMs) / 1_000;
+    const cleanup = (exitedMs - testCase.toMs) / 1_000;
     metrics.set(`${source}: setup, s`, setup);
     metrics.set(`${source}: cleanup, s`, cleanup);
     metrics.set(`${source}: setup and cleanup, s`, setup + cleanup);

@@ -13,7 +13,7 @@ const memoryColumns = [
 ] as const;
 
 const mib = (bytes: number | undefined) => (bytes === undefined ? '' : (bytes / 2 ** 20).toFixed(1));
-const row = (name: string, cells: readonly string[]) =>
+const formatRow = (name: string, cells: readonly string[]) =>
   (name.padEnd(28) + cells.map((cell) => cell.padStart(13)).join('')).trimEnd();
 
 /** Prints the metrics of `benchSteadyWork` as they arrive: as tables, or as a line of JSON for each. */
@@ -26,29 +26,29 @@ export class SteadyReport {
 
   usage(when: string, usage: Sample, diskBytes: ReadonlyMap<string, number>): void {
     const rows = [...usage].map(([name, values]) =>
-      row(name, [
+      formatRow(name, [
         ...memoryColumns.map(([, key]) => mib(values[key])),
         values.openFiles.toFixed(0),
         mib(diskBytes.get(name)),
       ]),
     );
-    const headerRow = row('MiB', [...memoryColumns.map(([title]) => title), 'open files', 'disk']);
+    const headerRow = formatRow('MiB', [...memoryColumns.map(([title]) => title), 'open files', 'disk']);
     this.#print({ when, usage, diskBytes }, [when, headerRow, ...rows, '']);
   }
 
   summary(phases: Phases, about: { readonly machine: string; readonly commit: string }): void {
     const { fresh, middle, threeQuarters, end, idle } = phases;
     const growthSince = (title: string, earlier: Sample) => [
-      row(title, ['proportional', 'anonymous']),
-      ...[...end].map(([name, usage]) => row(name, growthOf(earlier.get(name), usage))),
+      formatRow(title, ['proportional', 'anonymous']),
+      ...[...end].map(([name, usage]) => formatRow(name, growthOf(earlier.get(name), usage))),
       '',
     ];
     const total = end.get('all');
     this.#print({ ...about, ...phases }, [
       ...growthSince('growth in the second half', middle),
       ...growthSince('growth in the last quarter', threeQuarters),
-      row('MiB at the end of the work', [mib(total?.proportionalBytes), mib(total?.anonymousBytes)]),
-      row('idle, above the new cluster', growthOf(fresh.get('all'), idle.get('all'))),
+      formatRow('MiB at the end of the work', [mib(total?.proportionalBytes), mib(total?.anonymousBytes)]),
+      formatRow('idle, above the new cluster', growthOf(fresh.get('all'), idle.get('all'))),
       `${about.machine}, commit ${about.commit}`,
     ]);
   }

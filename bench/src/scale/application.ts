@@ -70,10 +70,10 @@ export class Application {
   async loseNode(): Promise<void> {
     const kubectl = this.#cluster.kubectl();
     await kubectl('annotate', 'node', 'hollow-0', 'hollow.kubelab.dev/heartbeat=stop');
-    const rows = () => kubectl('get', 'pods', '--field-selector', 'spec.nodeName=hollow-0');
-    await until('the pods are evicted', async () => !(await rows()).includes('Running'), waitOptions);
+    const listNodePods = () => kubectl('get', 'pods', '--field-selector', 'spec.nodeName=hollow-0');
+    await until('the pods are evicted', async () => !(await listNodePods()).includes('Running'), waitOptions);
     await kubectl('annotate', 'node', 'hollow-0', 'hollow.kubelab.dev/heartbeat-');
-    await until('the pods are gone', async () => (await rows()) === '', waitOptions);
+    await until('the pods are gone', async () => (await listNodePods()) === '', waitOptions);
     await this.untilReady();
     await sleep(settleMs);
   }

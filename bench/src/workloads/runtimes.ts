@@ -94,7 +94,7 @@ function importImage(socket: string, layout: string): void {
   execFileSync('ctr', [...ctr, 'images', 'import', '--base-name', repository, `${layout}.tar`]);
 }
 
-const rows: Readonly<Record<string, (starts: PodStarts) => string>> = {
+const cellFormatters: Readonly<Record<string, (starts: PodStarts) => string>> = {
   'one pod, to Ready': ({ oneStartedMs }) => `${oneStartedMs.toFixed(0)} ms`,
   'the same with a probe': ({ oneReadyMs }) => `${oneReadyMs.toFixed(0)} ms`,
   [`${manyPods} pods at once`]: ({ manyReadyMs }) => `${(manyReadyMs / 1000).toFixed(1)} s`,
@@ -116,7 +116,7 @@ function formatReport(outcomes: readonly Outcome[]): string[] {
       'starts',
       measured.map(({ runtime }) => runtime),
     ),
-    ...Object.entries(rows).map(([title, cell]) => formatRow(title, measured.map(cell))),
+    ...Object.entries(cellFormatters).map(([title, cell]) => formatRow(title, measured.map(cell))),
   ];
   const reasons = outcomes.flatMap((outcome) =>
     'notMeasured' in outcome ? [`${outcome.runtime} is not measured: ${outcome.notMeasured}`] : [],

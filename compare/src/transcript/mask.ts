@@ -136,10 +136,10 @@ const limitRow = /^ ?(Container|Pod|PersistentVolumeClaim)( {2}\S+){6}$/;
 /** Sorts neighbouring rows that kubectl has ordered by a random name, by time, or not at all. */
 function withRandomRowsSorted(lines: readonly string[]): string[] {
   const result: string[] = [];
-  const rows: string[] = [];
+  const unorderedRows: string[] = [];
   for (const line of lines) {
-    if (hasRandomName(line) || eventRow.test(line) || limitRow.test(line)) rows.push(line);
-    else result.push(...rows.splice(0).sort(), line);
+    if (hasRandomName(line) || eventRow.test(line) || limitRow.test(line)) unorderedRows.push(line);
+    else result.push(...unorderedRows.splice(0).sort(), line);
   }
-  return [...result, ...rows.sort()];
+  return [...result, ...unorderedRows.sort()];
 }

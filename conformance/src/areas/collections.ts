@@ -2,9 +2,9 @@ import { areaOf, type Behaviour, type BehaviourOptions } from '../contract.js';
 import { sample } from '../samples.js';
 import { checkDeleteCollection, checkEveryVerb } from '../verbs.js';
 
-type Row = readonly [area: string, plural: string, title: string, options?: BehaviourOptions];
+type CheckCase = readonly [area: string, plural: string, title: string, options?: BehaviourOptions];
 
-const withEveryVerb: readonly Row[] = [
+const withEveryVerb: readonly CheckCase[] = [
   ['api-machinery', 'flowschemas', 'FlowSchemas support all verbs, and conditions at /status'],
   [
     'api-machinery',
@@ -71,7 +71,7 @@ const withEveryVerb: readonly Row[] = [
   ['storage', 'persistentvolumeclaims', 'PersistentVolumeClaims support all verbs'],
 ];
 
-const withDeletion: readonly Row[] = [
+const withDeletion: readonly CheckCase[] = [
   ['apps', 'daemonsets', 'DaemonSets are deleted together by label'],
   ['apps', 'poddisruptionbudgets', 'PodDisruptionBudgets are deleted together by label'],
   ['apps', 'replicasets', 'ReplicaSets are deleted together by label'],
@@ -82,7 +82,7 @@ const withDeletion: readonly Row[] = [
   ['node', 'podtemplates', 'PodTemplates are deleted together by label'],
 ];
 
-function rows(cases: readonly Row[], check: typeof checkEveryVerb): Behaviour[] {
+function buildChecks(cases: readonly CheckCase[], check: typeof checkEveryVerb): Behaviour[] {
   return cases.map(([area, plural, title, options]) =>
     areaOf(area)(title, (lab) => check(lab, sample(plural)), options),
   );
@@ -90,6 +90,6 @@ function rows(cases: readonly Row[], check: typeof checkEveryVerb): Behaviour[] 
 
 /** Table-driven conformance checks, which send the same sequence of API requests for each kind. */
 export const collections: readonly Behaviour[] = [
-  ...rows(withEveryVerb, checkEveryVerb),
-  ...rows(withDeletion, checkDeleteCollection),
+  ...buildChecks(withEveryVerb, checkEveryVerb),
+  ...buildChecks(withDeletion, checkDeleteCollection),
 ];

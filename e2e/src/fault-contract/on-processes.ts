@@ -11,7 +11,7 @@ interface ClusterChoice {
   readonly proxyMode: 'userspace' | 'nftables';
 }
 
-const rows = contract.filter(({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name));
+const selectedRows = contract.filter(({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name));
 
 /** Starts an unreplicated cluster whose pods run in containers. */
 export async function startCluster(
@@ -28,7 +28,7 @@ export async function startCluster(
 
 /** Rows run in parallel: pod faults on node-1, and each node fault on a node of its own. */
 export async function checkContract(t: Test, choice: ClusterChoice): Promise<void> {
-  const waves = [rows.filter(({ hitsProxy }) => !hitsProxy), rows.filter(({ hitsProxy }) => hitsProxy)];
+  const waves = [selectedRows.filter(({ hitsProxy }) => !hitsProxy), selectedRows.filter(({ hitsProxy }) => hitsProxy)];
   // For a pod fault, indexOf returns -1, which selects node-1.
   const nodeOf = (wave: readonly ContractRow[], row: ContractRow) =>
     `node-${2 + wave.filter(hitsNode).indexOf(row)}`;

@@ -60,7 +60,7 @@ export const topPod: Verb = {
     if (measured.length === 0) return reportNoResources(session);
     const firstColumn = namespace === undefined ? 0 : 1;
     const rows = measured.flatMap(({ metadata, containers = [] }) => {
-      const row = (names: readonly string[], usages: readonly Usage[]) => {
+      const buildRow = (names: readonly string[], usages: readonly Usage[]) => {
         const sum = total(usages);
         return {
           ...sum,
@@ -74,8 +74,8 @@ export const topPod: Verb = {
         };
       };
       return args.has('containers')
-        ? containers.map(({ name, usage }) => row([name], [usage]))
-        : row(
+        ? containers.map(({ name, usage }) => buildRow([name], [usage]))
+        : buildRow(
             [],
             containers.map(({ usage }) => usage),
           );

@@ -17,10 +17,10 @@ const scale: SubresourceInfo = {
   kind: 'Scale',
 };
 
-type Row = Pick<KindInfo, 'group' | 'version' | 'kind' | 'resource'> & Partial<KindInfo>;
+type KindDefinition = Pick<KindInfo, 'group' | 'version' | 'kind' | 'resource'> & Partial<KindInfo>;
 
 /** Adds the values that most kinds share. */
-function row(fields: Row): KindInfo {
+function defineKind(fields: KindDefinition): KindInfo {
   const { group, version, kind } = fields;
   const subresources = fields.subresources ?? [];
   const schemaGroup = group === '' ? 'core' : (group.split('.')[0] ?? group);
@@ -41,11 +41,11 @@ function row(fields: Row): KindInfo {
 }
 
 const core = (kind: string, resource: string, overrides: Partial<KindInfo> = {}) =>
-  row({ group: '', version: 'v1', kind, resource, ...overrides });
+  defineKind({ group: '', version: 'v1', kind, resource, ...overrides });
 const review = (group: string, kind: string, resource: string, namespaced = false) =>
-  row({ group, version: 'v1', kind, resource, namespaced, verbs: ['create'] });
+  defineKind({ group, version: 'v1', kind, resource, namespaced, verbs: ['create'] });
 
-const listed = kindRows().map(row);
+const listed = kindRows().map(defineKind);
 
 /** The built-in kinds that are stored in etcd, across all supported Kubernetes versions. */
 export const kinds: readonly KindInfo[] = listed.filter((kind) => kind.storedAs === undefined);
@@ -114,9 +114,9 @@ export const componentStatusKind = core('ComponentStatus', 'componentstatuses', 
 export const bindingKind = core('Binding', 'bindings', { verbs: ['create'] });
 
 /** Kinds of bodies that clients send to subresources. They are not stored. */
-export const evictionKind = row({ group: 'policy', version: 'v1', kind: 'Eviction', resource: 'evictions' });
-export const scaleKind = row({ group: 'autoscaling', version: 'v1', kind: 'Scale', resource: 'scales' });
-export const tokenRequestKind = row({
+export const evictionKind = defineKind({ group: 'policy', version: 'v1', kind: 'Eviction', resource: 'evictions' });
+export const scaleKind = defineKind({ group: 'autoscaling', version: 'v1', kind: 'Scale', resource: 'scales' });
+export const tokenRequestKind = defineKind({
   group: 'authentication.k8s.io',
   version: 'v1',
   kind: 'TokenRequest',

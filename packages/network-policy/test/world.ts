@@ -24,7 +24,7 @@ export const namespaces: readonly Namespace[] = namespaceNames.map((name) => ({
  * run on node 1 (192.0.2.1), the others on node 2. The port named `http` is 8080 in the pods named `c`, and
  * 80 in all other pods.
  */
-export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, row) =>
+export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, namespaceIndex) =>
   podNames.map((name, column) => {
     const nodeNumber = column === 0 ? 1 : 2;
     return {
@@ -42,7 +42,7 @@ export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, row) =>
           },
         ],
       },
-      status: { podIP: `10.244.${nodeNumber}.${10 * (row + 1) + column}`, hostIP: `192.0.2.${nodeNumber}` },
+      status: { podIP: `10.244.${nodeNumber}.${10 * (namespaceIndex + 1) + column}`, hostIP: `192.0.2.${nodeNumber}` },
     };
   }),
 );

@@ -4,7 +4,7 @@ import { familiarName, formatReference, ImageNameError, parseReference } from '.
 const digest = `sha256:${'0123456789abcdef'.repeat(4)}`;
 
 t.test('short image names get the default registry and tag, as in Kubernetes', async (t) => {
-  const rows = [
+  const cases = [
     ['nginx', 'docker.io/library/nginx:latest'],
     ['nginx:1.27', 'docker.io/library/nginx:1.27'],
     ['bitnami/redis', 'docker.io/bitnami/redis:latest'],
@@ -20,7 +20,7 @@ t.test('short image names get the default registry and tag, as in Kubernetes', a
     ['a__b/c-.d', undefined],
     ['a__b/c--d', 'docker.io/a__b/c--d:latest'],
   ] as const;
-  for (const [text, complete] of rows) {
+  for (const [text, complete] of cases) {
     if (complete === undefined) t.throws(() => parseReference(text), ImageNameError);
     else t.equal(formatReference(parseReference(text)), complete, text);
   }

@@ -4,14 +4,14 @@
 import { WireError, type WireErrorCode } from '@kubelab/wire';
 import { StoreError, type StoreErrorCode } from './contract.js';
 
-interface Row {
+interface ErrorDefinition {
   readonly wire: WireErrorCode;
   readonly text: string;
   /** The request was certainly not executed, and a retry may succeed. */
   readonly retryable: boolean;
 }
 
-function row(wire: WireErrorCode, text: string, retryable = false): Row {
+function defineError(wire: WireErrorCode, text: string, retryable = false): ErrorDefinition {
   return { wire, text: `etcdserver: ${text}`, retryable };
 }
 
@@ -19,53 +19,53 @@ function row(wire: WireErrorCode, text: string, retryable = false): Row {
  * Each store error with its wire code (etcd's gRPC code) and its text (from
  * etcd's api/v3rpc/rpctypes/error.go).
  */
-const table: Readonly<Record<StoreErrorCode, Row>> = {
-  compacted: row('outOfRange', 'mvcc: required revision has been compacted'),
-  futureRevision: row('outOfRange', 'mvcc: required revision is a future revision'),
-  tooManyOperations: row('invalidArgument', 'too many operations in txn request'),
-  duplicateKey: row('invalidArgument', 'duplicate key given in txn request'),
-  requestTooLarge: row('invalidArgument', 'request is too large'),
-  noSpace: row('resourceExhausted', 'mvcc: database space exceeded'),
-  tooManyRequests: row('resourceExhausted', 'too many requests', true),
-  answerTooLarge: row('resourceExhausted', 'done, but the answer is too large'),
-  noLeader: row('unavailable', 'no leader', true),
-  timeout: row('unavailable', 'request timed out'),
-  unavailable: row('unavailable', 'leader changed'),
-  permissionDenied: row('permissionDenied', 'permission denied'),
-  leaseNotFound: row('notFound', 'requested lease not found'),
-  leaseExists: row('failedPrecondition', 'lease already exists'),
-  leaseTtlTooLarge: row('outOfRange', 'too large lease TTL'),
-  keyNotFound: row('invalidArgument', 'key not found'),
-  memberNotFound: row('notFound', 'member not found'),
-  memberExists: row('failedPrecondition', 'member ID already exist'),
-  peerUrlExists: row('failedPrecondition', 'Peer URLs already exists'),
-  unhealthyCluster: row('unavailable', 'unhealthy cluster'),
-  notEnoughStarted: row('failedPrecondition', 're-configuration failed due to not enough started members'),
-  learnerNotReady: row(
+const table: Readonly<Record<StoreErrorCode, ErrorDefinition>> = {
+  compacted: defineError('outOfRange', 'mvcc: required revision has been compacted'),
+  futureRevision: defineError('outOfRange', 'mvcc: required revision is a future revision'),
+  tooManyOperations: defineError('invalidArgument', 'too many operations in txn request'),
+  duplicateKey: defineError('invalidArgument', 'duplicate key given in txn request'),
+  requestTooLarge: defineError('invalidArgument', 'request is too large'),
+  noSpace: defineError('resourceExhausted', 'mvcc: database space exceeded'),
+  tooManyRequests: defineError('resourceExhausted', 'too many requests', true),
+  answerTooLarge: defineError('resourceExhausted', 'done, but the answer is too large'),
+  noLeader: defineError('unavailable', 'no leader', true),
+  timeout: defineError('unavailable', 'request timed out'),
+  unavailable: defineError('unavailable', 'leader changed'),
+  permissionDenied: defineError('permissionDenied', 'permission denied'),
+  leaseNotFound: defineError('notFound', 'requested lease not found'),
+  leaseExists: defineError('failedPrecondition', 'lease already exists'),
+  leaseTtlTooLarge: defineError('outOfRange', 'too large lease TTL'),
+  keyNotFound: defineError('invalidArgument', 'key not found'),
+  memberNotFound: defineError('notFound', 'member not found'),
+  memberExists: defineError('failedPrecondition', 'member ID already exist'),
+  peerUrlExists: defineError('failedPrecondition', 'Peer URLs already exists'),
+  unhealthyCluster: defineError('unavailable', 'unhealthy cluster'),
+  notEnoughStarted: defineError('failedPrecondition', 're-configuration failed due to not enough started members'),
+  learnerNotReady: defineError(
     'failedPrecondition',
     'can only promote a learner member which is in sync with leader',
   ),
-  notLearner: row('failedPrecondition', 'can only promote a learner member'),
-  tooManyLearners: row('failedPrecondition', 'too many learner members in cluster'),
-  notLeader: row('failedPrecondition', 'not leader'),
-  badLeaderTransferee: row('failedPrecondition', 'bad leader transferee'),
-  leaderTransferTimeout: row('unavailable', 'request timed out, leader transfer took too long'),
-  authNotEnabled: row('failedPrecondition', 'authentication is not enabled'),
-  authFailed: row('invalidArgument', 'authentication failed, invalid user ID or password'),
-  authOldRevision: row('invalidArgument', 'revision of auth store is old'),
-  invalidAuthToken: row('unauthenticated', 'invalid auth token'),
-  userEmpty: row('invalidArgument', 'user name is empty'),
-  userExists: row('failedPrecondition', 'user name already exists'),
-  userNotFound: row('failedPrecondition', 'user name not found'),
-  roleEmpty: row('invalidArgument', 'role name is empty'),
-  roleExists: row('failedPrecondition', 'role name already exists'),
-  roleNotFound: row('failedPrecondition', 'role name not found'),
-  roleNotGranted: row('failedPrecondition', 'role is not granted to the user'),
-  permissionNotGranted: row('failedPrecondition', 'permission is not granted to the role'),
-  rootUserMissing: row('failedPrecondition', 'root user does not exist'),
-  rootRoleMissing: row('failedPrecondition', 'root user does not have root role'),
-  invalidArgument: row('invalidArgument', 'invalid request'),
-  corrupt: row('dataLoss', 'corrupt cluster'),
+  notLearner: defineError('failedPrecondition', 'can only promote a learner member'),
+  tooManyLearners: defineError('failedPrecondition', 'too many learner members in cluster'),
+  notLeader: defineError('failedPrecondition', 'not leader'),
+  badLeaderTransferee: defineError('failedPrecondition', 'bad leader transferee'),
+  leaderTransferTimeout: defineError('unavailable', 'request timed out, leader transfer took too long'),
+  authNotEnabled: defineError('failedPrecondition', 'authentication is not enabled'),
+  authFailed: defineError('invalidArgument', 'authentication failed, invalid user ID or password'),
+  authOldRevision: defineError('invalidArgument', 'revision of auth store is old'),
+  invalidAuthToken: defineError('unauthenticated', 'invalid auth token'),
+  userEmpty: defineError('invalidArgument', 'user name is empty'),
+  userExists: defineError('failedPrecondition', 'user name already exists'),
+  userNotFound: defineError('failedPrecondition', 'user name not found'),
+  roleEmpty: defineError('invalidArgument', 'role name is empty'),
+  roleExists: defineError('failedPrecondition', 'role name already exists'),
+  roleNotFound: defineError('failedPrecondition', 'role name not found'),
+  roleNotGranted: defineError('failedPrecondition', 'role is not granted to the user'),
+  permissionNotGranted: defineError('failedPrecondition', 'permission is not granted to the role'),
+  rootUserMissing: defineError('failedPrecondition', 'root user does not exist'),
+  rootRoleMissing: defineError('failedPrecondition', 'root user does not have root role'),
+  invalidArgument: defineError('invalidArgument', 'invalid request'),
+  corrupt: defineError('dataLoss', 'corrupt cluster'),
 };
 
 export function storeError(

@@ -48,7 +48,7 @@ function linuxMetrics(metrics: Metrics): void {
   );
   const sent = metrics.counter('process_network_transmit_bytes_total', 'Bytes out of the network namespace.');
   /** Returns the words after `prefix` in each line that begins with it. */
-  const rows = (file: string, prefix: string) => {
+  const readProcRows = (file: string, prefix: string) => {
     const path = `/proc/self/${file}`;
     const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
     return lines
@@ -56,14 +56,14 @@ function linuxMetrics(metrics: Metrics): void {
       .map((line) => line.slice(prefix.length).trim().split(/\s+/));
   };
   // The value `unlimited` parses as NaN, and is reported as 2^64.
-  const limit = (name: string) => Number(rows('limits', name)[0]?.[0]) || 2 ** 64;
+  const limit = (name: string) => Number(readProcRows('limits', name)[0]?.[0]) || 2 ** 64;
   metrics.collect((isScrape) => {
     if (!isScrape) return;
     openFds.set({}, readdirSync('/proc/self/fd').length);
     openMax.set({}, limit('Max open files'));
-    virtual.set({}, Number(rows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
+    virtual.set({}, Number(readProcRows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
     virtualMax.set({}, limit('Max address space'));
-    const [counterNames = [], counterValues = []] = rows('net/netstat', 'IpExt:');
+    const [counterNames = [], counterValues = []] = readProcRows('net/netstat', 'IpExt:');
     received.set({}, Number(counterValues[counterNames.indexOf('InOctets')] ?? 0));
     sent.set({}, Number(counterValues[counterNames.indexOf('OutOctets')] ?? 0));
   });

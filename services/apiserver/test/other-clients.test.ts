@@ -66,7 +66,7 @@ t.test('a kubeconfig provides certificates and tokens, inline or in adjacent fil
 });
 
 t.test('a kubeconfig that cannot be used is refused, with its name and the reason', async (t) => {
-  const rows: readonly [object, object, RegExp][] = [
+  const cases: readonly [object, object, RegExp][] = [
     [{ exec: { command: 'aws' } }, {}, /test\.conf: "exec" is not supported: .*a token/],
     [{ 'client-certificate': 'admin.crt' }, {}, /needs both/],
     [{ 'client-certificate': 'admin.crt', 'client-key': 'ca.key' }, {}, /credentials cannot be used/],
@@ -76,7 +76,7 @@ t.test('a kubeconfig that cannot be used is refused, with its name and the reaso
     [{}, { server: 'http://127.0.0.1:1' }, /must be a URL like https/],
     [{}, { 'certificate-authority-data': 'AAAA' }, /not in PEM format/],
   ];
-  for (const [user, cluster, message] of rows)
+  for (const [user, cluster, message] of cases)
     await t.rejects(connect(kubeconfigWith(user, cluster)), message);
 });
 

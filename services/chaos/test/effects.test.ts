@@ -32,7 +32,7 @@ const linksOf = (fault: object) =>
   effectsFor(fault).flatMap((effect) => (effect.kind === 'link' ? [`${effect.at}>${effect.to}`] : []));
 
 t.test('targets are resolved to instances at the moment of the injection', async (t) => {
-  const rows: readonly (readonly [object, readonly string[]])[] = [
+  const cases: readonly (readonly [object, readonly string[]])[] = [
     [{ kind: 'kill', target: 'leader' }, ['kill etcd-raft-2']],
     [{ kind: 'kill', target: 'apiserver' }, ['kill apiserver-0', 'kill apiserver-1']],
     [{ kind: 'restart', target: 'active scheduler' }, ['restart scheduler-1']],
@@ -47,7 +47,7 @@ t.test('targets are resolved to instances at the moment of the injection', async
     [{ kind: 'dns', target: 'dns', answer: 'none' }, ['dns dns-0', 'dns dns-1']],
     [{ kind: 'podKill', name: 'web-0' }, ['pods default/web-0']],
   ];
-  for (const [fault, expectedEffects] of rows)
+  for (const [fault, expectedEffects] of cases)
     t.strictSame(
       effectsFor(fault).map(({ kind, at }) => `${kind} ${at}`),
       expectedEffects,
@@ -109,7 +109,7 @@ t.test('a link fault with * affects all linked components except those that heal
 });
 
 t.test('impossible faults are rejected with a suggested alternative', async (t) => {
-  const rows: readonly (readonly [object, RegExp])[] = [
+  const cases: readonly (readonly [object, RegExp])[] = [
     [{ kind: 'kill', target: 'etcd-raft-7' }, /no etcd-raft-7; the components are etcd-raft-0/],
     [{ kind: 'pause', target: 'chaos-0' }, /heals the faults.*killed or restarted/],
     [{ kind: 'clock', target: 'chaos-0', skew: '1s' }, /heals the faults/],
@@ -121,7 +121,7 @@ t.test('impossible faults are rejected with a suggested alternative', async (t) 
     [{ kind: 'link', from: 'scheduler-0', to: 'node-1', delay: '1s' }, /do not talk to each other/],
     [{ kind: 'partition', groups: [['chaos-0'], ['apiserver-0']] }, /needed to heal/],
   ];
-  for (const [fault, expectedMessage] of rows) t.throws(() => effectsFor(fault), { message: expectedMessage }, JSON.stringify(fault));
+  for (const [fault, expectedMessage] of cases) t.throws(() => effectsFor(fault), { message: expectedMessage }, JSON.stringify(fault));
   const fault: Fault = { kind: 'kill', target: 'leader' };
   t.throws(() => effectsOf(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
 });

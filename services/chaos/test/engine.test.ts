@@ -34,7 +34,7 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
   await inCluster(async (cluster) => {
     const component = (name: string) => cluster.component(name);
     component('etcd-raft-1').role = 'leader';
-    const rows: readonly (readonly [object, () => boolean])[] = [
+    const cases: readonly (readonly [object, () => boolean])[] = [
       [
         { kind: 'partition', groups: [['leader'], ['etcd-raft']] },
         () => component('etcd-raft-1').links.fault('etcd-raft-0', 'x')?.blocked === true,
@@ -72,7 +72,7 @@ t.test('each kind of fault is in effect after inject() and is removed after heal
       ],
       [{ kind: 'kill', target: 'node-1', wholeNode: true }, () => cluster.processStates.get('node-1') === 'down'],
     ];
-    for (const [fault, holds] of rows) {
+    for (const [fault, holds] of cases) {
       const record = await cluster.engine.inject(fault, fromCommand);
       t.equal(record.state, 'active', record.text);
       t.ok(holds(), `${record.text}: in force`);

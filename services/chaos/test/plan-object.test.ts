@@ -25,7 +25,7 @@ t.test('scheduled faults are injected when they are due, once each time', async 
   const every = { startAfterMs: 5_000, everyMs: 60_000, times: 3 };
   // Each row has a title, the input, the number of the injection that is due, and the delay until the next
   // injection.
-  const rows: readonly (readonly [string, Partial<PlanInput>, number | undefined, number | undefined])[] = [
+  const cases: readonly (readonly [string, Partial<PlanInput>, number | undefined, number | undefined])[] = [
     ['at once', {}, 0, undefined],
     ['not yet', { schedule: later, nowMs: 2_000 }, undefined, 3_000],
     ['now', { schedule: later, nowMs: 5_000 }, 0, undefined],
@@ -71,7 +71,7 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       1_000,
     ],
   ];
-  for (const [name, situation, inject, recheckAfterMs] of rows) t.match(plan(situation), { inject, recheckAfterMs }, name);
+  for (const [name, situation, inject, recheckAfterMs] of cases) t.match(plan(situation), { inject, recheckAfterMs }, name);
 });
 
 t.test('the phase shows the result of the last injection', async (t) => {

@@ -34,7 +34,7 @@ const find = (table: RouteTable, url: string) => {
 
 t.test('paths match as in the examples of the Kubernetes documentation', async (t) => {
   // From kubernetes.io (concepts/services-networking/ingress, "Examples")
-  const rows: readonly (readonly [type: string, path: string, request: string, matches: boolean])[] = [
+  const cases: readonly (readonly [type: string, path: string, request: string, matches: boolean])[] = [
     ['Prefix', '/', '/any/path', true],
     ['Exact', '/foo', '/foo', true],
     ['Exact', '/foo', '/bar', false],
@@ -52,7 +52,7 @@ t.test('paths match as in the examples of the Kubernetes documentation', async (
     ['Prefix', '/aaa/bbb', '/aaa/bbbxyz', false],
     ['ImplementationSpecific', '/foo', '/foo/bar', true],
   ];
-  for (const [type, path, requestPath, matches] of rows) {
+  for (const [type, path, requestPath, matches] of cases) {
     const table = new RouteTable([ingress('a', { rules: [rule(undefined, `${type} ${path}`)] })]);
     t.equal(find(table, `any.example${requestPath}`) !== undefined, matches, `${type} ${path}: ${requestPath}`);
   }

@@ -6,7 +6,7 @@ import { activePodCuts, type PodCut } from '@kubelab/chaos';
 import { podFlows } from '@kubelab/history/pod-flows';
 import type { Connection, Hop } from '@kubelab/telemetry/connections';
 import t from 'tap';
-import { type Application, drawnRows, rowsOf } from '../page/src/model/application.js';
+import { type Application, drawnRows, buildRows } from '../page/src/model/application.js';
 import type { Box } from '../page/src/model/boxes.js';
 import { chartOf, shapeOf } from '../page/src/model/chart.js';
 import { connectionRoutes } from '../page/src/model/connection-routes.js';
@@ -44,7 +44,7 @@ function applicationOf(services: number, replicas: number): Application {
 }
 
 function draw(objects: Application, show?: readonly string[], room = frame) {
-  const rows = rowsOf(objects, show);
+  const rows = buildRows(objects, show);
   const machineOf = ({ node }: PodCell) => (showsNodes(show) ? node : noMachine);
   const shapes = rows.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasVisitors = rows.some(({ headers }) => headers.length > 0);
@@ -64,13 +64,13 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
   const services = objects.services
     .slice(0, 2)
     .flatMap((service) => [service, { ...service, key: `${service.key}-b` }]);
-  const rows = rowsOf({ ...objects, services }, undefined);
+  const rows = buildRows({ ...objects, services }, undefined);
   t.strictSame(
     rows.map(({ headers, pods }) => `${headers.length} ${pods.length}`),
     ['2 2', '2 2', '0 2'],
   );
   t.match(drawnRows(rows, 'App2-1'), { isCut: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
-  t.match(drawnRows(rowsOf(applicationOf(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
+  t.match(drawnRows(buildRows(applicationOf(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
 });
 
 t.test("every pod gets a unique position inside its node's column and its Service's row", async (t) => {
@@ -113,7 +113,7 @@ t.test('a Service without a selector shows its endpoints', async (t) => {
   const pods = applicationOf(1, 2).pods.map((pod, index) => ({ ...pod, addresses: [`10.0.0.${index}`] }));
   const services = [{ key: 'default/db', namespace: 'default', selector: [] }];
   const slices = [{ key: 'default/db-x', service: 'default/db', addresses: ['10.0.0.1', '192.0.2.1'] }];
-  const [row] = rowsOf({ pods, services, slices, ingresses: [] }, undefined);
+  const [row] = buildRows({ pods, services, slices, ingresses: [] }, undefined);
   t.strictSame(row?.headers[0]?.endpoints, ['app0-1', '192.0.2.1']);
   t.strictSame(row?.pods, [pods[1]]);
 });

@@ -12,7 +12,7 @@ import { linkKey, Rates } from '../page/src/model/rates.js';
 import {
   essentialSpans,
   mainPath,
-  rowsOf,
+  flattenTree,
   sequenceOf,
   spanSubject,
   type TraceNode,
@@ -135,7 +135,7 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
     ),
   ];
   const ids = (closed: readonly string[] = []) =>
-    rowsOf(essentialSpans(tree), new Set(closed)).map((row) => `${row.depth}:${row.span.spanId}`);
+    flattenTree(essentialSpans(tree), new Set(closed)).map((row) => `${row.depth}:${row.span.spanId}`);
   t.strictSame(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
   t.strictSame(ids(['6']), ['0:1', '1:2', '1:6']);
   const { lanes, arrows } = sequenceOf(essentialSpans(tree));
@@ -150,7 +150,7 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
       'controller-manager-0 > apiserver-1',
     ],
   );
-  const mainPathIds = rowsOf(mainPath(essentialSpans(tree)), new Set()).map((row) => row.span.spanId);
+  const mainPathIds = flattenTree(mainPath(essentialSpans(tree)), new Set()).map((row) => row.span.spanId);
   t.strictSame(mainPathIds, ['1', '6', '7', '8'], 'the longest chain');
 });
 

@@ -27,7 +27,7 @@ function format(record: ResourceRecord): string {
 
 const short = (name: string) => name.replace('cluster.local', 'ZONE');
 
-const rows: readonly (readonly [what: string, question: string, ...answer: string[]])[] = [
+const cases: readonly (readonly [what: string, question: string, ...answer: string[]])[] = [
   ['a ClusterIP', 'web.shop.svc.ZONE A', 'A 10.96.0.20'],
   ['a ClusterIP without endpoints', 'plain.shop.svc.ZONE A', 'A 10.96.0.21'],
   ['the other family', 'web.shop.svc.ZONE AAAA', 'noData'],
@@ -115,7 +115,7 @@ const rows: readonly (readonly [what: string, question: string, ...answer: strin
   ['the root', ' NS', 'outside'],
 ];
 
-for (const [title, question, ...expectedLines] of rows)
+for (const [title, question, ...expectedLines] of cases)
   t.test(`${title}: ${question}`, async (t) => {
     const [name = '', type = ''] = question.split(' ');
     t.equal(query(name, type), expectedLines.join('\n'));

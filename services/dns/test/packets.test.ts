@@ -74,13 +74,13 @@ t.test(
   'a response over UDP has up to 512 bytes, or as many as the client accepts, up to 1,232',
   async (t) => {
     const name = 'db.shop.svc.cluster.local';
-    const rows = [
+    const cases = [
       [undefined, 512],
       [100, 512],
       [800, 800],
       [4_096, 1_232],
     ] as const;
-    for (const [accepted, bytes] of rows) {
+    for (const [accepted, bytes] of cases) {
       const message = encodeQuery(name, accepted);
       t.equal(udpLimit(query(message)), bytes);
       const packet = roundTrip(message, { answers: addresses(name, 100) });

@@ -8,14 +8,14 @@ import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from
 
 t.test('the stat line in /proc is parsed, whatever the name of the command', async (t) => {
   const fields = ['S', 7, 42, 42, 0, -1, 0, 0, 0, 0, 0, 150, 50, 30, 20, 20, 0, 1, 0, 9, 1e6, 256, 1];
-  const row = { pid: 42, parent: 7, session: 42, cpuNanoSeconds: 2.5e9, rssBytes: 2 ** 20 };
+  const expectedRow = { pid: 42, parent: 7, session: 42, cpuNanoSeconds: 2.5e9, rssBytes: 2 ** 20 };
   for (const name of ['sh', 'a b', ') (', ''])
-    t.strictSame(parseStat(`42 (${name}) ${fields.join(' ')}`), row, name);
+    t.strictSame(parseStat(`42 (${name}) ${fields.join(' ')}`), expectedRow, name);
   t.equal(parseStat(''), undefined);
 });
 
 t.test('the usage of a container includes its process sessions and their descendants', async (t) => {
-  const row = (pid: number, parent: number, session: number) => ({
+  const makeProcessRow = (pid: number, parent: number, session: number) => ({
     pid,
     parent,
     session,
@@ -24,7 +24,7 @@ t.test('the usage of a container includes its process sessions and their descend
   });
   // 11 is the shim, 12 its command, 13 started its own session, 14 outlived its parent, and
   // 15 belongs to another container.
-  const table = [row(11, 1, 11), row(12, 11, 11), row(13, 12, 13), row(14, 1, 11), row(15, 1, 15)];
+  const table = [makeProcessRow(11, 1, 11), makeProcessRow(12, 11, 11), makeProcessRow(13, 12, 13), makeProcessRow(14, 1, 11), makeProcessRow(15, 1, 15)];
   t.strictSame(processUsageOf(table, [11]), { cpuNanoSeconds: 11_110, rssBytes: 4, processes: 4 });
   t.strictSame(processUsageOf(table, [15]), { cpuNanoSeconds: 100_000, rssBytes: 1, processes: 1 });
   t.strictSame(processUsageOf(table, [99]), { cpuNanoSeconds: 0, rssBytes: 0, processes: 0 });

@@ -84,7 +84,7 @@ export const identityScenarios: readonly Scenario[] = [
     async run(session) {
       const client = ['digital signature', 'client auth'];
       const server = ['digital signature', 'server auth'];
-      const rows = [
+      const csrCases = [
         ['user', userCsr, 'kube-apiserver-client', ['client auth'], 'approve'],
         ['denied', userCsr, 'kube-apiserver-client', client, 'deny'],
         ['server', userCsr, 'kube-apiserver-client', server, 'approve'],
@@ -94,7 +94,7 @@ export const identityScenarios: readonly Scenario[] = [
         ['usages', nodeCsr, 'kube-apiserver-client-kubelet', ['client auth'], 'approve'],
         ['nameless', nodeCsr, 'kubelet-serving', server, 'approve'],
       ] as const;
-      for (const [suffix, pem, signer, usages, decision] of rows) {
+      for (const [suffix, pem, signer, usages, decision] of csrCases) {
         const name = `${session.namespace}-${suffix}`;
         const spec = { request: btoa(pem), signerName: `kubernetes.io/${signer}`, usages };
         await session.create(manifest('certificates.k8s.io/v1', 'CertificateSigningRequest', name, { spec }));

@@ -1,11 +1,11 @@
 import { deploymentKind, podKind } from '../../src/index.js';
-import { apply, withData, deployment, force, labels, withContainerNames, pod, type Row, update } from './apply-steps.js';
+import { apply, withData, deployment, force, labels, withContainerNames, pod, type ApplyCase, update } from './apply-steps.js';
 
 /**
  * Server-side apply test cases for scalar fields, maps and structs, run by apply-table.test.ts. The first
  * argument of each step is the field manager. The kind is ConfigMap unless a case names another.
  */
-export const leafRows: readonly Row[] = [
+export const leafRows: readonly ApplyCase[] = [
   {
     name: 'the first apply creates the object and owns the fields that it sets',
     steps: [apply('a', withData({ x: '1', y: '2' }))],

@@ -1,5 +1,5 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
-import { apply, withData, finalizers, withContainerNames, pod, ports, type Row, template, update } from './apply-steps.js';
+import { apply, withData, finalizers, withContainerNames, pod, ports, type ApplyCase, template, update } from './apply-steps.js';
 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
@@ -8,7 +8,7 @@ const pathB = '.spec.containers[name="b"]';
  * Server-side apply test cases for lists, run by apply-table.test.ts. The first argument of each step is the
  * field manager. The kind is ConfigMap unless a case names another.
  */
-export const listRows: readonly Row[] = [
+export const listRows: readonly ApplyCase[] = [
   {
     name: 'an item belongs to whoever applied it',
     kind: podKind,

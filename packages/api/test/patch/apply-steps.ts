@@ -18,7 +18,7 @@ export interface Step {
  * A test of server-side apply (KEP-555 and structured-merge-diff): a series of
  * writes and the expected result.
  */
-export interface Row {
+export interface ApplyCase {
   readonly name: string;
   readonly kind?: KindInfo;
   readonly steps: readonly Step[];

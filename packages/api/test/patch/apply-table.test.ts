@@ -15,7 +15,7 @@ import {
 import { type FieldSet, memberPaths, pathText } from '../../src/patch/field-set.js';
 import { leafRows } from './apply-leaf-rows.js';
 import { listRows } from './apply-list-rows.js';
-import { apply, finalizers, withContainerNames, type Row, type Step, update } from './apply-steps.js';
+import { apply, finalizers, withContainerNames, type ApplyCase, type Step, update } from './apply-steps.js';
 
 /** Order of list items: in the stored object, in what another manager applies, and in the result. */
 const orders: readonly (readonly [live: string, intent: string, result: string])[] = [
@@ -36,7 +36,7 @@ const orders: readonly (readonly [live: string, intent: string, result: string])
   ['', 'b a', 'b a'],
 ];
 
-const orderRows: readonly Row[] = orders.flatMap(([live, intent, result]): Row[] => {
+const orderRows: readonly ApplyCase[] = orders.flatMap(([live, intent, result]): ApplyCase[] => {
   const splitNames = (text: string) => text.split(' ').filter((name) => name !== '');
   const qualified = (...names: string[]) => names.map((name) => `x/${name}`);
   return [
@@ -59,7 +59,7 @@ const orderRows: readonly Row[] = orders.flatMap(([live, intent, result]): Row[]
 
 for (const row of [...leafRows, ...listRows, ...orderRows]) t.test(row.name, async (t) => runCase(t, row));
 
-function runCase(t: Test, row: Row): void {
+function runCase(t: Test, row: ApplyCase): void {
   const { kind = configMapKind, steps, becomes, owners } = row;
   let live: KubeObject | undefined;
   for (const [stepIndex, step] of steps.entries()) {

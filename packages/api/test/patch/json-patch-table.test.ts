@@ -14,7 +14,7 @@ const move = (from: string, path: string): Operation => ({ op: 'move', from, pat
 const copy = (from: string, path: string): Operation => ({ op: 'copy', from, path });
 const test = (path: string, value: unknown): Operation => ({ op: 'test', path, value });
 
-const rows: readonly Row[] = [
+const jsonPatchCases: readonly Row[] = [
   // RFC 6902, section 4.1
   ['nothing to do', { a: 1 }, [], { a: 1 }],
   ['add to an empty list', { a: [] }, [add('/a/0', 1)], { a: [1] }],
@@ -115,7 +115,7 @@ const rows: readonly Row[] = [
   ],
 ];
 
-for (const [name, document, patch, result] of rows) {
+for (const [name, document, patch, result] of jsonPatchCases) {
   t.test(`JSON patch: ${name}`, async (t) => {
     const snapshot = structuredClone(document);
     if (result === 422)

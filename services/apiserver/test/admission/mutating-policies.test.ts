@@ -17,7 +17,7 @@ const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' 
 const target = { type: 'Utilization', averageUtilization: 50 };
 const denied = (binding: string) => `403 policy '${binding}' with binding '${binding}' denied request:`;
 
-interface Row {
+interface PolicyCase {
   readonly name: string;
   /**
    * Policy specs by name; `does` holds the mutation expressions. Each policy has one binding of the same
@@ -38,7 +38,7 @@ interface Row {
  * Each case creates an object with the label `row: <index of the case>`. The bindings select that label, so
  * cases do not affect each other.
  */
-const rows: readonly Row[] = [
+const policyCases: readonly PolicyCase[] = [
   {
     name: 'policies run in the order of their names, and each sees the changes of the earlier ones',
     policies: {
@@ -177,7 +177,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
     metadata: { name: 'test' },
     webhooks: [hook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
   });
-  for (const [caseIndex, { policies, binding }] of rows.entries())
+  for (const [caseIndex, { policies, binding }] of policyCases.entries())
     for (const [name, { does, ...overrides }] of Object.entries(policies)) {
       const mutations = [does].flat().map((expression) => ({
         patchType: 'ApplyConfiguration',
@@ -192,14 +192,14 @@ t.test('mutating policies apply through their bindings', async (t) => {
         spec: { policyName: name, matchResources, ...binding },
       });
     }
-  const send = (caseIndex: number, { path = maps, body = {} }: Partial<Row>) => {
+  const send = (caseIndex: number, { path = maps, body = {} }: Partial<PolicyCase>) => {
     const metadata = { name: `row-${caseIndex}`, labels: { row: String(caseIndex) } };
     return call('POST', path, { body: { metadata, ...body }, query: { dryRun: 'All' } });
   };
   await eventually('admission has seen the last policy', async () =>
     (await send(10, { body: { data: {} } })).text.includes('copy'),
   );
-  for (const [caseIndex, row] of rows.entries()) {
+  for (const [caseIndex, row] of policyCases.entries()) {
     const response = await send(caseIndex, row);
     const actualResult = row.resultPath === undefined ? codeAndMessage(response) : response.at(row.resultPath);
     t.strictSame(actualResult, row.result, `${row.name}: ${response.text}`);

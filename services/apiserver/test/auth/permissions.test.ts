@@ -176,14 +176,14 @@ node1: get update: coordination.k8s.io/leases@kube-system#node-1: no
 node1: get list: apps/deployments -/namespaces rbac.authorization.k8s.io/roles@team: no
 `;
 
-interface Row {
+interface PermissionCase {
   readonly who: string;
   readonly verb: string;
   readonly target: string;
   readonly allowed: boolean;
 }
 
-const rows: Row[] = table
+const permissionCases: PermissionCase[] = table
   .trim()
   .split('\n')
   .flatMap((line) => {
@@ -277,7 +277,7 @@ t.test('permissions in a new cluster', async (t) => {
   await post(inTeam('pods'), pod);
   await post(inTeam('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
 
-  const authorize = async ({ who, verb, target }: Pick<Row, 'who' | 'verb' | 'target'>) => {
+  const authorize = async ({ who, verb, target }: Pick<PermissionCase, 'who' | 'verb' | 'target'>) => {
     const spec = { ...identities[who], ...specOf(verb, target) };
     return post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
   };
@@ -292,8 +292,8 @@ t.test('permissions in a new cluster', async (t) => {
     async () => (await authorize(bindingProbe)).at('status.allowed') === true,
   );
 
-  t.ok(rows.length >= 400, `${rows.length} rows`);
-  for (const row of rows) {
+  t.ok(permissionCases.length >= 400, `${permissionCases.length} rows`);
+  for (const row of permissionCases) {
     const response = await authorize(row);
     t.equal(
       response.at('status.allowed'),

@@ -52,7 +52,7 @@ function sampleOf(kind: KindInfo): Record<string, unknown> {
  */
 const emptyMetadata = '0a10 0a00 1200 1a00 2200 2a00 3200 3800 4200';
 
-const rows: readonly { readonly title: string; readonly object: object; readonly expectedHex: string }[] = [
+const encodingCases: readonly { readonly title: string; readonly object: object; readonly expectedHex: string }[] = [
   {
     title: 'non-pointer fields are written even if zero; maps are sorted',
     object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { b: '', a: 'é' } },
@@ -90,7 +90,7 @@ const rows: readonly { readonly title: string; readonly object: object; readonly
 ];
 
 t.test('objects are written as Go writes them', async (t) => {
-  for (const { title, object, expectedHex } of rows)
+  for (const { title, object, expectedHex } of encodingCases)
     t.equal(hex(encodeMessage(object)), expectedHex.replaceAll(' ', ''), title);
 });
 
@@ -243,7 +243,7 @@ t.test('a server responds in protobuf', async (t) => {
   });
 
   await t.test('the response has the preferred format of the client that the server supports', async (t) => {
-    const rows: readonly (readonly [string, number, string])[] = [
+    const negotiationCases: readonly (readonly [string, number, string])[] = [
       [accept, 200, type],
       [`application/json,${type}`, 200, 'application/json'],
       [`${type};q=0.5,application/json;q=0.9`, 200, 'application/json'],
@@ -254,7 +254,7 @@ t.test('a server responds in protobuf', async (t) => {
       [`${type};as=Table;g=meta.k8s.io;v=v1`, 406, 'application/json'],
       ['application/cbor', 406, 'application/json'],
     ];
-    for (const [wanted, code, expectedType] of rows) {
+    for (const [wanted, code, expectedType] of negotiationCases) {
       const response = await call('GET', maps, { headers: { accept: wanted } });
       t.strictSame([response.code, response.headers['content-type']], [code, expectedType], wanted);
     }

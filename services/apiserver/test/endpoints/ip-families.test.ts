@@ -13,9 +13,9 @@ const external = { type: 'ExternalName', externalName: 'a.b' };
  * The spec of a new Service, and either the expected [ipFamilyPolicy, ipFamilies, number of clusterIPs] or
  * the expected error message.
  */
-type Row = readonly [spec: object, expected: readonly [string, readonly string[], number] | string];
+type FamilyCase = readonly [spec: object, expected: readonly [string, readonly string[], number] | string];
 
-const singleStack: readonly Row[] = [
+const singleStack: readonly FamilyCase[] = [
   [{ selector }, ['SingleStack', ['IPv4'], 1]],
   [{ selector, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4'], 1]],
   [
@@ -37,7 +37,7 @@ const singleStack: readonly Row[] = [
   [{ ...headless, ipFamilies: ['IPv6'] }, ['RequireDualStack', ['IPv6', 'IPv4'], 1]],
 ];
 
-const dualStack: readonly Row[] = [
+const dualStack: readonly FamilyCase[] = [
   [{ selector }, ['SingleStack', ['IPv4'], 1]],
   [{ selector, ipFamilies: ['IPv6'] }, ['SingleStack', ['IPv6'], 1]],
   [{ selector, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4', 'IPv6'], 2]],
@@ -82,8 +82,8 @@ const familiesOf = (response: ApiResult) => {
 const messageOf = (response: ApiResult) =>
   String(response.at('message')).replace(/^Service "[^"]*" is invalid: /, '');
 
-async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promise<void> {
-  for (const [index, [spec, expected]] of rows.entries()) {
+async function check(t: Test, { call }: TestServer, cases: readonly FamilyCase[]): Promise<void> {
+  for (const [index, [spec, expected]] of cases.entries()) {
     const body = { metadata: { name: `s${index}` }, spec: { ports: [{ port: 80 }], ...spec } };
     const response = await call('POST', servicesPath, { body });
     const actualResult = response.code === 201 ? familiesOf(response) : messageOf(response);

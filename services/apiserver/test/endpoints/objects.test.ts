@@ -289,7 +289,7 @@ t.test('objects', async (t) => {
   t.test('an apply that changes nothing is not written', async (t) => {
     const headers = { 'content-type': 'application/apply-patch+yaml' };
     const query = { fieldManager: 'm', force: 'True' };
-    const rows = [
+    const cases = [
       [servicesPath, { apiVersion: 'v1', kind: 'Service', ...makeService('same', { sessionAffinity: '' }) }],
       ['/api/v1/namespaces/default/configmaps', { kind: 'ConfigMap', data: {}, binaryData: {} }],
       [
@@ -297,7 +297,7 @@ t.test('objects', async (t) => {
         { kind: 'ServiceAccount', secrets: [], imagePullSecrets: [] },
       ],
     ] as const;
-    for (const [path, intent] of rows) {
+    for (const [path, intent] of cases) {
       const body = { apiVersion: 'v1', metadata: { name: 'same', labels: {} }, ...intent };
       const apply = () => call('PATCH', `${path}/same`, { body, headers, query });
       const firstApply = await apply();

@@ -17,7 +17,7 @@ const types = {
 } as const;
 
 /** One PATCH request against a fresh ConfigMap, with the expected response. */
-interface Row {
+interface PatchCase {
   readonly name: string;
   readonly type: keyof typeof types;
   readonly body: unknown;
@@ -39,7 +39,7 @@ const apply = (data: object, extraMetadata: object = {}) => ({
 const manager = { fieldManager: 'm' };
 const invalid = 'PatchOptions.meta.k8s.io "" is invalid: ';
 
-const rows: readonly Row[] = [
+const patchCases: readonly PatchCase[] = [
   { name: 'a merge patch', type: 'merge', body: { data: { x: '1' } }, code: 200, data: { k: '1', x: '1' } },
   { name: 'a JSON patch', type: 'json', body: [{ op: 'remove', path: '/data/k' }], code: 200, data: {} },
   {
@@ -254,20 +254,20 @@ const rows: readonly Row[] = [
   { name: 'an empty patch', type: 'merge', body: {}, code: 200, data: { k: '1' } },
 ];
 
-for (const row of rows) {
-  t.test(row.name, async (t) => {
+for (const patchCase of patchCases) {
+  t.test(patchCase.name, async (t) => {
     await call('DELETE', `${configMapsPath}/a`);
     await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { k: '1' } } });
-    const response = await call('PATCH', `${configMapsPath}/${row.objectName ?? 'a'}`, {
-      body: toBytes(row.body),
-      headers: { 'content-type': types[row.type] },
-      ...(row.query === undefined ? {} : { query: row.query }),
+    const response = await call('PATCH', `${configMapsPath}/${patchCase.objectName ?? 'a'}`, {
+      body: toBytes(patchCase.body),
+      headers: { 'content-type': types[patchCase.type] },
+      ...(patchCase.query === undefined ? {} : { query: patchCase.query }),
     });
-    t.equal(response.code, row.code, response.text);
-    if (row.message !== undefined) t.match(response.at('message'), row.message);
-    if (row.code >= 400) t.equal(response.at('code'), row.code);
+    t.equal(response.code, patchCase.code, response.text);
+    if (patchCase.message !== undefined) t.match(response.at('message'), patchCase.message);
+    if (patchCase.code >= 400) t.equal(response.at('code'), patchCase.code);
     const storedConfigMap = await call('GET', `${configMapsPath}/a`);
-    t.strictSame(storedConfigMap.at('data') ?? {}, row.data ?? { k: '1' }, 'the stored data');
+    t.strictSame(storedConfigMap.at('data') ?? {}, patchCase.data ?? { k: '1' }, 'the stored data');
   });
 }
 

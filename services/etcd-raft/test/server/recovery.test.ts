@@ -55,7 +55,7 @@ async function restartsAfter(snapshot: { index: number; term: number }): Promise
   return results;
 }
 
-const rows = [
+const cases = [
   ['a log that agrees with the snapshot is kept', { index: 5, term: 1 }, { firstIndex: 3, lastIndex: 6 }],
   ['a log that ends before the snapshot is dropped', { index: 8, term: 2 }, { firstIndex: 9, lastIndex: 8 }],
   [
@@ -65,7 +65,7 @@ const rows = [
   ],
 ] as const;
 
-for (const [title, snapshot, expected] of rows)
+for (const [title, snapshot, expected] of cases)
   t.test(title, async (t) => {
     for (const { log } of await restartsAfter(snapshot)) {
       t.strictSame({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, expected);

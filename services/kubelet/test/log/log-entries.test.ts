@@ -31,17 +31,17 @@ t.test('output is decoded to the same bytes, however it is split', (t) => {
 });
 
 t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
-  const rows = [
+  const timeCases = [
     ['2026-01-02T03:04:05.678Z', '2026-01-02T03:04:05.678000000Z'],
     ['2026-01-02T03:04:05Z', '2026-01-02T03:04:05.000000000Z'],
     ['2026-01-02T05:04:05.123456789+02:00', '2026-01-02T03:04:05.123456789Z'],
     ['2026-01-01T21:34:05.5-05:30', '2026-01-02T03:04:05.500000000Z'],
   ];
-  const log = toBytes(rows.map(([written]) => `${written} stderr F said\n`).join(''));
+  const log = toBytes(timeCases.map(([written]) => `${written} stderr F said\n`).join(''));
   const { entries } = parseEntries(log);
   t.strictSame(
     entries.map((entry) => [entry.time, entry.stream, toText(entry.content)]),
-    rows.map(([, time]) => [time, 'stderr', 'said\n']),
+    timeCases.map(([, time]) => [time, 'stderr', 'said\n']),
   );
   t.equal(parseEntries(log.subarray(tailOffset(log, 1, true).offset)).entries.length, 1);
   t.end();

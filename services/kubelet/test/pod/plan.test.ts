@@ -67,7 +67,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
   const never = { restartPolicy: 'Never' };
   const onFailure = { restartPolicy: 'OnFailure' };
   const init = { initContainers: [{ name: 'one' }, sidecar('side'), { name: 'two' }] };
-  const rows: [name: string, spec: Partial<PodSpec>, runs: RunText[], plan: string[]][] = [
+  const cases: [name: string, spec: Partial<PodSpec>, runs: RunText[], plan: string[]][] = [
     ['a new pod', {}, [], ['start main 0']],
     ['two containers', { containers: containersNamed('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
     ['created, but not started', {}, ['main 3 created'], ['start main 3']],
@@ -125,7 +125,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['finish debug', 'check main'],
     ],
   ];
-  for (const [name, spec, runs, plan] of rows) t.strictSame(planAsText(spec, runs), plan, name);
+  for (const [name, spec, runs, plan] of cases) t.strictSame(planAsText(spec, runs), plan, name);
   const starting = planAsText(init, ['one 0 exited', 'side 0 running'], ['side']);
   t.strictSame(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
 });

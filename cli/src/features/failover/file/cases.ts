@@ -54,7 +54,7 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
         suiteFormat.read(suite, 'duration') ??
         (isStrict && isFailure ? 0 : Math.max(defaultDurationMs, outlastingMs)),
     };
-    return rowsOf(name, subject, suite).map((row) => ({ ...settings, ...row }));
+    return casesForFault(name, subject, suite).map((row) => ({ ...settings, ...row }));
   });
   return suiteFormat
     .read(suite, 'faults')
@@ -65,7 +65,7 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
  * A pod fault gets one test case per workload. A node fault or an API outage gets a single case for all
  * workloads.
  */
-function rowsOf(
+function casesForFault(
   name: SuiteFault,
   subject: TestSettings,
   suite: YamlMap,

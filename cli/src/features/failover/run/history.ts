@@ -59,16 +59,16 @@ export async function withIncidents(
  */
 export async function settledIncidents<T extends { readonly incidents: readonly Pick<Incident, 'state'>[] }>(
   { host: { world }, signal }: Session,
-  row: { readonly toMs: number; readonly faults: readonly { readonly toMs: number }[] },
+  testCase: { readonly toMs: number; readonly faults: readonly { readonly toMs: number }[] },
   read: () => Promise<T>,
 ): Promise<T> {
   const remainingDelayMs = (timeMs: number): number =>
     Math.max(0, historyDelayMs - Math.max(0, world.clock.nowMs() - timeMs));
-  if (row.faults.length === 0 || remainingDelayMs(row.toMs) === 0) return read();
-  await world.timers.sleep(remainingDelayMs(Math.max(...row.faults.map(({ toMs }) => toMs))), signal);
+  if (testCase.faults.length === 0 || remainingDelayMs(testCase.toMs) === 0) return read();
+  await world.timers.sleep(remainingDelayMs(Math.max(...testCase.faults.map(({ toMs }) => toMs))), signal);
   const early = await read();
   if (early.incidents.length > 0 && early.incidents.every(({ state }) => state === 'resolved')) return early;
-  await world.timers.sleep(remainingDelayMs(row.toMs), signal);
+  await world.timers.sleep(remainingDelayMs(testCase.toMs), signal);
   return read();
 }
 

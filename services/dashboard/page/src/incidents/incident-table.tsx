@@ -50,7 +50,7 @@ export function IncidentTable() {
             </thead>
             <tbody>
               {data.incidents.toReversed().map((incident) => (
-                <Row key={incident.id} incident={incident} />
+                <IncidentRow key={incident.id} incident={incident} />
               ))}
             </tbody>
           </table>
@@ -60,7 +60,7 @@ export function IncidentTable() {
   );
 }
 
-function Row({ incident }: { readonly incident: IncidentSummary }) {
+function IncidentRow({ incident }: { readonly incident: IncidentSummary }) {
   const { id, title, state, open: openProblems, stepCount, startMs } = incident;
   const impact = incident.effect && impactSummary(incident.effect);
   return (

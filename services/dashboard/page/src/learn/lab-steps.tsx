@@ -15,7 +15,7 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
     <>
       <ol class="lab-steps" aria-live="polite" ref={listRef}>
         {visibleRows.map((row) => (
-          <Row key={row.number} row={row} />
+          <StepItem key={row.number} row={row} />
         ))}
       </ol>
       {folded.length === 0 ? null : (
@@ -23,7 +23,7 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
           <summary>{folded.length === 1 ? '1 check passed' : `${folded.length} checks passed`}</summary>
           <ol class="lab-steps">
             {folded.map((row) => (
-              <Row key={row.number} row={row} />
+              <StepItem key={row.number} row={row} />
             ))}
           </ol>
         </details>
@@ -32,7 +32,7 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
   );
 }
 
-function Row({ row: { state, sentence, error } }: { readonly row: StepRow }) {
+function StepItem({ row: { state, sentence, error } }: { readonly row: StepRow }) {
   return (
     <li class={`lab-step lab-${state}`}>
       <span class="lab-mark" aria-hidden="true" />

@@ -101,8 +101,8 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
           </tr>
         </thead>
         <tbody>
-          {rows.map((cells, row) => (
-            <tr key={row}>
+          {rows.map((cells, rowIndex) => (
+            <tr key={rowIndex}>
               {cells.map(({ tokens }, index) => (
                 <td key={index}>{tokens.map(elementOf)}</td>
               ))}

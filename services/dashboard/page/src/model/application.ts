@@ -91,7 +91,7 @@ export function partsOfHeader({ kind, key }: RowHeader): string[] {
 }
 
 /** Returns the rows that `show` selects: Ingresses, then Services, then other pods. */
-export function rowsOf(application: Application, show: Scene['show']): Row[] {
+export function buildRows(application: Application, show: Scene['show']): Row[] {
   const isShown = (header: RowHeader) => shows(show, partsOfHeader(header));
   const system: readonly string[] = Object.values(systemServices);
   const ingresses = application.ingresses.map((ingress): RowHeader => ({ kind: 'ingress', ...ingress }));

@@ -20,8 +20,8 @@ export interface ElectionLayout {
 
 /** Places the members clockwise on an ellipse, so that three members form a triangle. */
 export function electionLayout(memberCount: number, frame: Size): ElectionLayout {
-  const rows = Math.ceil(memberCount / 2);
-  const heightUnits = rows * card.height + (rows - 1) * spacing.between + 2 * spacing.edge;
+  const rowCount = Math.ceil(memberCount / 2);
+  const heightUnits = rowCount * card.height + (rowCount - 1) * spacing.between + 2 * spacing.edge;
   const fitting = Math.min(
     (widthShareMax * frame.width) / (2 * card.width),
     frame.height / (heightUnits + 4),
@@ -31,7 +31,7 @@ export function electionLayout(memberCount: number, frame: Size): ElectionLayout
   const height = Math.max(frame.height, heightUnits * font);
   const spread = {
     x: Math.min(frame.width - size.width - 2 * spacing.edge * font, 1.9 * size.width),
-    y: Math.min(height - size.height - 2 * spacing.edge * font, (rows - 1) * 2.2 * size.height),
+    y: Math.min(height - size.height - 2 * spacing.edge * font, (rowCount - 1) * 2.2 * size.height),
   };
   const boxes = Array.from({ length: memberCount }, (_, index) => {
     // The top row has one member if the count is odd, and two if it is even.
@@ -40,7 +40,7 @@ export function electionLayout(memberCount: number, frame: Size): ElectionLayout
     const row = Math.min(index, memberCount - index - (isEven ? 1 : 0));
     const narrowest = memberCount <= 4 ? 1 : Math.min(1, (size.width + spacing.between * font) / spread.x);
     const column = Math.sign(side) * Math.max(narrowest, Math.abs(side));
-    const y = rows === 1 ? 0 : row / (rows - 1) - 0.5;
+    const y = rowCount === 1 ? 0 : row / (rowCount - 1) - 0.5;
     return {
       x: (frame.width + column * spread.x - size.width) / 2,
       y: (height - size.height) / 2 + y * spread.y,

@@ -27,7 +27,7 @@ export function withMessages(
  * Returns the messages that contain every word of `filter`. Omits successful responses, which are shown with
  * their request.
  */
-export function messageRows(messages: readonly ListedMessage[], filter: string): ListedMessage[] {
+export function filterMessages(messages: readonly ListedMessage[], filter: string): ListedMessage[] {
   const words = filter.toLowerCase().split(' ');
   return messages
     .filter((message) => {

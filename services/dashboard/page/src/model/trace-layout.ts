@@ -53,7 +53,7 @@ function depthOf({ children }: TraceNode): number {
 }
 
 /** Returns the rows of the tree, without those below `closed` spans. */
-export function rowsOf(nodes: readonly TraceNode[], closed: ReadonlySet<string>): TraceRow[] {
+export function flattenTree(nodes: readonly TraceNode[], closed: ReadonlySet<string>): TraceRow[] {
   const rows: TraceRow[] = [];
   const visit = (siblings: readonly TraceNode[], depth: number, guides: readonly boolean[]) => {
     siblings.forEach(({ span, children }, index) => {

@@ -222,7 +222,7 @@ export function Tabs(props: {
   readonly current: string;
   readonly onChange: (id: string) => void;
 }) {
-  const row = useRef<HTMLDivElement>(null);
+  const tabListRef = useRef<HTMLDivElement>(null);
   const move = (event: KeyboardEvent) => {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0;
     if (step === 0) return;
@@ -231,10 +231,10 @@ export function Tabs(props: {
     const nextTab = props.tabs[(index + step + props.tabs.length) % props.tabs.length];
     if (nextTab === undefined) return;
     props.onChange(nextTab.id);
-    row.current?.querySelector<HTMLElement>(`[data-tab="${nextTab.id}"]`)?.focus();
+    tabListRef.current?.querySelector<HTMLElement>(`[data-tab="${nextTab.id}"]`)?.focus();
   };
   return (
-    <div class="o-tabs" role="tablist" aria-label={props.label} ref={row} onKeyDown={move}>
+    <div class="o-tabs" role="tablist" aria-label={props.label} ref={tabListRef} onKeyDown={move}>
       {props.tabs.map(({ id, title }) => (
         <button
           type="button"

@@ -126,12 +126,12 @@ function shortageOf(
 ): Rejection | undefined {
   const sum = (amountOf: (use: PodRequests) => number) =>
     otherPods.reduce((total, { used }) => total + amountOf(used), 0);
-  const rows = [
+  const resourceChecks = [
     { name: 'pods', requested: 1, used: otherPods.length },
     { name: 'cpu', requested: podRequests.milliCpu, used: sum(({ milliCpu }) => milliCpu) },
     { name: 'memory', requested: podRequests.memoryBytes, used: sum(({ memoryBytes }) => memoryBytes) },
   ];
-  for (const { name, requested, used } of rows) {
+  for (const { name, requested, used } of resourceChecks) {
     const capacity = allocatableAmount(allocatable, name);
     if (requested === 0 || requested + used <= capacity) continue;
     const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;

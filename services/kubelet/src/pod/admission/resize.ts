@@ -136,7 +136,7 @@ export function resizeProblem(
   node: { readonly otherPodRequests: readonly PodRequests[]; readonly allocatable: Allocatable },
 ): ResizeProblem | undefined {
   const capacityOf = (name: string) => allocatableAmount(node.allocatable, name);
-  const rows = [
+  const resourceChecks = [
     {
       name: 'cpu',
       requested: requests.milliCpu,
@@ -151,14 +151,14 @@ export function resizeProblem(
     },
   ];
   // If both cpu and memory are too large, Kubernetes names memory for Infeasible, but cpu for Deferred.
-  const tooLarge = rows.filter(({ requested, capacity }) => requested > capacity).at(-1);
+  const tooLarge = resourceChecks.filter(({ requested, capacity }) => requested > capacity).at(-1);
   if (tooLarge !== undefined) {
     const { name, requested, capacity } = tooLarge;
     return infeasible(
       `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`,
     );
   }
-  for (const { name, requested, amountOf, capacity } of rows) {
+  for (const { name, requested, amountOf, capacity } of resourceChecks) {
     const used = node.otherPodRequests.reduce((sum, use) => sum + amountOf(use), 0);
     if (requested + used <= capacity) continue;
     const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;

@@ -70,7 +70,7 @@ export async function identityOf(
       { reason },
     );
   }
-  const row = users.find(([, , id]) => id === String(uid));
+  const passwdEntry = users.find(([, , id]) => id === String(uid));
   const groupEntries = parseEntries(await readRootfsFile('/etc/group'));
   let gid = context?.runAsGroup ?? numberOf(groupText);
   if (gid === undefined && groupText !== '') {
@@ -80,13 +80,13 @@ export async function identityOf(
   }
   // With supplementalGroupsPolicy Merge (the default), the user's groups in the image count too. The groups
   // of this machine do not apply to containers.
-  const isMerged = context?.strictGroups !== true && rootfs !== '' && row !== undefined;
+  const isMerged = context?.strictGroups !== true && rootfs !== '' && passwdEntry !== undefined;
   const imageGroups = groupEntries.flatMap(([, , id = '', members = '']) =>
-    isMerged && members.split(',').includes(row[0] ?? '') ? [numberOf(id) ?? []].flat() : [],
+    isMerged && members.split(',').includes(passwdEntry[0] ?? '') ? [numberOf(id) ?? []].flat() : [],
   );
-  gid ??= Number(row?.[3] ?? 0);
+  gid ??= Number(passwdEntry?.[3] ?? 0);
   // Containers do not use the home directories of this machine.
-  const home = rootfs === '' ? undefined : row?.[5];
+  const home = rootfs === '' ? undefined : passwdEntry?.[5];
   return {
     uid,
     gid,

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { bytesText, clockText } from '../../model/format.js';
 import { groupOf } from '../../model/kinds.js';
-import { messageRows, formatRow, withMessages } from '../../model/message-rows.js';
+import { filterMessages, formatRow, withMessages } from '../../model/message-rows.js';
 import { route, setQuery } from '../../router.js';
 import { Check } from '../../ui/check.js';
 import { ActiveFaults } from '../chaos/active-faults.js';
@@ -61,7 +61,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
       opened.peek() !== undefined ||
       (matchMedia('(hover)').matches && listRef.current?.matches(':hover') === true),
   );
-  const visibleMessages = messageRows(records, kind.value);
+  const visibleMessages = filterMessages(records, kind.value);
   return (
     <>
       <SidePanelHeader close={close}>

@@ -2,7 +2,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import { useSignal } from '@preact/signals';
 import { durationText } from '../../model/format.js';
 import { ticksOf } from '../../model/trace-axis.js';
-import { rowsOf, spanGroupOf, spanSubject, type TraceNode } from '../../model/trace-layout.js';
+import { flattenTree, spanGroupOf, spanSubject, type TraceNode } from '../../model/trace-layout.js';
 
 const rowsMax = 1_500;
 /** Extends the time axis a little, so that the last bar has room for its label. */
@@ -25,7 +25,7 @@ interface CausalTreeProps {
  */
 export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, choose }: CausalTreeProps) {
   const closed = useSignal<ReadonlySet<string>>(new Set());
-  const rows = rowsOf(nodes, closed.value);
+  const rows = flattenTree(nodes, closed.value);
   const length = Math.max(1, endMs - startMs) * labelRoom;
   const toggle = (id: string) => {
     const updatedIds = new Set(closed.value);

@@ -39,7 +39,7 @@ export function SequenceDiagram(props: {
   const { lanes, arrows } = sequenceOf(nodes);
   const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, room / lanes.length));
   const x = (name: string) => timeWidth + (lanes.indexOf(name) + 0.5) * laneWidth;
-  const rows = rowsOf(arrows.slice(0, arrowsMax));
+  const rows = layOutRows(arrows.slice(0, arrowsMax));
   const [width, height] = [timeWidth + lanes.length * laneWidth, (rows.at(-1)?.y ?? 0) + 20];
   return (
     <div class="card sequence" ref={frame}>
@@ -101,7 +101,7 @@ function DurationLabel({ span, room }: { readonly span: SpanRecord; readonly roo
   return (span.name.length + text.length) * letterWidth > room ? null : <span class="muted">{text}</span>;
 }
 
-function rowsOf(arrows: readonly SequenceArrow[]): Row[] {
+function layOutRows(arrows: readonly SequenceArrow[]): Row[] {
   let y = 0;
   return arrows.map((arrow, index) => {
     const previousStartMs = arrows[index - 1]?.span.startMs ?? arrow.span.startMs;

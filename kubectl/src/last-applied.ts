@@ -61,14 +61,14 @@ function parseAnnotation(text: string): JsonObject {
   throw new KubectlError(`the annotation ${lastAppliedAnnotation} of the live object is not a JSON object`);
 }
 
-const membersOf = (set: unknown) => (isObject(set) ? Object.entries(set).filter(([key]) => key !== '.') : []);
+const membersOf = (fieldSet: unknown) => (isObject(fieldSet) ? Object.entries(fieldSet).filter(([key]) => key !== '.') : []);
 
 /**
  * Returns the part of `value` that the managedFields set (FieldsV1) covers. The last parameter holds the
  * other managers' sets.
  */
-function extractOwnedFields(value: unknown, set: unknown, otherSets: readonly unknown[]): unknown {
-  const members = membersOf(set);
+function extractOwnedFields(value: unknown, fieldSet: unknown, otherSets: readonly unknown[]): unknown {
+  const members = membersOf(fieldSet);
   // A set without members is an atomic value, or an empty map into which other managers have written.
   if (members.length === 0 && otherSets.every((other) => membersOf(other).length === 0)) return value;
   const extractMember = (child: unknown, [key, innerSet]: [string, unknown]) =>

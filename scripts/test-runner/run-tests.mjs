@@ -66,9 +66,9 @@ async function runGroups(groups, options, onResult) {
   const { jobs, tree, waitsMuch = () => false, setUpOf = () => undefined } = options;
   const drain = async (/** @type {string[][]} */ queue) => {
     for (let group = queue.shift(); group?.[0] !== undefined; group = queue.shift()) {
-      const setUps = await Promise.all(group.map(setUpOf));
+      const setupResults = await Promise.all(group.map(setUpOf));
       if (tree.isInterrupted) return;
-      if (setUps.includes(false)) {
+      if (setupResults.includes(false)) {
         for (const file of group) onResult(notSetUp(file));
       } else if (group.length === 1) {
         onResult(await runFile(group[0], options));

@@ -61,8 +61,8 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
     const needsPods = apiRows.some((row) => matchesFilter(row) && row.name.includes('pod'));
     for (const [index, row] of apiRows.entries()) {
       const isSelected = matchesFilter(row);
-      const isSetUp = index === 0 || (index === 1 && needsPods);
-      if (!isSelected && !isSetUp) continue;
+      const isSetupRow = index === 0 || (index === 1 && needsPods);
+      if (!isSelected && !isSetupRow) continue;
       const result = await measureRow(row, cluster, options.seconds);
       if (isSelected) results.push(result);
       process.stderr.write(`${formatResult(result)}\n`);

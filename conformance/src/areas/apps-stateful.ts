@@ -77,7 +77,7 @@ async function untilSteps(lab: Lab, expectedSteps: readonly unknown[]): Promise<
   );
 }
 
-const sets: readonly Behaviour[] = [
+const statefulSetChecks: readonly Behaviour[] = [
   check('a StatefulSet starts and ends pods in order', async (lab) => {
     const watch = await lab.watch('pods');
     await createStatefulSet(lab);
@@ -237,4 +237,4 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
   ),
 );
 
-export const statefulSets: readonly Behaviour[] = [...sets, ...budgets, ...proxyChecks];
+export const statefulAppChecks: readonly Behaviour[] = [...statefulSetChecks, ...budgets, ...proxyChecks];

@@ -10,7 +10,7 @@ import { watches } from './api-watches.js';
 import { webhooks } from './api-webhooks.js';
 import { daemonSets, deployments, replicas } from './apps-controllers.js';
 import { cronJobs, jobs } from './apps-jobs.js';
-import { statefulSets } from './apps-stateful.js';
+import { statefulAppChecks } from './apps-stateful.js';
 import { auth } from './auth.js';
 import { cli } from './cli.js';
 import { collections } from './collections.js';
@@ -39,7 +39,7 @@ const unsortedChecks: readonly Behaviour[] = [
   ...replicas,
   ...deployments,
   ...daemonSets,
-  ...statefulSets,
+  ...statefulAppChecks,
   ...jobs,
   ...cronJobs,
   ...auth,

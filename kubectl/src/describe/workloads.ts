@@ -68,7 +68,7 @@ export async function describeDeployment(
   } = status;
   const counts = Object.entries({ desired: spec?.replicas, updated, total, available, unavailable });
   const rolling = spec?.strategy?.rollingUpdate;
-  const sets = await listOwned<ReplicaSet>(session, replicaSetKind, metadata);
+  const replicaSets = await listOwned<ReplicaSet>(session, replicaSetKind, metadata);
   const isNew = (set: ReplicaSet) => revisionOf(set.metadata) === revisionOf(metadata);
   const formatReplicaSets = (listedSets: readonly ReplicaSet[]) =>
     listedSets
@@ -88,9 +88,9 @@ export async function describeDeployment(
       `RollingUpdateStrategy:\t${rolling.maxUnavailable} max unavailable, ${rolling.maxSurge} max surge`,
     templateLines(spec?.template),
     conditionLines(status.conditions),
-    sets.length > 0 && [
-      `OldReplicaSets:\t${formatReplicaSets(sets.filter((set) => !isNew(set)))}`,
-      `NewReplicaSet:\t${formatReplicaSets(sets.filter(isNew))}`,
+    replicaSets.length > 0 && [
+      `OldReplicaSets:\t${formatReplicaSets(replicaSets.filter((set) => !isNew(set)))}`,
+      `NewReplicaSet:\t${formatReplicaSets(replicaSets.filter(isNew))}`,
     ],
   ];
 }

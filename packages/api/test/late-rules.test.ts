@@ -35,10 +35,10 @@ t.test('a stored pod template stays unchanged in a Deployment and its ReplicaSet
   const updated = deepClone(stored);
   applyLateRules(deploymentKind, updated, stored);
   t.strictSame(updated, stored);
-  const set = decodeWithDefaults(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
-  const created = deepClone(set);
+  const replicaSet = decodeWithDefaults(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
+  const created = deepClone(replicaSet);
   applyLateRules(replicaSetKind, created);
-  t.strictSame(created, set);
+  t.strictSame(created, replicaSet);
 });
 
 t.test('an update may keep a stored validation error, but not add one', async (t) => {

@@ -132,7 +132,7 @@ for (const [name, verdict, history] of registers)
 const add = (element: string): SetOperation => ({ type: 'add', set: 's', element });
 const remove = (element: string): SetOperation => ({ type: 'remove', set: 's', element });
 const list = (...found: string[]): SetOperation => ({ type: 'list', set: 's', found });
-const sets: readonly Case<SetOperation>[] = [
+const setCases: readonly Case<SetOperation>[] = [
   [
     'a list has all added elements',
     'linearizable',
@@ -159,7 +159,7 @@ const sets: readonly Case<SetOperation>[] = [
     [timed(0, 9, add('a')), timed(0, 9, add('b')), timed(1, 2, list('a')), timed(3, 4, list('b'))],
   ],
 ];
-for (const [name, verdict, history] of sets)
+for (const [name, verdict, history] of setCases)
   t.test(`set: ${name}: ${verdict}`, async (t) => {
     t.equal(checkLinearizable(setModel, history).verdict, verdict);
   });

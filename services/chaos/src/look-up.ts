@@ -97,8 +97,8 @@ async function resolveTarget(
   return { pods: [], nodes: items.map(({ metadata }) => metadata.name) };
 }
 
-async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
-  const { namespace, name, selector = '' } = set;
+async function findPods(client: Client, podSet: PodSet): Promise<FaultPod[]> {
+  const { namespace, name, selector = '' } = podSet;
   const filter =
     name === undefined ? { labelSelector: selector } : { fieldSelector: `metadata.name=${name}` };
   const { items } = await client.for<Pod>(podKind).list({ namespace, ...filter });
@@ -112,7 +112,7 @@ async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
   );
   if (eligiblePods.length === 0) {
     const exclusionText = items.length === 0 ? '' : ', except unscheduled, finished or terminating ones';
-    throw new WireError('invalidArgument', `no pod matches ${describePodSet(set)}${exclusionText}`);
+    throw new WireError('invalidArgument', `no pod matches ${describePodSet(podSet)}${exclusionText}`);
   }
   return eligiblePods.map(({ metadata, spec }) => ({
     namespace,

@@ -93,15 +93,15 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   watches.begin('watch of apiserver-0', 1_080);
   watches.begin('watch of apiserver-0', 1_300);
   watches.endGap('watch of apiserver-0', 1_580);
-  readiness.set(
+  readiness.recordCounts(
     500,
     new Map([
       ['ReplicaSet default/web', 3],
       ['ReplicaSet default/gone', 1],
     ]),
   );
-  readiness.set(1_200, new Map([['ReplicaSet default/web', 1]]));
-  readiness.set(1_700, new Map([['ReplicaSet default/web', 3]]));
+  readiness.recordCounts(1_200, new Map([['ReplicaSet default/web', 1]]));
+  readiness.recordCounts(1_700, new Map([['ReplicaSet default/web', 3]]));
   for (const atMs of [10, 1_010, 1_500]) failures.add(atMs);
 
   const faultRecord = { id: 'f1', text: 'kill leader' };
@@ -160,8 +160,8 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
       .holds;
   t.match(buildReport(), { rescheduleMs: 0, watchResumeGapMs: 0 });
   t.ok(meets('reschedule'));
-  none.readiness.set(0, desiredReplicas);
-  none.readiness.set(20, new Map([['ReplicaSet default/web', 1]]));
+  none.readiness.recordCounts(0, desiredReplicas);
+  none.readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
   none.watches.begin('watch of all apiservers', 20);
   t.match(buildReport(), { rescheduleMs: null, watchResumeGapMs: null });
   t.notOk(meets('reschedule'), 'the pods never came back');
@@ -171,8 +171,8 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
 
 t.test('a loss of ready pods that never recovers is reported', (t) => {
   const readiness = new ReadinessLog();
-  readiness.set(0, new Map([['ReplicaSet default/web', 2]]));
-  readiness.set(20, new Map([['ReplicaSet default/web', 1]]));
+  readiness.recordCounts(0, new Map([['ReplicaSet default/web', 2]]));
+  readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
   const loss = { owner: 'ReplicaSet default/web', readyBefore: 2, least: 1, wholeAtMs: Number.POSITIVE_INFINITY };
   t.strictSame(readiness.losses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
   t.strictSame(

@@ -18,21 +18,21 @@ import {
   workload,
 } from './scene.js';
 
-const set = { ...baseObject('DaemonSet', 'web'), spec: workload };
+const daemonSet = { ...baseObject('DaemonSet', 'web'), spec: workload };
 const surge = { maxSurge: 1, maxUnavailable: 0 };
 /** Builds a pod from a name of the form NODE-REVISION: `a-old` runs on node a and has the old revision. */
 function daemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
   const [node, revision = ''] = name.split('-');
-  return podInState(state, name, { ...ownedBy(set), ...ofRevision(revision), ...metadata }, node);
+  return podInState(state, name, { ...ownedBy(daemonSet), ...ofRevision(revision), ...metadata }, node);
 }
 
 /** Sets up the DaemonSet with the nodes a and b, and a node t that has a NoSchedule taint. */
 function sceneOf(spec: object, ...pods: Pod[]): Scene {
   const tainted = { ...baseObject('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
-  const revisions = revisionsOf(set, 'old', 'unused', 'spare', 'new');
+  const revisions = revisionsOf(daemonSet, 'old', 'unused', 'spare', 'new');
   return new Scene(
     daemonSetController,
-    { ...set, spec: { ...workload, ...spec } },
+    { ...daemonSet, spec: { ...workload, ...spec } },
     baseObject('Node', 'a'),
     baseObject('Node', 'b'),
     tainted,
@@ -142,7 +142,7 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
   await failAgain(daemonPod('a-new', 'Succeeded'));
   t.strictSame(await scene.run(), deletion);
   await failAgain();
-  t.strictSame(await scene.put({ ...set, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(), deletion);
+  t.strictSame(await scene.put({ ...daemonSet, ...baseObject('DaemonSet', 'web', { generation: 2 }) }).run(), deletion);
   t.match(scene.events, [
     /^FailedDaemonPod/,
     /^SuccessfulDelete/,

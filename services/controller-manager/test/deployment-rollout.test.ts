@@ -27,7 +27,7 @@ const get = (cluster: TestCluster) => cluster.get<Deployment>(deploymentKind, 'w
 const status = async (cluster: TestCluster) => (await get(cluster)).status;
 const progressing = async (cluster: TestCluster) =>
   (await status(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
-const sets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
+const listReplicaSets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
 const isRolledOut = async (cluster: TestCluster) => {
   const { metadata, spec, status: now } = await get(cluster);
   const desiredReplicas = spec?.replicas ?? 1;
@@ -93,7 +93,7 @@ t.test('the first ReplicaSet is created with all replicas, without a separate sc
   });
   await cluster.create(deploymentKind, deployment(3));
   await cluster.advance(10_000);
-  const [set] = await sets(cluster);
+  const [set] = await listReplicaSets(cluster);
   t.equal(set?.spec?.replicas, 3);
   t.strictSame(resized, []);
   t.match(await cluster.events('ScalingReplicaSet'), [/: Scaled up replica set web-\w+ from 0 to 3$/]);
@@ -140,8 +140,8 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   t.match(await progressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
   await cluster.patch(deploymentKind, 'web', withImage('node:1'));
   await cluster.waitUntil('restored', () => isRolledOut(cluster));
-  t.equal((await sets(cluster)).length, 2, 'the old set is reused');
-  const oldSet = (await sets(cluster)).find((set) => set.spec?.replicas === 4);
+  t.equal((await listReplicaSets(cluster)).length, 2, 'the old set is reused');
+  const oldSet = (await listReplicaSets(cluster)).find((set) => set.spec?.replicas === 4);
   t.match(oldSet?.metadata.annotations, {
     'deployment.kubernetes.io/revision': '3',
     'deployment.kubernetes.io/revision-history': '1',
@@ -159,7 +159,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     const cluster = await startCluster(t);
     await cluster.create(deploymentKind, deployment(1));
     await cluster.waitUntil('available', () => isRolledOut(cluster));
-    const [oldSet] = await sets(cluster);
+    const [oldSet] = await listReplicaSets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
     await cluster.patch(deploymentKind, 'web', withImage('node:2'));
     const annotations = { 'deployment.kubernetes.io/revision': oldRevision };
@@ -180,7 +180,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
     generation: 2,
     annotations: { 'deployment.kubernetes.io/revision': text },
   });
-  t.equal((await sets(cluster)).length, 1, 'no new set while old pods terminate');
+  t.equal((await listReplicaSets(cluster)).length, 1, 'no new set while old pods terminate');
   t.has((await get(cluster)).metadata, revision('1'));
   await cluster.waitUntil('new', async () => {
     const images = new Set((await cluster.listPods()).map(image));
@@ -206,7 +206,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
   });
   await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
   await cluster.waitUntil('rolled', () => isRolledOut(cluster));
-  t.equal((await sets(cluster)).length, 2);
+  t.equal((await listReplicaSets(cluster)).length, 2);
 });
 
 t.test('revisionHistoryLimit is the number of old sets that are kept', async (t) => {
@@ -218,7 +218,7 @@ t.test('revisionHistoryLimit is the number of old sets that are kept', async (t)
     await cluster.waitUntil(name, () => isRolledOut(cluster));
   }
   await cluster.advance(2_000);
-  t.equal((await sets(cluster)).length, 2);
+  t.equal((await listReplicaSets(cluster)).length, 2);
 });
 
 t.test('old sets are kept during a rollout, because an undo may need them', async (t) => {
@@ -230,10 +230,10 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   const again = { spec: { template: { metadata: { annotations: { try: 'again' } } } } };
   await cluster.patch(deploymentKind, 'web', again);
   await cluster.advance(20_000);
-  t.equal((await sets(cluster)).length, 3, 'the first set, and two that never become ready');
+  t.equal((await listReplicaSets(cluster)).length, 3, 'the first set, and two that never become ready');
   await cluster.patch(deploymentKind, 'web', withImage('node:3'));
   await cluster.waitUntil('done', () => isRolledOut(cluster));
-  await cluster.waitUntil('no old set is kept', async () => (await sets(cluster)).length === 1, 10_000);
+  await cluster.waitUntil('no old set is kept', async () => (await listReplicaSets(cluster)).length === 1, 10_000);
 });
 
 t.test('scaling during a stuck rollout changes both sets in proportion', async (t) => {
@@ -243,7 +243,7 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   await cluster.waitUntil('10', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(20_000);
-  const sizes = async () => (await sets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
+  const sizes = async () => (await listReplicaSets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
   t.strictSame(await sizes(), [8, 4]);
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 20 } });
   await cluster.advance(20_000);
@@ -277,9 +277,9 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, deployment(1));
   await cluster.waitUntil('1', () => isRolledOut(cluster));
-  const [originalSet] = await sets(cluster);
+  const [originalSet] = await listReplicaSets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
-  await cluster.waitUntil('gone', async () => (await sets(cluster)).length === 0);
+  await cluster.waitUntil('gone', async () => (await listReplicaSets(cluster)).length === 0);
   const otherLabels = { 'not-web': 'x' };
   await cluster.create(replicaSetKind, {
     apiVersion: 'apps/v1',
@@ -299,7 +299,7 @@ t.test('a changed minReadySeconds is copied to the existing ReplicaSet', async (
   await cluster.patch(deploymentKind, 'web', { spec: { minReadySeconds: 10 } });
   await cluster.waitUntil(
     'the set is updated',
-    async () => (await sets(cluster))[0]?.spec?.minReadySeconds === 10,
+    async () => (await listReplicaSets(cluster))[0]?.spec?.minReadySeconds === 10,
   );
-  t.equal((await sets(cluster)).length, 1);
+  t.equal((await listReplicaSets(cluster)).length, 1);
 });

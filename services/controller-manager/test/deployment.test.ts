@@ -27,7 +27,7 @@ function deployment(
 }
 
 /** Builds a ReplicaSet. A shorter name gives an earlier creation time, so `o` (old) is older than `new`. */
-function set(name: string, replicas: number, available = replicas): ReplicaSet {
+function makeReplicaSet(name: string, replicas: number, available = replicas): ReplicaSet {
   const status = { replicas, availableReplicas: available, readyReplicas: available };
   return {
     apiVersion: 'apps/v1',
@@ -45,39 +45,39 @@ t.test(
   'a rolling update first scales up by maxSurge, and scales down only as far as availability allows',
   async (t) => {
     const d = deployment(4, { maxSurge: 1, maxUnavailable: 1 });
-    t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 4)], true)), { new: 1 });
-    t.strictSame(plan(planRollout(d, set('new', 1, 0), [set('o', 4)], true)), { o: 3 });
-    t.strictSame(plan(planRollout(d, set('new', 2, 2), [set('o', 3)], true)), { o: 1 });
-    t.strictSame(plan(planRollout(d, set('new', 4, 4), [set('o', 1)], true)), { o: 0 });
+    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 4)], true)), { new: 1 });
+    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 4)], true)), { o: 3 });
+    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 3)], true)), { o: 1 });
+    t.strictSame(plan(planRollout(d, makeReplicaSet('new', 4, 4), [makeReplicaSet('o', 1)], true)), { o: 0 });
   },
 );
 
 t.test('unavailable pods of an old set are removed first, without reducing availability', async (t) => {
   const d = deployment(3, { maxSurge: 1, maxUnavailable: 0 });
-  t.strictSame(plan(planRollout(d, set('new', 1, 0), [set('o', 3, 1)], true)), {});
-  t.strictSame(plan(planRollout(d, set('new', 2, 2), [set('o', 2, 0)], true)), { o: 1 });
+  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 1, 0), [makeReplicaSet('o', 3, 1)], true)), {});
+  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 2, 2), [makeReplicaSet('o', 2, 0)], true)), { o: 1 });
 });
 
 t.test('Recreate waits for the last old pod', async (t) => {
   const d = deployment(3, 'Recreate');
-  t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 3)], true)), { o: 0 });
-  t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 0)], true)), {});
-  t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 0)], false)), { new: 3 });
+  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 3)], true)), { o: 0 });
+  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], true)), {});
+  t.strictSame(plan(planRollout(d, makeReplicaSet('new', 0), [makeReplicaSet('o', 0)], false)), { new: 3 });
 });
 
 t.test('replicas that change during a rollout are distributed over the sets', async (t) => {
   const d = deployment(10, { maxSurge: 0, maxUnavailable: 1 });
-  const steps = scaleProportionally(d, [set('new', 2), set('o', 3)], set('new', 2));
+  const steps = scaleProportionally(d, [makeReplicaSet('new', 2), makeReplicaSet('o', 3)], makeReplicaSet('new', 2));
   t.equal(
     steps.reduce((sum, step) => sum + step.replicas, 0),
     10,
   );
-  t.strictSame(plan(scaleProportionally(d, [set('o', 3)], undefined)), { o: 10 });
+  t.strictSame(plan(scaleProportionally(d, [makeReplicaSet('o', 3)], undefined)), { o: 10 });
 });
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
   const nowMs = Date.UTC(2026, 0, 1);
-  const complete = rolloutStatus(deployment(2), { currentSet: set('new', 2), oldSets: [] }, nowMs);
+  const complete = rolloutStatus(deployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
   t.match(complete, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
   t.match(complete.conditions, [
     { type: 'Available', status: 'True' },
@@ -98,7 +98,7 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
       ],
     },
   };
-  const late = rolloutStatus(stuck, { currentSet: set('new', 2, 0), oldSets: [] }, nowMs);
+  const late = rolloutStatus(stuck, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
   t.match(late.conditions, [
     { type: 'Available', status: 'False' },
     { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' },

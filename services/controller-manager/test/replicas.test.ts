@@ -4,7 +4,7 @@ import { replicationControllerKind } from '../src/kinds.js';
 import { TestCluster, template } from './harness.js';
 
 const labels = { app: 'web' };
-const set = (name: string, replicas: number, overrides: object = {}): ReplicaSet => ({
+const makeReplicaSet = (name: string, replicas: number, overrides: object = {}): ReplicaSet => ({
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',
   metadata: { name, namespace: 'default' },
@@ -24,7 +24,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
 
 t.test('a ReplicaSet creates its pods once, counts them, and reports them in its status', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(replicaSetKind, set('web', 3));
+  await cluster.create(replicaSetKind, makeReplicaSet('web', 3));
   await cluster.waitUntil('3 available', async () => {
     const { status } = await cluster.get<ReplicaSet>(replicaSetKind, 'web');
     return status?.availableReplicas === 3;
@@ -47,7 +47,7 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
 t.test('matching pods are adopted; pods that no longer match are released and replaced', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(podKind, barePod('orphan'));
-  await cluster.create(replicaSetKind, set('web', 2));
+  await cluster.create(replicaSetKind, makeReplicaSet('web', 2));
   await cluster.waitUntil('2 pods', async () => (await cluster.listPods()).length === 2);
   const adopted = await cluster.get<Pod>(podKind, 'orphan');
   t.match(adopted.metadata.ownerReferences, [{ kind: 'ReplicaSet', name: 'web', controller: true }]);
@@ -62,7 +62,7 @@ t.test('a failed pod is replaced; pods of other owners are ignored', async (t) =
   const cluster = await startCluster(t);
   const otherOwner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
   await cluster.create(podKind, barePod('theirs', { ownerReferences: [otherOwner] }));
-  await cluster.create(replicaSetKind, set('web', 1));
+  await cluster.create(replicaSetKind, makeReplicaSet('web', 1));
   await cluster.waitUntil('made', async () => (await cluster.listPods()).length === 2);
   const ownedPod = (await cluster.listPods()).find(({ metadata }) => metadata.name !== 'theirs');
   await cluster.patch(podKind, ownedPod?.metadata.name ?? '', { status: { phase: 'Failed' } }, 'status');
@@ -79,7 +79,7 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
     return isQuotaFull ? `pods "web-${attempts}" is forbidden: exceeded quota` : undefined;
   };
   const cluster = await TestCluster.start(t, { controllers: ['replicaset'], refuse });
-  await cluster.create(replicaSetKind, set('web', 100));
+  await cluster.create(replicaSetKind, makeReplicaSet('web', 100));
   const conditions = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
   await cluster.waitUntil('the set has a condition', async () => (await conditions()) !== undefined);
   t.match(await conditions(), [
@@ -95,7 +95,7 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
 
 t.test('minReadySeconds: a ready pod is not available yet', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(replicaSetKind, set('web', 1, { minReadySeconds: 30 }));
+  await cluster.create(replicaSetKind, makeReplicaSet('web', 1, { minReadySeconds: 30 }));
   const readStatus = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status;
   await cluster.waitUntil('ready', async () => (await readStatus())?.readyReplicas === 1);
   t.not((await readStatus())?.availableReplicas, 1);

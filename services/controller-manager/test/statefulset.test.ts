@@ -11,7 +11,7 @@ import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } fr
 import { type PodBehavior, TestCluster, template } from './harness.js';
 
 const labels = { app: 'db' };
-const set = (replicas: number, overrides: object = {}): StatefulSet => ({
+const makeStatefulSet = (replicas: number, overrides: object = {}): StatefulSet => ({
   apiVersion: 'apps/v1',
   kind: 'StatefulSet',
   metadata: { name: 'db', namespace: 'default' },
@@ -47,7 +47,7 @@ const listPodNames = async (cluster: TestCluster) => (await cluster.listPods()).
 
 t.test('OrderedReady starts pods one after the other, and removes the last one first', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(statefulSetKind, set(3));
+  await cluster.create(statefulSetKind, makeStatefulSet(3));
   await cluster.advance(900);
   t.strictSame(await listPodNames(cluster), ['db-0'], 'db-0 is not ready yet');
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
@@ -80,7 +80,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
 
 t.test('Parallel starts all pods at once; a start ordinal shifts their names', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(statefulSetKind, set(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }));
+  await cluster.create(statefulSetKind, makeStatefulSet(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }));
   await cluster.advance(500);
   t.strictSame(await listPodNames(cluster), ['db-5', 'db-6', 'db-7']);
   await cluster.patch(statefulSetKind, 'db', { spec: { ordinals: { start: 6 } } });
@@ -89,7 +89,7 @@ t.test('Parallel starts all pods at once; a start ordinal shifts their names', a
 
 t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(statefulSetKind, set(2));
+  await cluster.create(statefulSetKind, makeStatefulSet(2));
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   const originalPod = await cluster.get<Pod>(podKind, 'db-0');
   await cluster.patch(podKind, 'db-0', { status: { phase: 'Failed', conditions: [] } }, 'status');
@@ -107,7 +107,7 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
 t.test('a rolling update goes from the highest ordinal to the partition', async (t) => {
   const cluster = await startCluster(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } };
-  await cluster.create(statefulSetKind, set(3, { updateStrategy }));
+  await cluster.create(statefulSetKind, makeStatefulSet(3, { updateStrategy }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.waitUntil('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
@@ -146,7 +146,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     const cluster = await startCluster(t);
     const spec = template(labels, { terminationGracePeriodSeconds: 0 });
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition } };
-    await cluster.create(statefulSetKind, set(3, { template: spec, ordinals, updateStrategy }));
+    await cluster.create(statefulSetKind, makeStatefulSet(3, { template: spec, ordinals, updateStrategy }));
     await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
     await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
     await cluster.advance(30_000);
@@ -158,7 +158,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
 
 t.test('returning to an old template reuses its revision with a new number', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(statefulSetKind, set(1, { revisionHistoryLimit: 1 }));
+  await cluster.create(statefulSetKind, makeStatefulSet(1, { revisionHistoryLimit: 1 }));
   await cluster.waitUntil('ready', async () => (await status(cluster))?.readyReplicas === 1);
   for (const name of ['node:2', 'node:3', 'node:4', 'node:3']) {
     await cluster.patch(statefulSetKind, 'db', withImage(name));
@@ -181,7 +181,7 @@ t.test('returning to an old template reuses its revision with a new number', asy
 
 t.test('a rolling update stops at a pod that does not become ready', async (t) => {
   const cluster = await startCluster(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
-  await cluster.create(statefulSetKind, set(3));
+  await cluster.create(statefulSetKind, makeStatefulSet(3));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('bad'));
   await cluster.advance(60_000);
@@ -190,7 +190,7 @@ t.test('a rolling update stops at a pod that does not become ready', async (t) =
 
 t.test('OnDelete updates only pods that the user deletes', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(statefulSetKind, set(2, { updateStrategy: { type: 'OnDelete' } }));
+  await cluster.create(statefulSetKind, makeStatefulSet(2, { updateStrategy: { type: 'OnDelete' } }));
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
@@ -205,7 +205,7 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
   const policy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
   await cluster.create(
     statefulSetKind,
-    set(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: policy }),
+    makeStatefulSet(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: policy }),
   );
   await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   const listClaims = async () =>
@@ -241,7 +241,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
   });
   await cluster.create(
     statefulSetKind,
-    set(2, { volumeClaimTemplates: [claimTemplate], podManagementPolicy: 'Parallel' }),
+    makeStatefulSet(2, { volumeClaimTemplates: [claimTemplate], podManagementPolicy: 'Parallel' }),
   );
   const listClaims = async () =>
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind)).map(({ metadata }) => metadata);
@@ -269,7 +269,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
 
 t.test('minReadySeconds delays the next pod', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(statefulSetKind, set(2, { minReadySeconds: 20 }));
+  await cluster.create(statefulSetKind, makeStatefulSet(2, { minReadySeconds: 20 }));
   await cluster.advance(15_000);
   t.strictSame(await listPodNames(cluster), ['db-0']);
   t.match(await status(cluster), { readyReplicas: 1, availableReplicas: 0 });
@@ -286,7 +286,7 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
       conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],
     },
   });
-  const parallelSet = set(4, {
+  const parallelSet = makeStatefulSet(4, {
     podManagementPolicy: 'Parallel',
     updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } },
   });
@@ -311,7 +311,7 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
   const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
   await cluster.create(
     statefulSetKind,
-    set(1, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy }),
+    makeStatefulSet(1, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy }),
   );
   await cluster.waitUntil('ready', async () => (await status(cluster))?.readyReplicas === 1);
   const owners = async () =>
@@ -329,7 +329,7 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
 t.test('a rolling update without a partition replaces each pod once', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 0 }));
   const updateStrategy = { type: 'RollingUpdate' };
-  await cluster.create(statefulSetKind, set(3, { updateStrategy }));
+  await cluster.create(statefulSetKind, makeStatefulSet(3, { updateStrategy }));
   await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);

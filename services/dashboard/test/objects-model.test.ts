@@ -211,15 +211,15 @@ const owned = (kind: string, name: string, ...owners: string[]): Owned => ({
 });
 
 t.test('an owner tree runs from the root owner to all dependents, and stops at cycles', async (t) => {
-  const set = owned('ReplicaSet', 'set', 'deployment');
+  const replicaSet = owned('ReplicaSet', 'set', 'deployment');
   const allObjects = [
     owned('Deployment', 'deployment'),
-    set,
+    replicaSet,
     owned('ReplicaSet', 'older', 'deployment'),
     owned('Pod', 'b', 'set'),
     owned('Pod', 'a', 'set'),
   ];
-  const [tree, ...otherTrees] = ownerTrees(allObjects, set);
+  const [tree, ...otherTrees] = ownerTrees(allObjects, replicaSet);
   t.strictSame(otherTrees, []);
   t.equal(tree?.object.name, 'deployment');
   t.strictSame(

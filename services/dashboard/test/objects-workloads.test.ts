@@ -110,7 +110,7 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
     t.equal(progress.state, state, progress.text);
     t.match(progress.text, text);
   }
-  const set: StatefulSet = {
+  const statefulSet: StatefulSet = {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: { name: 's', generation: 1 },
@@ -131,7 +131,7 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
     },
   };
   t.equal(
-    progressOf(statefulSetWorkload(set)).state,
+    progressOf(statefulSetWorkload(statefulSet)).state,
     'complete',
     'only pods from the partition on are updated',
   );
@@ -146,7 +146,7 @@ t.test('the progress of a rollout uses the checks of kubectl rollout status', as
 });
 
 t.test('revisions are shown side by side with their pods', async (t) => {
-  const set = (name: string, revision: string, replicas: number): ReplicaSet => ({
+  const buildReplicaSet = (name: string, revision: string, replicas: number): ReplicaSet => ({
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: {
@@ -160,7 +160,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
     },
     spec: { replicas, selector: {} },
   });
-  const ofSet = (name: string, owner: string) =>
+  const podOwnedBy = (name: string, owner: string) =>
     podCell(
       buildPod({
         metadata: {
@@ -172,8 +172,8 @@ t.test('revisions are shown side by side with their pods', async (t) => {
     );
   const groups = revisionGroups(
     deploymentWorkload(deployment({}, undefined)),
-    [set('c', '3', 2), set('a', '1', 0), set('b', '2', 1)].map(replicaSetCard),
-    podsByOwner([ofSet('one', 'b'), ofSet('two', 'c'), ofSet('other', 'z')]),
+    [buildReplicaSet('c', '3', 2), buildReplicaSet('a', '1', 0), buildReplicaSet('b', '2', 1)].map(replicaSetCard),
+    podsByOwner([podOwnedBy('one', 'b'), podOwnedBy('two', 'c'), podOwnedBy('other', 'z')]),
   );
   t.strictSame(
     groups.map(({ title, newest, pods }) => [title, newest, pods.map(({ name }) => name)]),

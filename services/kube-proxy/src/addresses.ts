@@ -40,10 +40,10 @@ export class LocalAddresses {
     const device = this.#device;
     if (device === undefined) return;
     for (const address of desiredAddresses)
-      if (!this.#assigned.has(address) && (await this.#set('replace', address, device)))
+      if (!this.#assigned.has(address) && (await this.#changeAddress('replace', address, device)))
         this.#assigned.add(address);
     for (const address of [...this.#assigned])
-      if (!retainedAddresses.has(address) && (await this.#set('del', address, device))) this.#assigned.delete(address);
+      if (!retainedAddresses.has(address) && (await this.#changeAddress('del', address, device))) this.#assigned.delete(address);
   }
 
   /**
@@ -58,7 +58,7 @@ export class LocalAddresses {
     return line?.split(/\s+/)[1];
   }
 
-  async #set(action: 'replace' | 'del', address: string, device: string): Promise<boolean> {
+  async #changeAddress(action: 'replace' | 'del', address: string, device: string): Promise<boolean> {
     // Skip duplicate address detection, during which a new IPv6 address would be unusable.
     const target = address.includes(':')
       ? [`${address}/128`, 'dev', device, 'nodad']

@@ -117,15 +117,15 @@ export class IncidentScene {
   /** Blocks all messages between the host and the others, including history-0. */
   isolate(name: string): void {
     this.#isolated.add(name);
-    this.#setLinks(name);
+    this.#updateLinks(name);
   }
 
   rejoin(name: string): void {
     this.#isolated.delete(name);
-    this.#setLinks(name);
+    this.#updateLinks(name);
   }
 
-  #setLinks(name: string): void {
+  #updateLinks(name: string): void {
     for (const other of this.cluster.hosts().filter((host) => host !== name)) {
       const blocked = this.#isolated.has(name) || this.#isolated.has(other);
       this.simulation.network.setFaults(name, other, { blocked });

@@ -52,9 +52,9 @@ function activePodsOf(history: History, uid: string | undefined): Pod[] {
 
 function checkDeployments(history: History): string[] {
   return history.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
-    const sets = history.list<ReplicaSet>('ReplicaSet').filter((set) => ownerOf(set) === metadata.uid);
+    const replicaSets = history.list<ReplicaSet>('ReplicaSet').filter((set) => ownerOf(set) === metadata.uid);
     const desiredReplicas = spec?.replicas ?? 1;
-    const activePods = sets.flatMap((set) => activePodsOf(history, set.metadata.uid));
+    const activePods = replicaSets.flatMap((set) => activePodsOf(history, set.metadata.uid));
     // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
     const updated = activePods.filter(
       (pod) => pod.metadata.annotations?.roll === spec?.template?.metadata?.annotations?.roll,

@@ -111,10 +111,10 @@ export class ClusterInvariants {
     const previousSize = is<ReplicaSet>(change.old, 'ReplicaSet') ? (change.old.spec?.replicas ?? 0) : 0;
     const owner = ownerOf(set);
     if (size <= previousSize || owner === undefined) return;
-    const sets = this.#dependencies.history
+    const siblingSets = this.#dependencies.history
       .list<ReplicaSet>('ReplicaSet')
       .filter((candidate) => ownerOf(candidate) === owner);
-    const desired = sets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
+    const desired = siblingSets.reduce((sum, replicaSet) => sum + (replicaSet.spec?.replicas ?? 0), 0);
     const max = this.#podLimit(owner);
     if (desired > max)
       this.#fail(

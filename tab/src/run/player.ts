@@ -87,7 +87,7 @@ export class Player {
     return result;
   }
 
-  set(changes: { paused?: boolean; hidden?: boolean; speed?: number }): Promise<void> {
+  updateSettings(changes: { paused?: boolean; hidden?: boolean; speed?: number }): Promise<void> {
     return this.inTurn(() => {
       const settings = { ...this.#settings, ...changes };
       if (!(settings.speed >= speeds.min && settings.speed <= speeds.max))

@@ -7,12 +7,12 @@ import type { ActiveRun } from './routes.js';
 export function callsOf({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
   const applyInput = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
   return {
-    pause: () => player.set({ paused: true }),
-    resume: () => player.set({ paused: false }),
-    setSpeed: (speed) => player.set({ speed }),
-    setHidden: (hidden) => player.set({ hidden }),
+    pause: () => player.updateSettings({ paused: true }),
+    resume: () => player.updateSettings({ paused: false }),
+    setSpeed: (speed) => player.updateSettings({ speed }),
+    setHidden: (hidden) => player.updateSettings({ hidden }),
     step: async (filter) => {
-      await player.set({ paused: true });
+      await player.updateSettings({ paused: true });
       return player.inTurn(() => run.step(filter));
     },
     pending: async (filter) => run.messages.pending(filter),

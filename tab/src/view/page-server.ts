@@ -65,7 +65,7 @@ export class DashboardServer {
   async stop(): Promise<void> {
     const { player, viewer } = await this.#playing;
     for (const { reply } of this.#exchanges.values()) reply({ type: 'end' });
-    await player.set({ paused: true });
+    await player.updateSettings({ paused: true });
     await viewer.stop();
   }
 
@@ -125,7 +125,7 @@ export class DashboardServer {
     });
     const viewer = await startViewer(run.cluster, player.timersBetweenAdvances());
     const { paused, speed } = 'moment' in beginning ? beginning : { paused: false, speed: 1 };
-    await player.set({ paused, speed });
+    await player.updateSettings({ paused, speed });
     this.#setPhase({ type: 'ready', ...(notice !== undefined && { notice }) });
     return { ...copy, player, viewer };
   }

@@ -82,7 +82,7 @@ export function reportOf(results: {
     latencyMs: { p50: quantile(0.5), p99: quantile(0.99), max: round(latencies.at(-1) ?? 0) },
     checked: {
       register: recorder.registers.length,
-      set: recorder.sets.length,
+      set: recorder.setHistory.length,
       txn: recorder.txns.length,
       leases: recorder.leases.length,
       watches: recorder.watches.length,

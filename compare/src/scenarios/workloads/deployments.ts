@@ -252,10 +252,10 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 1);
-      const set = `replicasets/${(await session.list('replicasets'))[0]?.metadata.name}`;
+      const replicaSetTarget = `replicasets/${(await session.list('replicasets'))[0]?.metadata.name}`;
       await session.kubelet.setPod(await runningPod(session), 'unready');
       await session.snapshot('a pod is unready');
-      await session.delete(set);
+      await session.delete(replicaSetTarget);
       await makeReady(session);
       await session.snapshot('the set was deleted');
     },

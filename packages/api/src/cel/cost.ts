@@ -181,7 +181,7 @@ export const listCost: CostRule = {
 };
 
 /** For functions that compare each element of one list with each element of another list. */
-export const setCost = (factor: number): CostRule => ({
+export const pairwiseCost = (factor: number): CostRule => ({
   actual: (args) => valueSizeAt(args, 0) * valueSizeAt(args, 1) * factor + 1,
   estimate: (args) => ({
     cost: sum(scaled(product(sizeAt(args, 0), sizeAt(args, 1)), factor), exactly(1)),

@@ -20,7 +20,7 @@ export interface Entry {
   readonly apiVersion: string;
   readonly subresource: string;
   readonly time: string;
-  readonly set: FieldSet;
+  readonly ownedFields: FieldSet;
 }
 
 function isFieldSet(value: unknown): value is FieldSet {
@@ -35,7 +35,7 @@ export function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
       apiVersion: entry.apiVersion ?? '',
       subresource: entry.subresource ?? '',
       time: entry.time ?? '',
-      set: isFieldSet(entry.fieldsV1)
+      ownedFields: isFieldSet(entry.fieldsV1)
         ? reconcileWithSchema(kind, entry.apiVersion ?? '', entry.fieldsV1)
         : emptySet,
     }),
@@ -69,18 +69,18 @@ function withoutAtomicParts(type: FieldType, field: Field | undefined, set: Fiel
 export function writeEntries(object: KubeObject, entries: readonly Entry[]): void {
   const rank = (entry: Entry) =>
     `${entry.operation} ${entry.time} ${entry.manager} ${entry.apiVersion} ${entry.subresource}`;
-  const sortedEntries = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.set))).sort((a, b) =>
+  const sortedEntries = mergeOldUpdates(entries.filter((entry) => !isEmpty(entry.ownedFields))).sort((a, b) =>
     rank(a) < rank(b) ? -1 : 1,
   );
   object.metadata.managedFields = sortedEntries.map(
-    ({ manager, operation, apiVersion, subresource, time, set }): ManagedFieldsEntry => ({
+    ({ manager, operation, apiVersion, subresource, time, ownedFields }): ManagedFieldsEntry => ({
       manager,
       operation,
       apiVersion,
       // Kubernetes drops the timestamp when it copies a Scale's managedFields back to the object.
       ...(time === '' || subresource === 'scale' ? {} : { time }),
       fieldsType: 'FieldsV1',
-      fieldsV1: set,
+      fieldsV1: ownedFields,
       ...(subresource === '' ? {} : { subresource }),
     }),
   );
@@ -97,7 +97,7 @@ function mergeOldUpdates(entries: readonly Entry[]): Entry[] {
     const entry = updates.shift();
     if (entry === undefined) break;
     const older = oldest.get(entry.apiVersion);
-    const merged = older && { manager: ancientManager, subresource: '', set: union(older.set, entry.set) };
+    const merged = older && { manager: ancientManager, subresource: '', ownedFields: union(older.ownedFields, entry.ownedFields) };
     oldest.set(entry.apiVersion, { ...entry, ...merged });
   }
   return [...entries.filter((entry) => entry.operation !== 'Update'), ...oldest.values(), ...updates];

@@ -42,9 +42,9 @@ type Members = 'all' | 'applied';
 
 /** Returns the paths that an object sets. */
 export function fieldsOf(typeName: string, object: JsonObject, members: Members = 'all'): FieldSet {
-  const set = objectSet(typeName, without(object, untracked), members, {});
+  const set = addObjectFields(typeName, without(object, untracked), members, {});
   const metadata = isObject(object.metadata) ? without(object.metadata, untrackedMetadata) : {};
-  const owned = objectSet(metadataType, metadata, members, {});
+  const owned = addObjectFields(metadataType, metadata, members, {});
   if (!isEmpty(owned)) set['f:metadata'] = owned;
   return set;
 }
@@ -75,7 +75,7 @@ export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
 }
 
 /** Adds the fields of an object to `set`. */
-function objectSet(
+function addObjectFields(
   typeName: string,
   object: JsonObject,
   members: Members,
@@ -123,7 +123,7 @@ export function fieldSetOf(
     }
   } else if (type.is === 'map' && isObject(value)) {
     for (const key in value) set[`f:${key}`] = fieldSetOf(type.of, undefined, value[key], members) ?? emptySet;
-  } else if (type.is === 'object' && isObject(value)) objectSet(type.name, value, members, set);
+  } else if (type.is === 'object' && isObject(value)) addObjectFields(type.name, value, members, set);
   if (hasChildren(set)) return set;
   return isMember || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;
 }

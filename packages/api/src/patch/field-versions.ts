@@ -14,7 +14,7 @@ export type ConvertVersion = (objects: readonly KubeObject[], to: KindInfo) => r
 /** A field set, with the API version whose field names it uses. */
 export interface VersionedSet {
   readonly apiVersion: string;
-  readonly set: FieldSet;
+  readonly ownedFields: FieldSet;
 }
 
 interface ConversionContext {
@@ -97,7 +97,7 @@ export function abandonedFields(
   let from = kindOf(previousApply);
   const [inAppliedVersion = merged] = convertObjects(context, [merged], { from: kind, to: from });
   let remaining = deepClone(inAppliedVersion);
-  removePaths(from.schema, remaining, previousApply.set, noOwners);
+  removePaths(from.schema, remaining, previousApply.ownedFields, noOwners);
   const otherVersions = new Set([from, ...owners.map(kindOf)]);
   otherVersions.delete(kind);
   for (const to of [...otherVersions, kind]) {
@@ -105,7 +105,7 @@ export function abandonedFields(
     const [prunedObject = remaining] = convertObjects(context, [remaining], { from, to });
     const owned = owners
       .filter((owner) => kindOf(owner) === to)
-      .reduce((all, { set }) => union(all, set), emptySet);
+      .reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
     const retainedFields = union(fieldsOf(to.schema, prunedObject), owned);
     if (to === kind)
       return removableIn(kindOf(previousApply), context, merged, difference(fieldsOf(to.schema, whole), retainedFields));

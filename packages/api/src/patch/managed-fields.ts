@@ -90,16 +90,16 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
         otherKind === undefined ? undefined : changesIn(otherKind, context, before ?? after, after);
       return {
         ...entry,
-        set: difference(
-          entry.set,
+        ownedFields: difference(
+          entry.ownedFields,
           inEntryVersion ? union(inEntryVersion.changed, inEntryVersion.removed) : touched,
         ),
       };
     });
   const mine = entries.find((entry) => isWritersEntry(entry, context, 'Update'));
-  const set = union(difference(mine?.set ?? emptySet, removed), changed);
+  const ownedFields = union(difference(mine?.ownedFields ?? emptySet, removed), changed);
   const time = mine !== undefined && isEmpty(changed) ? mine.time : timestamp(context.nowMs);
-  writeEntries(after, [...otherEntries, { time, set, ...entryIdentity(context, 'Update') }]);
+  writeEntries(after, [...otherEntries, { time, ownedFields, ...entryIdentity(context, 'Update') }]);
 }
 
 const emptyObjects = new WeakMap<KindInfo, KubeObject>();
@@ -173,7 +173,7 @@ export function applyIntent(
   const conflicts = otherEntries.map((entry) => {
     const otherKind = otherVersion(kind, entry.apiVersion);
     const inEntryVersion = otherKind === undefined ? changed : changesIn(otherKind, context, baseObject, result).changed;
-    return { entry, set: intersection(entry.set, inEntryVersion) };
+    return { entry, set: intersection(entry.ownedFields, inEntryVersion) };
   });
   if (!context.force) {
     const appliedFields =
@@ -190,14 +190,14 @@ export function applyIntent(
   const remainingEntries = conflicts.map(({ entry, set }) => {
     const otherKind = otherVersion(kind, entry.apiVersion);
     const inEntryVersion = otherKind === undefined ? removed : changesIn(otherKind, context, baseObject, result).removed;
-    return { ...entry, set: difference(entry.set, union(set, inEntryVersion)) };
+    return { ...entry, ownedFields: difference(entry.ownedFields, union(set, inEntryVersion)) };
   });
   const time =
     live !== undefined && isEmpty(changed) && sameContent(baseObject, result)
       ? (mine?.time ?? '')
       : timestamp(context.nowMs);
-  const set = sent === undefined ? intentFields : fieldsOf(kind.schema, sent, 'applied');
-  writeEntries(result, [...remainingEntries, { time, set, ...entryIdentity(context, 'Apply') }]);
+  const ownedFields = sent === undefined ? intentFields : fieldsOf(kind.schema, sent, 'applied');
+  writeEntries(result, [...remainingEntries, { time, ownedFields, ...entryIdentity(context, 'Apply') }]);
   return result;
 }
 
@@ -212,13 +212,13 @@ function removeAbandoned(
   }: { readonly mine: Entry; readonly others: readonly Entry[]; readonly wanted: FieldSet },
 ): FieldSet {
   const { kind } = context;
-  const ownedBy = (entries: readonly Entry[]) => entries.reduce((all, { set }) => union(all, set), emptySet);
+  const ownedBy = (entries: readonly Entry[]) => entries.reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
   const hasMixedVersions = [mine, ...otherEntries].some(
     ({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined,
   );
   const abandoned = hasMixedVersions
-    ? abandonedFields(context, merged, mine, [...otherEntries, { apiVersion: groupVersionOf(kind), set: intentFields }])
-    : otherEntries.reduce((rest, { set }) => difference(rest, set), difference(mine.set, intentFields));
+    ? abandonedFields(context, merged, mine, [...otherEntries, { apiVersion: groupVersionOf(kind), ownedFields: intentFields }])
+    : otherEntries.reduce((rest, { ownedFields }) => difference(rest, ownedFields), difference(mine.ownedFields, intentFields));
   if (isEmpty(abandoned)) return abandoned;
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
   const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(otherEntries);
@@ -263,12 +263,12 @@ function entriesBeforeApply(context: WriteContext, live: KubeObject): Entry[] {
   // Leaves out what this request cannot change: the spec for the status subresource, and otherwise the
   // status.
   const { [subresource === 'status' ? 'f:spec' : 'f:status']: _other, ...changeable } = changed;
-  const set = kind.hasStatus ? changeable : changed;
+  const ownedFields = kind.hasStatus ? changeable : changed;
   return [
     {
       ...entryIdentity({ ...context, manager: 'before-first-apply', subresource: '' }, 'Update'),
       time: timestamp(context.nowMs),
-      set,
+      ownedFields,
     },
   ];
 }

@@ -34,7 +34,7 @@ export function readableYaml(value: unknown, { indentsLists = true, isOneLine }:
     quoteStyle: 'double',
     seqNoIndent: !indentsLists,
     transform: ([document]) => {
-      if (document?.contents && isOneLine) setOneLine(document.contents, value, isOneLine);
+      if (document?.contents && isOneLine) applyFlowStyle(document.contents, value, isOneLine);
     },
   });
 }
@@ -72,7 +72,7 @@ function avoidEscapes(layout: ScalarLayout): void {
     layout.style = SCALAR_STYLE.SINGLE_QUOTED;
 }
 
-function setOneLine(node: Node, value: unknown, isOneLine: Required<YamlLayout>['isOneLine']): void {
+function applyFlowStyle(node: Node, value: unknown, isOneLine: Required<YamlLayout>['isOneLine']): void {
   if (node.kind !== 'mapping' && node.kind !== 'sequence') return;
   for (const [index, item] of node.items.entries()) {
     const key = 'key' in item && item.key.kind === 'scalar' ? item.key.value : '';
@@ -80,6 +80,6 @@ function setOneLine(node: Node, value: unknown, isOneLine: Required<YamlLayout>[
     if (child.kind !== 'mapping' && child.kind !== 'sequence') continue;
     const childValue = propertiesOf(valueAt(value, 'key' in item ? key : index));
     if (isOneLine(key, childValue)) child.style = COLLECTION_STYLE.FLOW;
-    else setOneLine(child, childValue, isOneLine);
+    else applyFlowStyle(child, childValue, isOneLine);
   }
 }

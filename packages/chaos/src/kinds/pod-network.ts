@@ -104,8 +104,8 @@ export const podLink: FaultType<PodNetworkFault> = {
   },
   lookups: ({ from, to }) => ({ targets: [from, to].map(targetOf), inspects: true }),
   effects(fault, cluster) {
-    const pin = (set: PodSet) => {
-      const pods = requireLookupResults(cluster).pods(targetOf(set));
+    const pin = (podSet: PodSet) => {
+      const pods = requireLookupResults(cluster).pods(targetOf(podSet));
       podsByNode(cluster, pods, 'cut'); // Throws if a pod's packets cannot be filtered.
       return { uids: pods.map(({ uid }) => uid) };
     };

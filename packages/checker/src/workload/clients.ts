@@ -173,7 +173,7 @@ class Client {
 
   async #operateOnSet(): Promise<void> {
     const { name, world, recorder, workload } = this.#dependencies;
-    const set = `${workload.prefix}set/${this.#currentGroup(recorder.sets)}`;
+    const set = `${workload.prefix}set/${this.#currentGroup(recorder.setHistory)}`;
     const draw = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
     if (draw < 0.35) {
@@ -181,7 +181,7 @@ class Client {
       if (values === undefined) return;
       const elements = [...values.keys()].map((key) => key.slice(set.length + 1));
       const entry = { client: name, calledAtMs, returnedAtMs: world.clock.monotonicMs() };
-      recorder.sets.push({ ...entry, operation: { type: 'list', set, found: elements } });
+      recorder.setHistory.push({ ...entry, operation: { type: 'list', set, found: elements } });
       return;
     }
     const element = `e${world.random.int(workload.elements)}`;
@@ -191,7 +191,7 @@ class Client {
     const outcome = await this.#commit(`${type} ${key}`, [], [put(key, value)], [], calledAtMs);
     if (outcome === 'refused') return;
     this.#recordWrites(outcome, [[key, value]]);
-    recorder.sets.push({
+    recorder.setHistory.push({
       client: name,
       operation: { type, set, element },
       calledAtMs,

@@ -53,7 +53,7 @@ export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOpt
     toFinding('leases', checkLeases(recorder.leases, bounds));
   const searches = [
     search(registerModel, recorder.registers, options),
-    search(setModel, recorder.sets, options),
+    search(setModel, recorder.setHistory, options),
     search(txnModel, recorder.txns, options),
   ];
   // A counterexample explains a failure better than two revisions in the wrong order, so the order of

@@ -20,7 +20,7 @@ const decoder = new TextDecoder();
  */
 export class Recorder {
   readonly registers: HistoryEntry<RegisterOperation>[] = [];
-  readonly sets: HistoryEntry<SetOperation>[] = [];
+  readonly setHistory: HistoryEntry<SetOperation>[] = [];
   readonly txns: HistoryEntry<TxnOperation>[] = [];
   readonly revisions: RevisionEntry[] = [];
   readonly writes: AcknowledgedWrite[] = [];

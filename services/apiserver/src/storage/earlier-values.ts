@@ -29,13 +29,13 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
 /** Lists whose items are owned as a whole. Earlier releases listed the fields of their items. */
 const atomicLists = ['f:ownerReferences', 'f:imagePullSecrets', 'f:secrets', 'f:variables'];
 
-function withAtomicItems(set: JsonObject, isBuiltIn: boolean): JsonObject {
-  for (const [element, children] of Object.entries(set)) {
+function withAtomicItems(fieldSet: JsonObject, isBuiltIn: boolean): JsonObject {
+  for (const [element, children] of Object.entries(fieldSet)) {
     if (!isObject(children) || (!isBuiltIn && element !== 'f:metadata')) continue;
     if (atomicLists.includes(element)) for (const item in children) setField(children, item, {});
     else withAtomicItems(children, true);
   }
-  return set;
+  return fieldSet;
 }
 
 /**

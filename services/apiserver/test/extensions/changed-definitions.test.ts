@@ -105,12 +105,12 @@ t.test('changing a CRD that has stored objects', async (t) => {
 
   await t.test('when a map becomes atomic, the manager of an entry owns the whole map', async (t) => {
     const map = { type: 'object', additionalProperties: stringSchema };
-    const set = (name: string) =>
+    const applyMapEntry = (name: string) =>
       applyAs(name, `${collection}/owners`, cronTab('owners', { map: { [name]: '' } }));
     await applyCrd({ map });
-    await set('a');
+    await applyMapEntry('a');
     await applyCrd({ map: { ...map, 'x-kubernetes-map-type': 'atomic' } });
-    t.equal((await set('b')).code, 409);
+    t.equal((await applyMapEntry('b')).code, 409);
   });
 
   await t.test('an older CRD cannot take a name that a newer CRD holds', async (t) => {

@@ -28,20 +28,20 @@ export class OperationLog {
 
   /** Adds the recorder's new entries since the last call. */
   take(recorder: Recorder): void {
-    const { revisions, registers, sets, txns } = recorder;
+    const { revisions, registers, setHistory, txns } = recorder;
     const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
     for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.responses))
       this.#responses.push({ atMs: returnedAtMs, calledAtMs, isWrite: changed });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const unknown = [
       ...unknownWrites(registers, registerOffset, registerModel.isWrite),
-      ...unknownWrites(sets, setOffset, setModel.isWrite),
+      ...unknownWrites(setHistory, setOffset, setModel.isWrite),
       ...unknownWrites(txns, txnOffset, txnModel.isWrite),
     ];
     this.#ambiguous.push(...unknown);
     this.#readOffsets.set(recorder, {
       responses: revisions.length,
-      histories: [registers.length, sets.length, txns.length],
+      histories: [registers.length, setHistory.length, txns.length],
     });
     this.#trim();
   }

@@ -26,7 +26,7 @@ export class ReadinessLog {
   #changes: ReadinessChange[] = [];
 
   /** Sets the current counts of all owners. Owners that are missing from the map have no ready pods. */
-  set(atMs: number, counts: ReadonlyMap<string, number>): void {
+  recordCounts(atMs: number, counts: ReadonlyMap<string, number>): void {
     for (const owner of new Set([...this.#readyByOwner.keys(), ...counts.keys()])) {
       const readyCount = counts.get(owner) ?? 0;
       if (this.#readyByOwner.get(owner) === readyCount) continue;

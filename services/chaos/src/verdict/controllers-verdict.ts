@@ -198,7 +198,7 @@ export class ControllersVerdict {
       if (label === undefined || !isReady(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
       readyCounts.set(label, (readyCounts.get(label) ?? 0) + 1);
     }
-    this.#dependencies.readiness.set(this.#dependencies.world.clock.monotonicMs(), readyCounts);
+    this.#dependencies.readiness.recordCounts(this.#dependencies.world.clock.monotonicMs(), readyCounts);
   }
 }
 

@@ -75,7 +75,7 @@ export function pollStatus(
     clock.nowMs() - (addedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < startingMs;
   const states = new Map<string, ComponentState>();
   const stateOf = (name: string) => states.get(name) ?? unknownState(name);
-  const set = (newState: ComponentState) => {
+  const updateState = (newState: ComponentState) => {
     const previousState = stateOf(newState.name);
     states.set(newState.name, newState);
     if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(newState))) listener.changed();
@@ -93,7 +93,7 @@ export function pollStatus(
       missedPolls.delete(name);
       respondedAtMs.set(name, clock.nowMs());
       const previousState = stateOf(name);
-      set(stateFromResponse(previousState, status, clock.nowMs()));
+      updateState(stateFromResponse(previousState, status, clock.nowMs()));
       return listener.responded?.(stateOf(name), previousState);
     }
     if (isStarting(name)) return;
@@ -104,7 +104,7 @@ export function pollStatus(
     missedPolls.set(name, polls);
     const isDown = missing[0]?.reason === 'down';
     // A busy component can miss one poll. A paused component misses the next as well.
-    if (isDown || polls > 1) set(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastMs));
+    if (isDown || polls > 1) updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastMs));
     if (polls === unresponsiveAfterPolls) listener.silent(name);
   };
   const stopListening = clients.onConnection((name, change) => {
@@ -114,7 +114,7 @@ export function pollStatus(
       listener.changed();
     } else if (change === 'opened') void poll(name);
     else if (!isStarting(name))
-      set(stateWithoutResponse(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
+      updateState(stateWithoutResponse(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));
   });
   let usedAtMs = clock.monotonicMs();
   let isIdle = false;

@@ -8,21 +8,21 @@ type Outcome = 'won' | 'lost' | 'open';
  * of the outgoing voters (paper, section 6). Without voters nothing is ever decided.
  */
 export class Quorum {
-  readonly #sets: readonly (readonly MemberId[])[];
+  readonly #voterSets: readonly (readonly MemberId[])[];
 
   constructor(configuration: Configuration) {
     const { voters, votersOutgoing } = configuration;
-    this.#sets = votersOutgoing.length === 0 ? [voters] : [voters, votersOutgoing];
+    this.#voterSets = votersOutgoing.length === 0 ? [voters] : [voters, votersOutgoing];
   }
 
   /** The largest value, such as a log index or heartbeat round, that a quorum of members has reached. */
   reached(levelOf: (member: MemberId) => number): number {
-    return Math.min(...this.#sets.map((voters) => reachedByMajority(voters, levelOf)));
+    return Math.min(...this.#voterSets.map((voters) => reachedByMajority(voters, levelOf)));
   }
 
   /** The result of a vote so far. */
   outcome(voteOf: (member: MemberId) => boolean | undefined): Outcome {
-    const outcomes = this.#sets.map((voters) => majority(voters, voteOf));
+    const outcomes = this.#voterSets.map((voters) => majority(voters, voteOf));
     if (outcomes.includes('lost')) return 'lost';
     return outcomes.includes('open') ? 'open' : 'won';
   }

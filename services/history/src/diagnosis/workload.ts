@@ -46,14 +46,14 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   if (wanted === 0) return offFinding('matches no node', /nodeSelector|nodeAffinity|tolerations/);
   const readyText = `has ${ready} of ${wanted} pods ready`;
   if (isComplete(workload) && !isJob) return finding('works', ref, readyText);
-  const sets =
+  const podOwners =
     ref.kind === 'Deployment'
       ? (await evidence.list('ReplicaSet', ref.namespace)).filter(ownedBy([workload]))
       : [workload];
-  const owned = (await evidence.list('Pod', ref.namespace)).filter(ownedBy(sets));
+  const owned = (await evidence.list('Pod', ref.namespace)).filter(ownedBy(podOwners));
   // Except for Jobs, ignore failed pods: they remain in the API after their controller has replaced them.
   const pods = owned.filter(({ status }) => isJob || status?.phase !== 'Failed');
-  const rejection = await diagnoseRejectedPods(evidence, sets, pods);
+  const rejection = await diagnoseRejectedPods(evidence, podOwners, pods);
   if (isComplete(workload))
     return rejection
       ? because(ref, 'is running fewer pods than its parallelism allows', rejection)

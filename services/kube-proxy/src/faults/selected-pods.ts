@@ -22,7 +22,7 @@ import { type Path, Shaper } from './shaper.js';
 
 /** The pods that one side (`from` or `to`) of an injected network fault currently selects. */
 export class SelectedPods {
-  readonly #set: PodSet;
+  readonly #podSet: PodSet;
   readonly #selects: (pod: Pod) => boolean;
   readonly #isPinned: boolean;
   /** Set if this side consists of address ranges instead of pods. */
@@ -36,8 +36,8 @@ export class SelectedPods {
    * Throws FaultError if the selector is invalid. `path` is the field path for that error. `pinned` replaces
    * the selector with fixed pod UIDs or address ranges.
    */
-  constructor(set: PodSet, path: string, pinned?: PinnedEnd) {
-    this.#set = set;
+  constructor(podSet: PodSet, path: string, pinned?: PinnedEnd) {
+    this.#podSet = podSet;
     this.#isPinned = pinned !== undefined;
     if (pinned !== undefined) {
       const uids = new Set('uids' in pinned ? pinned.uids : []);
@@ -46,9 +46,9 @@ export class SelectedPods {
       return;
     }
     try {
-      const requirements = parseLabelSelector(set.selector ?? '');
+      const requirements = parseLabelSelector(podSet.selector ?? '');
       this.#selects = ({ metadata: { namespace, name, labels } }) =>
-        namespace === set.namespace && (set.name ?? name) === name && matchesAll(requirements, labels);
+        namespace === podSet.namespace && (podSet.name ?? name) === name && matchesAll(requirements, labels);
     } catch (error) {
       throw error instanceof ApiError ? new FaultError(`${path}.selector`, error.message) : error;
     }
@@ -71,7 +71,7 @@ export class SelectedPods {
   }
 
   warnings(): string[] {
-    const { namespace, name, selector } = this.#set;
+    const { namespace, name, selector } = this.#podSet;
     if (this.#isPinned && this.#pods.length === 0)
       return ['the selected pods were deleted, and the fault does not affect their replacements'];
     if (this.#pods.length === 0)

@@ -182,8 +182,8 @@ function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleIn
   const side = `${family.ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
   const blocks = rule.peers.flatMap((peer) => (peer.kind === 'block' ? blockMatch(peer, side, family) : []));
   if (!rule.peers.some(({ kind }) => kind === 'pods')) return blocks;
-  const set = `p${hashOf(name)}`;
-  if (!sets.has(set)) {
+  const setName = `p${hashOf(name)}`;
+  if (!sets.has(setName)) {
     const { namespace } = index.factsOf(pod);
     const elements = new Map<string, string>();
     for (const peerPod of index.pods) {
@@ -191,9 +191,9 @@ function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleIn
       if (rule.peers.some((peer) => peer.kind === 'pods' && isSelected(peer, namespace, facts)))
         for (const address of facts[family.addresses]) elements.set(address, '');
     }
-    sets.set(set, { type: family.type, elements });
+    sets.set(setName, { type: family.type, elements });
   }
-  return [`${side} @${set} `, ...blocks];
+  return [`${side} @${setName} `, ...blocks];
 }
 
 function blockMatch(
@@ -218,9 +218,9 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
   // address, so it always needs its ports listed.
   const servers = [...(ports === undefined ? [] : index.dnsServers), ...index.ingressServers];
   if (namedPorts.length === 0 && servers.length === 0) return [];
-  const set = `n${hashOf(name)}`;
-  const match = `${family.ip} daddr . meta l4proto . th dport @${set} `;
-  if (sets.has(set)) return [match];
+  const setName = `n${hashOf(name)}`;
+  const match = `${family.ip} daddr . meta l4proto . th dport @${setName} `;
+  if (sets.has(setName)) return [match];
   const from = index.factsOf(pod).namespace;
   const isPeer = (peerPod: Pod) => peers?.some((peer) => index.isPeer(peer, from, { pod: peerPod })) !== false;
   const elements = new Map<string, string>();
@@ -241,7 +241,7 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
         addTarget(server.pod, protocol, port);
     }
   if (namedPorts.length === 0 && elements.size === 0) return [];
-  sets.set(set, { type: `${family.type} . inet_proto . inet_service`, elements });
+  sets.set(setName, { type: `${family.type} . inet_proto . inet_service`, elements });
   return [match];
 }
 

@@ -79,7 +79,7 @@ export class NodeFaults implements FaultableNode {
   }
 
   set(faults: readonly NodeFault[]): Promise<void> {
-    return this.#serialize(() => this.#set(faults));
+    return this.#serialize(() => this.#applyFaults(faults));
   }
 
   async list(): Promise<FaultActivity[]> {
@@ -114,7 +114,7 @@ export class NodeFaults implements FaultableNode {
     await Promise.all(containers.map(({ id }) => this.#options.runtime.StopContainer(id, 0)));
   }
 
-  async #set(faults: readonly NodeFault[]): Promise<void> {
+  async #applyFaults(faults: readonly NodeFault[]): Promise<void> {
     const { world, dataDirectory } = this.#options;
     const previousFile = this.#faultFile;
     if (previousFile === undefined && faults.length === 0) return;

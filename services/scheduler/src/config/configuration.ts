@@ -93,10 +93,10 @@ function parsePercentage(reader: ConfigReader): number | undefined {
 function parseProfile(reader: ConfigReader, percentage: number | undefined): ProfileConfiguration {
   reader.allow('schedulerName', 'percentageOfNodesToScore', 'plugins', 'pluginConfig');
   const points = ['multiPoint', ...extensionPoints] as const;
-  const sets = reader.field('plugins').allow(...points);
+  const pluginSets = reader.field('plugins').allow(...points);
   const plugins = new Map<ExtensionPoint | 'multiPoint', PluginSet>();
   for (const point of points) {
-    const set = sets.field(point);
+    const set = pluginSets.field(point);
     if (!set.isAbsent) plugins.set(point, parsePluginSet(set));
   }
   const args = new Map<string, ConfigReader>();
@@ -140,13 +140,13 @@ const emptySet: PluginSet = { enabled: [], disabled: [] };
 
 /** Creates the plugins and assigns them to the extension points of the configuration. Throws ConfigError. */
 export function createProfile(configuration: ProfileConfiguration, handle: Handle): Profile {
-  const { schedulerName, percentageOfNodesToScore, plugins: sets, args } = configuration;
+  const { schedulerName, percentageOfNodesToScore, plugins: pluginSets, args } = configuration;
   const instances = new Map<string, Plugin>();
   for (const { name, create } of allPlugins) instances.set(name, create(args.get(name), handle));
   const weights = new Map(allPlugins.map(({ name, weight }) => [name, weight ?? 1]));
-  const multiPointNames = resolveMultiPoint(sets.get('multiPoint') ?? emptySet, weights);
+  const multiPointNames = resolveMultiPoint(pluginSets.get('multiPoint') ?? emptySet, weights);
   const pluginsAt = (point: ExtensionPoint): Plugin[] => {
-    const { enabled, disabled } = sets.get(point) ?? emptySet;
+    const { enabled, disabled } = pluginSets.get(point) ?? emptySet;
     if (point === 'score')
       for (const { name, weight } of enabled) if (weight !== undefined) weights.set(name, weight);
     const explicit = enabled.map(({ name }) => name);

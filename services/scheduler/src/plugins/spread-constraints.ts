@@ -89,21 +89,21 @@ function defaultSelector({ metadata }: Pod, listers: Listers): Selector | undefi
   const key = `${metadata.namespace ?? ''}/${owner?.name ?? ''}`;
   if (owner?.kind === 'ReplicationController' && owner.apiVersion === 'v1')
     Object.assign(labels, listers.replicationControllers.get(key)?.spec?.selector);
-  const sets: Readonly<Record<string, typeof listers.replicaSets | typeof listers.statefulSets>> = {
+  const ownerListers: Readonly<Record<string, typeof listers.replicaSets | typeof listers.statefulSets>> = {
     ReplicaSet: listers.replicaSets,
     StatefulSet: listers.statefulSets,
   };
-  const set =
-    owner?.apiVersion.startsWith('apps/') === true ? getField(sets, owner.kind)?.get(key) : undefined;
+  const ownerWorkload =
+    owner?.apiVersion.startsWith('apps/') === true ? getField(ownerListers, owner.kind)?.get(key) : undefined;
   const requirements = Object.entries(labels).map(([name, value]) => ({
     key: name,
     operator: 'In' as const,
     values: [value],
   }));
-  if (set?.spec?.selector === undefined)
+  if (ownerWorkload?.spec?.selector === undefined)
     return requirements.length === 0 ? undefined : selectorOf(requirements);
-  if (requirements.length === 0) return compileSelector(set.spec.selector);
-  const both = { ...set.spec.selector, matchLabels: { ...set.spec.selector.matchLabels, ...labels } };
+  if (requirements.length === 0) return compileSelector(ownerWorkload.spec.selector);
+  const both = { ...ownerWorkload.spec.selector, matchLabels: { ...ownerWorkload.spec.selector.matchLabels, ...labels } };
   return compileSelector(both);
 }
 

@@ -19,7 +19,7 @@ function redisReply(
   values: Map<string, string>,
   [name = '', key = '', value = '']: readonly string[],
 ): string {
-  const set = (text: string, reply: string) => {
+  const storeValue = (text: string, reply: string) => {
     if ([...values].join().length + key.length + text.length > textLengthMax)
       return 'OOM command not allowed';
     values.set(key, text);
@@ -31,7 +31,7 @@ function redisReply(
     case 'GET':
       return values.get(key) ?? '';
     case 'SET':
-      return set(value, 'OK');
+      return storeValue(value, 'OK');
     case 'KEYS':
       return [...values.keys()].filter((storedKey) => matchesWildcards(key, storedKey)).join('\n');
     case 'DEL':
@@ -39,7 +39,7 @@ function redisReply(
     case 'INCR': {
       const nextValue = Number(values.get(key) ?? 0) + 1;
       return Number.isSafeInteger(nextValue)
-        ? set(String(nextValue), String(nextValue))
+        ? storeValue(String(nextValue), String(nextValue))
         : 'ERR value is not an integer or out of range';
     }
     default:

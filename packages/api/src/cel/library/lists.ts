@@ -1,4 +1,4 @@
-import { listCost, setCost } from '../cost.js';
+import { listCost, pairwiseCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { Duration, durationOf, EvaluationError, isEqual, Uint, type Value } from '../values.js';
 import { int, isLess, uint } from './standard.js';
@@ -50,15 +50,15 @@ export const listLibrary: Library = [
     (list: Value[], value: Value) => BigInt(list.findLastIndex((element) => isEqual(element, value))),
     listCost,
   ),
-  declare('sets.contains(list<A>, list<A>): bool', containsAll, setCost(1)),
+  declare('sets.contains(list<A>, list<A>): bool', containsAll, pairwiseCost(1)),
   declare(
     'sets.equivalent(list<A>, list<A>): bool',
     (a: Value[], b: Value[]) => containsAll(a, b) && containsAll(b, a),
-    setCost(2),
+    pairwiseCost(2),
   ),
   declare(
     'sets.intersects(list<A>, list<A>): bool',
     (a: Value[], b: Value[]) => a.some((element) => b.some((other) => isEqual(element, other))),
-    setCost(1),
+    pairwiseCost(1),
   ),
 ];

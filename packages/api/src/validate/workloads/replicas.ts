@@ -74,13 +74,13 @@ function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
 
 export const replicaSetValidator: Validator<ReplicaSet> = {
   strictFinalizers: true,
-  check(set, old) {
-    const spec = set.at('spec');
+  check(replicaSet, old) {
+    const spec = replicaSet.at('spec');
     spec.nonNegative('replicas', 'minReadySeconds');
     checkSelectorAndTemplate(spec);
     if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
   },
-  status: (set) => checkSetStatus(set.at('status')),
+  status: (replicaSet) => checkSetStatus(replicaSet.at('status')),
 };
 
 export const replicationControllerValidator: Validator<ReplicationController> = {

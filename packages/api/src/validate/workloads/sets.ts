@@ -30,8 +30,8 @@ import {
 
 export const daemonSetValidator: Validator<DaemonSet> = {
   strictFinalizers: true,
-  check(set, old) {
-    const spec = set.at('spec');
+  check(daemonSet, old) {
+    const spec = daemonSet.at('spec');
     const [selector, template] = [spec.at('selector'), spec.at('template')];
     if (old !== undefined) selector.immutable(old.spec?.selector);
     if (checkSelector(selector)) checkSelectorMatchesTemplate(selector.value, template);
@@ -44,8 +44,8 @@ export const daemonSetValidator: Validator<DaemonSet> = {
     else if (strategy.fields.type !== 'OnDelete') strategy.unsupported(['RollingUpdate', 'OnDelete']);
     spec.nonNegative('revisionHistoryLimit');
   },
-  status(set, old) {
-    const status = set.at('status');
+  status(daemonSet, old) {
+    const status = daemonSet.at('status');
     status.nonNegative(
       'currentNumberScheduled',
       'numberMisscheduled',
@@ -80,8 +80,8 @@ const immutableText =
 export const statefulSetValidator: Validator<StatefulSet> = {
   nameFormat: dnsLabel,
   strictFinalizers: true,
-  check(set, old) {
-    const spec = set.at('spec');
+  check(statefulSet, old) {
+    const spec = statefulSet.at('spec');
     const policy = spec.at('podManagementPolicy');
     if (!['OrderedReady', 'Parallel'].includes(policy.text))
       policy.invalid("must be 'OrderedReady' or 'Parallel'");
@@ -97,8 +97,8 @@ export const statefulSetValidator: Validator<StatefulSet> = {
     if (old !== undefined && immutableFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
       spec.forbidden(immutableText);
   },
-  status(set, old) {
-    const status = set.at('status');
+  status(statefulSet, old) {
+    const status = statefulSet.at('status');
     const countFields = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
     status.nonNegative('replicas', ...countFields, 'observedGeneration', 'collisionCount');
     checkReplicaCounts(status, countFields, 'status.readyReplicas');

@@ -144,9 +144,9 @@ const capabilitiesRestricted: Check = (pod) => {
 };
 
 const hostNamespaces: Check = ({ spec }) => {
-  const set = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter((name) => spec[name] === true);
-  if (set.length === 0) return undefined;
-  return { reason: 'host namespaces', detail: set.map((name) => `${name}=true`).join(', ') };
+  const enabledFields = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter((name) => spec[name] === true);
+  if (enabledFields.length === 0) return undefined;
+  return { reason: 'host namespaces', detail: enabledFields.map((name) => `${name}=true`).join(', ') };
 };
 
 const hostPathVolumes: Check = ({ spec }) => {

@@ -187,9 +187,9 @@ async function scaleOfOwners(
     const kind = kindOfReference(context, owner);
     if (kind === undefined) return `no matches for kind "${owner.kind}" in version "${owner.apiVersion}"`;
     if (!hasScale(kind)) return `${resourceOf(kind)} does not implement the scale subresource`;
-    const set =
+    const replicaSet =
       kind === replicaSetKind ? context.informer(kind).get(`${namespace}/${owner.name}`) : undefined;
-    const setOwner = set && controllerOf(set);
+    const setOwner = replicaSet && controllerOf(replicaSet);
     // Use the Deployment instead of its ReplicaSet, because a Deployment has several ReplicaSets during a
     // rollout.
     const top = setOwner?.kind === 'Deployment' ? setOwner : owner;

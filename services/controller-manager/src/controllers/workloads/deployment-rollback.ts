@@ -1,7 +1,7 @@
 import type { Deployment } from '@kubelab/api';
 import type { EventInput } from '@kubelab/client';
 import { byRevision, revertedTo, revisionOf, rollbackAnnotation } from './deployment-revisions.js';
-import type { Sets } from './deployment-status.js';
+import type { DeploymentReplicaSets } from './deployment-status.js';
 
 /**
  * Plans the rollback that the legacy annotation `deprecated.deployment.rollback.to` requests. Revision 0
@@ -10,7 +10,7 @@ import type { Sets } from './deployment-status.js';
  */
 export function planRollback(
   deployment: Deployment,
-  { currentSet, oldSets }: Sets,
+  { currentSet, oldSets }: DeploymentReplicaSets,
 ): { readonly next: Deployment; readonly event: EventInput } | undefined {
   const { metadata } = deployment;
   const { [rollbackAnnotation]: revisionText = '', ...annotations } = metadata.annotations ?? {};
@@ -21,20 +21,20 @@ export function planRollback(
     event: { type: 'Warning', reason, message } as const,
   });
   const targetRevision = BigInt(revisionText);
-  const set =
+  const targetSet =
     targetRevision === 0n
       ? oldSets.toSorted(byRevision).at(-1)
       : [...oldSets, currentSet].find((candidate) => candidate && revisionOf(candidate) === targetRevision);
-  if (set === undefined)
+  if (targetSet === undefined)
     return rejectRollback(
       'DeploymentRollbackRevisionNotFound',
       `Unable to find ${targetRevision === 0n ? 'last revision' : 'the revision to rollback to'}.`,
     );
-  if (set === currentSet)
+  if (targetSet === currentSet)
     return rejectRollback(
       'DeploymentRollbackTemplateUnchanged',
       `The rollback revision contains the same template as current deployment "${metadata.name}"`,
     );
-  const message = `Rolled back deployment "${metadata.name}" to revision ${revisionOf(set)}`;
-  return { next: revertedTo(next, set), event: { type: 'Normal', reason: 'DeploymentRollback', message } };
+  const message = `Rolled back deployment "${metadata.name}" to revision ${revisionOf(targetSet)}`;
+  return { next: revertedTo(next, targetSet), event: { type: 'Normal', reason: 'DeploymentRollback', message } };
 }

@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 import { maxUnavailableOf } from './deployment-limits.js';
 
-export interface Sets {
+export interface DeploymentReplicaSets {
   readonly currentSet: ReplicaSet | undefined;
   readonly oldSets: readonly ReplicaSet[];
 }
@@ -34,7 +34,7 @@ const unavailable = {
 
 /** A progressDeadlineSeconds of MaxInt32 disables the deadline and the Progressing condition. */
 const hasDeadline = ({ spec }: Deployment): boolean => spec?.progressDeadlineSeconds !== 2 ** 31 - 1;
-const allOf = ({ currentSet, oldSets }: Sets): readonly ReplicaSet[] =>
+const allOf = ({ currentSet, oldSets }: DeploymentReplicaSets): readonly ReplicaSet[] =>
   currentSet === undefined ? oldSets : [currentSet, ...oldSets];
 
 function findCondition(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
@@ -101,7 +101,7 @@ export function withPauseAndStart(
 }
 
 /** Computes the numbers of pods and the condition Available. */
-export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
+export function countedStatus(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
   const allSets = allOf(sets);
   const sum = (count: (set: ReplicaSet) => number | undefined) =>
     allSets.reduce((total, set) => total + (count(set) ?? 0), 0);
@@ -125,7 +125,7 @@ export function countedStatus(deployment: Deployment, sets: Sets, nowMs: number)
  * Like countedStatus(), but also computes ReplicaFailure, and Progressing, which `kubectl rollout status`
  * reads.
  */
-export function rolloutStatus(deployment: Deployment, sets: Sets, nowMs: number): DeploymentStatus {
+export function rolloutStatus(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
   const status = updateProgressing(deployment, sets.currentSet, countedStatus(deployment, sets, nowMs), nowMs);
   const failure = allOf(sets)
     .flatMap((set) => set.status?.conditions ?? [])

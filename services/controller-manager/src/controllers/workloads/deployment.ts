@@ -22,7 +22,7 @@ import {
   deadlineInMs,
   isComplete,
   rolloutStatus,
-  type Sets,
+  type DeploymentReplicaSets,
   withPauseAndStart,
   withProgress,
 } from './deployment-status.js';
@@ -93,7 +93,7 @@ async function claimSets(
   context: ControllerContext,
   deployment: Deployment,
   callContext: CallContext,
-): Promise<Sets> {
+): Promise<DeploymentReplicaSets> {
   const claim = {
     owner: deployment,
     ownerKind: deploymentKind,
@@ -114,7 +114,7 @@ async function claimSets(
 async function syncReplicas(
   context: ControllerContext,
   deployment: Deployment,
-  { currentSet, oldSets }: Sets,
+  { currentSet, oldSets }: DeploymentReplicaSets,
   callContext: CallContext,
 ): Promise<boolean> {
   const all = currentSet === undefined ? oldSets : [...oldSets, currentSet];
@@ -129,7 +129,7 @@ async function syncReplicas(
 async function advanceRollout(
   context: ControllerContext,
   before: Deployment,
-  sets: Sets,
+  sets: DeploymentReplicaSets,
   callContext: CallContext,
 ): Promise<Deployment> {
   const { oldSets } = sets;

@@ -85,20 +85,20 @@ async function createClaim(
   callContext: CallContext,
 ): Promise<void> {
   const { trace } = callContext;
-  const inSet = `Pod ${podName} in StatefulSet ${set.metadata.name}`;
+  const podDescription = `Pod ${podName} in StatefulSet ${set.metadata.name}`;
   try {
     await context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).create(claim, callContext);
   } catch (error) {
     // AlreadyExists needs no Event: the watch is behind, and the next reconciliation finds the claim.
     if (!(error instanceof ApiError) || error.reason === 'AlreadyExists') throw error;
-    const message = `create Claim ${claim.metadata.name} for ${inSet} failed error: ${error.message}`;
+    const message = `create Claim ${claim.metadata.name} for ${podDescription} failed error: ${error.message}`;
     context.events.record(set, { type: 'Warning', reason: 'FailedCreate', message, trace });
     throw new ApiError({
       ...error.status,
       message: `failed to create PVC ${claim.metadata.name}: ${error.message}`,
     });
   }
-  const message = `create Claim ${claim.metadata.name} ${inSet} success`;
+  const message = `create Claim ${claim.metadata.name} ${podDescription} success`;
   context.events.record(set, { type: 'Normal', reason: 'SuccessfulCreate', message, trace });
 }
 

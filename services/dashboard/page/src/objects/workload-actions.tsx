@@ -18,7 +18,7 @@ type OpenDialog = 'none' | 'scale' | 'restart' | 'undo';
  */
 export function WorkloadActions(props: {
   readonly workload: Workload;
-  readonly sets: readonly ReplicaSetCard[];
+  readonly replicaSets: readonly ReplicaSetCard[];
 }) {
   const { workload } = props;
   const { kind, paused } = workload;

@@ -26,14 +26,14 @@ export default function WorkloadsView() {
   const namespace = route.value.query.get('ns') ?? '';
   const searchText = (route.value.query.get('q') ?? '').toLowerCase();
   const pods = usePods(namespace);
-  const sets = useReplicaSets(namespace);
+  const replicaSets = useReplicaSets(namespace);
   const feeds = [
     useWorkloads('deployments', namespace),
     useWorkloads('statefulsets', namespace),
     useWorkloads('daemonsets', namespace),
     useWorkloads('jobs', namespace),
   ].filter((feed) => feed !== undefined);
-  const isReady = pods !== undefined && sets !== undefined && feeds.length === resources.length;
+  const isReady = pods !== undefined && replicaSets !== undefined && feeds.length === resources.length;
   return (
     <div class="o-page">
       <header class="view-head">
@@ -54,7 +54,7 @@ export default function WorkloadsView() {
         {pods === undefined || pods.version.value < 0 ? null : <ToneLegend pods={pods.items.items()} />}
       </header>
       {isReady ? (
-        <WorkloadList feeds={feeds} pods={pods} sets={sets} searchText={searchText} ofAll={namespace === ''} />
+        <WorkloadList feeds={feeds} pods={pods} replicaSets={replicaSets} searchText={searchText} ofAll={namespace === ''} />
       ) : (
         <Spinner subject="workloads" />
       )}
@@ -65,13 +65,13 @@ export default function WorkloadsView() {
 function WorkloadList(props: {
   readonly feeds: readonly Feed<Workload>[];
   readonly pods: Feed<PodCell>;
-  readonly sets: Feed<ReplicaSetCard>;
+  readonly replicaSets: Feed<ReplicaSetCard>;
   readonly searchText: string;
   /** Whether workloads of all namespaces are shown. */
   readonly ofAll: boolean;
 }) {
-  const { feeds, pods, sets, searchText, ofAll } = props;
-  const versions = [...feeds, sets].map(({ version }) => version.value).join();
+  const { feeds, pods, replicaSets, searchText, ofAll } = props;
+  const versions = [...feeds, replicaSets].map(({ version }) => version.value).join();
   const podVersion = pods.version.value;
   const byOwner = useMemo(() => podsByOwner(pods.items.items()), [pods, podVersion]);
   const workloads = useMemo(
@@ -82,7 +82,7 @@ function WorkloadList(props: {
         .sort(byNamespaceAndName),
     [versions, searchText],
   );
-  const states = [...feeds, sets, pods].map(({ state }) => state.value);
+  const states = [...feeds, replicaSets, pods].map(({ state }) => state.value);
   const broken = states.find((state) => state.kind === 'broken');
   if (states.some(({ kind }) => kind === 'loading')) return <Spinner subject="workloads" />;
   if (broken !== undefined && workloads.length === 0)
@@ -111,7 +111,7 @@ function WorkloadList(props: {
             workload={workload}
             byOwner={byOwner}
             ofAll={ofAll}
-            sets={sets.items.items()}
+            replicaSets={replicaSets.items.items()}
           />
         ))}
       </ul>
@@ -128,13 +128,13 @@ function byNamespaceAndName(a: Workload, b: Workload): number {
 
 function WorkloadCard(props: {
   readonly workload: Workload;
-  readonly sets: readonly ReplicaSetCard[];
+  readonly replicaSets: readonly ReplicaSetCard[];
   readonly byOwner: ReadonlyMap<string, readonly PodCell[]>;
   readonly ofAll: boolean;
 }) {
-  const { workload, sets, byOwner, ofAll } = props;
+  const { workload, replicaSets, byOwner, ofAll } = props;
   const progress = progressOf(workload);
-  const groups = revisionGroups(workload, sets, byOwner);
+  const groups = revisionGroups(workload, replicaSets, byOwner);
   const { kind, namespace, name, createdMs } = workload;
   const resource = `${kind.toLowerCase()}s`;
   return (
@@ -150,7 +150,7 @@ function WorkloadCard(props: {
           {ofAll ? ` in ${namespace}` : ''}, <Age since={createdMs} />
         </span>
         <span class="spacer" />
-        <WorkloadActions workload={workload} sets={sets} />
+        <WorkloadActions workload={workload} replicaSets={replicaSets} />
       </div>
       <ProgressLine kind={kind} progress={progress} />
       <div class="o-revisions">

@@ -30,7 +30,7 @@ export function FaultForm() {
   const componentNames = components.value.map(({ name }) => name);
   const inputKey = (name: string) => `${choice.kind}.${name}`;
   const getFieldValue = ({ name, initial }: FaultField) => typed.value[inputKey(name)] ?? withPresentNames(initial, componentNames);
-  const set = (name: string, text: string) => {
+  const setFieldValue = (name: string, text: string) => {
     typed.value = { ...typed.value, [inputKey(name)]: text };
   };
   const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(getFieldValue);
@@ -56,7 +56,7 @@ export function FaultForm() {
               key={inputKey(field.name)}
               field={field}
               value={getFieldValue(field)}
-              set={(text) => set(field.name, text)}
+              onChange={(text) => setFieldValue(field.name, text)}
             />
           ))}
         </div>
@@ -105,12 +105,12 @@ const roles = ['leader', 'active scheduler', 'active controller-manager'];
 function Field(props: {
   readonly field: FaultField;
   readonly value: string;
-  readonly set: (text: string) => void;
+  readonly onChange: (text: string) => void;
 }) {
-  const { field, value, set } = props;
+  const { field, value, onChange } = props;
   const { type, label, hint } = field;
   if (type === 'flag')
-    return <Check label={label} isOn={value === 'true'} set={(isOn) => set(String(isOn))} />;
+    return <Check label={label} isOn={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
   if (type === 'target' || type === 'link-end' || type === 'choice') {
     const componentNames = components.value.map(({ name }) => name);
     const { choices = [] } = field;
@@ -118,7 +118,7 @@ function Field(props: {
     return (
       <label class="field">
         {label}
-        <select value={value} onChange={(event) => set(event.currentTarget.value)}>
+        <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
           {[...new Set([value, ...options])].map((name) => (
             <option key={name} value={name}>
               {name === '*' ? 'every component' : name}
@@ -134,13 +134,13 @@ function Field(props: {
       {label}
       <span class="field-unit">
         {type === 'number' ? (
-          <input type="number" value={value} onInput={(event) => set(event.currentTarget.value)} />
+          <input type="number" value={value} onInput={(event) => onChange(event.currentTarget.value)} />
         ) : (
           <input
             type="text"
             value={value}
             placeholder={hint ?? ''}
-            onInput={(event) => set(event.currentTarget.value)}
+            onInput={(event) => onChange(event.currentTarget.value)}
           />
         )}
         {type === 'number' && hint !== undefined && hint !== '' ? <span class="muted">{hint}</span> : null}

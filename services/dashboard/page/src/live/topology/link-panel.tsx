@@ -84,7 +84,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
           value={kind.value}
           onInput={(event) => (kind.value = event.currentTarget.value)}
         />
-        <Check label="Capture contents, without secrets" isOn={mayCapture.value} set={allowCapture} />
+        <Check label="Capture contents, without secrets" isOn={mayCapture.value} onChange={allowCapture} />
       </div>
       <ul ref={listRef} class="messages" aria-label={`Messages between ${a} and ${b}`}>
         {visibleMessages.length === 0 ? (

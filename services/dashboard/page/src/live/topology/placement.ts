@@ -54,8 +54,8 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
   const [podsVersion = 0, nodesVersion = 0] = [podFeed?.version.value, nodeFeed?.version.value];
   const pods = useMemo(() => podFeed?.items.items() ?? [], [podsVersion]);
   const nodes = useMemo(() => nodeFeed?.items.items() ?? [], [nodesVersion]);
-  const [sets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
-  const owners = () => [...(sets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
+  const [replicaSets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
+  const owners = () => [...(replicaSets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
   const services = useObjects({ path: '/api/v1/services' }, serviceCard).items;
   const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, ingressCard).items;
   const slices = useObjects(slicesWithoutSelector, sliceCard).items;

@@ -53,12 +53,12 @@ export function TraceList() {
           <Check
             label="Only failures"
             isOn={onlyFailures}
-            set={(isOn) => setQuery({ failed: isOn ? '1' : undefined })}
+            onChange={(isOn) => setQuery({ failed: isOn ? '1' : undefined })}
           />
           <Check
             label="Show reads and heartbeats"
             isOn={routine.value}
-            set={(isOn) => (routine.value = isOn)}
+            onChange={(isOn) => (routine.value = isOn)}
           />
           <input
             class="input"

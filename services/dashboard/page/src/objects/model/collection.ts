@@ -36,12 +36,12 @@ export class Collection<Item extends { readonly key: string }> {
   replace(items: Iterable<Item>): void {
     this.#items = new Map();
     this.#overflow = new Set();
-    for (const item of items) this.#set(item);
+    for (const item of items) this.#storeOrCount(item);
     this.#version += 1;
   }
 
   set(item: Item): void {
-    this.#set(item);
+    this.#storeOrCount(item);
     this.#version += 1;
   }
 
@@ -58,7 +58,7 @@ export class Collection<Item extends { readonly key: string }> {
     return this.#sorted.items;
   }
 
-  #set(item: Item): void {
+  #storeOrCount(item: Item): void {
     if (this.#items.size < this.#itemsMax || this.#items.has(item.key)) this.#items.set(item.key, item);
     else if (this.#overflow.size < this.#itemsMax) this.#overflow.add(item.key);
   }

@@ -133,17 +133,17 @@ function runIfStale(stampName, key, work) {
   writeFileSync(stamp, key);
 }
 
-function run(command, args, failure) {
+function run(command, args, failureMessage) {
   const result = spawnSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
   if (result.status === 0) return;
   if (result.error?.code === 'ENOENT') {
     console.error(
-      `${failure}: there is no program '${command}'. Install it (Debian, Ubuntu: sudo apt install ${command}), or ` +
+      `${failureMessage}: there is no program '${command}'. Install it (Debian, Ubuntu: sudo apt install ${command}), or ` +
         "if this is the build of an image: its base image is older than this checkout, and 'scripts/build-base.sh' makes a new one.",
     );
     process.exit(1);
   }
-  console.error(`${failure}: '${command} ${args.join(' ')}' exited with ${result.status ?? result.signal}.`);
+  console.error(`${failureMessage}: '${command} ${args.join(' ')}' exited with ${result.status ?? result.signal}.`);
   process.exit(1);
 }
 

@@ -102,7 +102,7 @@ class TestNode extends SimulatedCluster {
   async restart(): Promise<void> {
     this.#manager?.stop();
     const { world } = this;
-    const log = this.failureLog('kubelet');
+    const log = this.errorRecordingLogger('kubelet');
     const client = new Client(
       this.transportOf({ name: 'system:node:node-1', groups: ['system:nodes', 'system:authenticated'] }),
     );

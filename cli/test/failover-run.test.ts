@@ -26,12 +26,12 @@ t.test('a blocked eviction does not delay other evictions, and the node is uncor
 
 t.test('steps must hit the application, with or without a client', async (t) => {
   for (const testYaml of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
-    const failures = async (faultOverrides: object) =>
+    const failuresFor = async (faultOverrides: object) =>
       (await runCase({ objects: shop(), testYaml, faultOverrides })).failures.join();
-    t.equal(await failures({ targets: ['default/web-0'] }), '');
-    t.equal(await failures({ targets: ['apiserver-0'] }), '');
-    t.match(await failures({ targets: ['default/mailer-0'] }), /no pod of the application/);
-    t.match(await failures({ hits: 0 }), /hit nothing/);
+    t.equal(await failuresFor({ targets: ['default/web-0'] }), '');
+    t.equal(await failuresFor({ targets: ['apiserver-0'] }), '');
+    t.match(await failuresFor({ targets: ['default/mailer-0'] }), /no pod of the application/);
+    t.match(await failuresFor({ hits: 0 }), /hit nothing/);
   }
   const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
   t.strictSame(

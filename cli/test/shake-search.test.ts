@@ -116,8 +116,8 @@ t.test(
 
 t.test('symptoms that overlap are one finding, with only an excerpt of the output', async (t) => {
   const lacks = (object: string) => ({ ...missingObject, object, text: `${object} is missing` });
-  const failure = (second: number) => `2026-01-02T03:04:0${second}Z\tERROR\t${'x'.repeat(400)} the cause`;
-  const output = [failure(1), 'example.com/pkg.(*Controller).Start', '\t/go/controller.go:1', failure(2)];
+  const errorLine = (second: number) => `2026-01-02T03:04:0${second}Z\tERROR\t${'x'.repeat(400)} the cause`;
+  const output = [errorLine(1), 'example.com/pkg.(*Controller).Start', '\t/go/controller.go:1', errorLine(2)];
   const symptoms = [[], ['b'], ['a', 'b'], ['c']];
   const report = await searchWith(
     ({ plan }) => ({ output, differences: symptoms[plan?.step ?? 0]?.map(lacks) ?? [] }),

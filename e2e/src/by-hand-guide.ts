@@ -8,7 +8,7 @@ import { mismatch, parseTranscript, printedLines, type Step } from './transcript
 const retryMsMax = 90_000;
 /** The guide tells readers to repeat read-only commands until the output appears. */
 const readOnlyCommand = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|store (get|keys)))\b/;
-const failure = /^(problem: |command terminated with exit code)/;
+const errorLinePattern = /^(problem: |command terminated with exit code)/;
 
 /** Returns the commands in the `console` blocks of docs/start/by-hand.md, with their expected output. */
 export function guideSteps(): Step[] {
@@ -21,7 +21,7 @@ export function guideSteps(): Step[] {
  * an error.
  */
 export async function runGuideStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
-  const expectedCode = step.expected.some((line) => failure.test(line)) ? 1 : 0;
+  const expectedCode = step.expected.some((line) => errorLinePattern.test(line)) ? 1 : 0;
   const attempt = async () => {
     const { output, code } = await shell.type(command);
     const difference = mismatch(step.expected, printedLines(output, 0), '');

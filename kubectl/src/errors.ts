@@ -12,11 +12,11 @@ export function responseError(code: number, body: Uint8Array): ApiError {
   const message = decoder.decode(body).trim();
   const status: unknown = /^\{.*\}$/s.test(message) ? JSON.parse(message) : undefined;
   if (isStatus(status)) return new ApiError(status);
-  const failure = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code } as const;
+  const failureStatus = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code } as const;
   return new ApiError(
     code === 404
-      ? { ...failure, reason: 'NotFound', message: 'the server could not find the requested resource' }
-      : { ...failure, message },
+      ? { ...failureStatus, reason: 'NotFound', message: 'the server could not find the requested resource' }
+      : { ...failureStatus, message },
   );
 }
 

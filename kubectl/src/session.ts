@@ -140,12 +140,12 @@ export class Session {
   /** Yields a response as it arrives. Throws ApiError if the server refuses. */
   async *chunks(request: ApiRequest): AsyncGenerator<Uint8Array> {
     const stream = await this.link.transport.stream(request);
-    const failure: number[] = [];
+    const errorBody: number[] = [];
     for await (const { bytes } of stream) {
       if (stream.code < 400) yield bytes;
-      else for (const byte of bytes) failure.push(byte);
+      else for (const byte of bytes) errorBody.push(byte);
     }
-    if (stream.code >= 400) throw responseError(stream.code, Uint8Array.from(failure));
+    if (stream.code >= 400) throw responseError(stream.code, Uint8Array.from(errorBody));
   }
 
   /** Yields a response as it arrives, in whole lines with their line breaks. */

@@ -77,9 +77,9 @@ function range<K extends string>(results: readonly Record<K, number>[], metric: 
 }
 
 function formatVerdict(results: readonly Result[]): string {
-  const failures = results.filter(({ verdict }) => verdict === 'failed').length;
-  return failures > 0 && failures < results.length
-    ? `failed ${failures} of ${results.length}`
+  const failureCount = results.filter(({ verdict }) => verdict === 'failed').length;
+  return failureCount > 0 && failureCount < results.length
+    ? `failed ${failureCount} of ${results.length}`
     : (results[0]?.verdict ?? '-');
 }
 

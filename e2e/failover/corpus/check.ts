@@ -89,9 +89,9 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   ]);
   // A strict test starts only while all nodes respond, so the two pools must start their node-failure trials
   // at the same time.
-  const failures = withScope('node');
-  while (failures.length > 0)
-    await Promise.all([runIn('main', failures.splice(0, 1)), runIn('second', failures.splice(0, 1))]);
+  const nodeTrials = withScope('node');
+  while (nodeTrials.length > 0)
+    await Promise.all([runIn('main', nodeTrials.splice(0, 1)), runIn('second', nodeTrials.splice(0, 1))]);
   await runIn('main', withScope('cluster'));
 }
 

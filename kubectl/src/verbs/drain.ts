@@ -119,10 +119,10 @@ async function evict(
     metadata: { namespace, name },
     deleteOptions,
   };
-  const failure = `error when evicting pods/"${name}" -n "${namespace}"`;
+  const errorPrefix = `error when evicting pods/"${name}" -n "${namespace}"`;
   const shouldRetry = (error: unknown) => {
     if (!(error instanceof ApiError) || error.code !== 429) return ignoreNotFound(error);
-    session.warn(`${failure} (will retry after 5s): ${error.message}`);
+    session.warn(`${errorPrefix} (will retry after 5s): ${error.message}`);
     return true;
   };
   for (;;) {
@@ -137,7 +137,7 @@ async function evict(
       break;
     await timers.sleep(Math.max(0, Math.min(retryMs, deadlineMs - clock.monotonicMs())));
     if (clock.monotonicMs() >= deadlineMs)
-      throw new KubectlError(`${failure}: global timeout reached: ${session.args.text('timeout')}`);
+      throw new KubectlError(`${errorPrefix}: global timeout reached: ${session.args.text('timeout')}`);
   }
   if (!isReal) return;
   await waitForDeletion(session, { kind: podKind, object: pod }, deadlineMs);

@@ -27,7 +27,7 @@ export class WorkQueue {
   #readyKeys: string[] = [];
   readonly #dirty = new Set<string>();
   readonly #processing = new Set<string>();
-  readonly #failures = new Map<string, number>();
+  readonly #failureCounts = new Map<string, number>();
   readonly #delayed = new Map<string, { readonly atMs: number; readonly timer: Timer }>();
   readonly #traces = new Map<string, Cause>();
   #waiters: ((key: string | undefined) => void)[] = [];
@@ -68,14 +68,14 @@ export class WorkQueue {
 
   /** Adds the key again, with a longer delay after each consecutive failure. */
   retry(key: string, trace?: Traceparent): void {
-    const failures = this.#failures.get(key) ?? 0;
-    this.#failures.set(key, failures + 1);
+    const failures = this.#failureCounts.get(key) ?? 0;
+    this.#failureCounts.set(key, failures + 1);
     this.#observer?.retried();
     this.addAfter(key, Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(failures, 20)), trace);
   }
 
   forget(key: string): void {
-    this.#failures.delete(key);
+    this.#failureCounts.delete(key);
   }
 
   /** Returns the next key, for which the caller must call done(). Undefined once the queue is stopped. */

@@ -41,7 +41,7 @@ function setUp() {
   return { simulation, queue, tracer, sleep, advance, starts, logLevels, startWorkers };
 }
 
-const failure = (code: number, overrides: Partial<Status> = {}) =>
+const apiErrorWithCode = (code: number, overrides: Partial<Status> = {}) =>
   new ApiError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', code, ...overrides });
 const traceOf = (id: number, flags: string) =>
   `00-${String(id).padStart(32, '0')}-${String(id).padStart(16, '0')}-${flags}`;
@@ -124,7 +124,7 @@ t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
   void startWorkers(async () => {
     delaysMs.push(simulation.nowMs - lastMs);
     lastMs = simulation.nowMs;
-    throw failure(500);
+    throw apiErrorWithCode(500);
   });
   queue.add('a');
   await advance(110_000);
@@ -140,7 +140,7 @@ t.test('backoff is tracked per key, and a success resets it', async (t) => {
   void startWorkers(async () => {
     if (failuresLeft === 0) return undefined;
     failuresLeft -= 1;
-    throw failure(409);
+    throw apiErrorWithCode(409);
   });
   for (const keys of [['a'], ['a'], ['a', 'b']]) {
     failuresLeft = 2;
@@ -153,10 +153,10 @@ t.test('backoff is tracked per key, and a success resets it', async (t) => {
 
 t.test('every failure is retried, but only an unexpected one is logged as an error', async (t) => {
   const cases: readonly (readonly [title: string, error: Error, level: string])[] = [
-    ['not found', failure(404), 'debug'],
-    ['conflict', failure(409), 'debug'],
-    ['server error', failure(500), 'debug'],
-    ['forbidden', failure(403), 'error'],
+    ['not found', apiErrorWithCode(404), 'debug'],
+    ['conflict', apiErrorWithCode(409), 'debug'],
+    ['server error', apiErrorWithCode(500), 'debug'],
+    ['forbidden', apiErrorWithCode(403), 'error'],
     ['a bug', new TypeError('not a function'), 'error'],
   ];
   for (const [title, error, level] of cases) {
@@ -170,7 +170,7 @@ t.test('every failure is retried, but only an unexpected one is logged as an err
 
 t.test('a failure in a terminating namespace is not retried', async (t) => {
   const { queue, advance, starts, logLevels, startWorkers } = setUp();
-  const error = failure(403, { details: { causes: [{ reason: 'NamespaceTerminating' }] } });
+  const error = apiErrorWithCode(403, { details: { causes: [{ reason: 'NamespaceTerminating' }] } });
   void startWorkers(() => Promise.reject(error));
   queue.add('a');
   await advance(100);
@@ -224,7 +224,7 @@ t.test("a reconcile's span is a child of its cause, and a retry continues the tr
   queue.add('a', sampled(2));
   void startWorkers(async (_key, { trace }) => {
     spanIds.push(parseTraceparent(trace)?.spanId);
-    if (starts.length === 1) throw failure(409, { message: 'stale' });
+    if (starts.length === 1) throw apiErrorWithCode(409, { message: 'stale' });
     return undefined;
   });
   await advance(100);

@@ -29,8 +29,8 @@ export async function withLifecycleSteps(
     inferred: true,
     otherwise: true,
   });
-  const failure = { ...failureOf(instance), inferred: true, otherwise: true } as const;
-  const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failure];
+  const failureCause = { ...failureOf(instance), inferred: true, otherwise: true } as const;
+  const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failureCause];
   tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes });
   const component = await start();
   const startedMs = tracer.nowMs();

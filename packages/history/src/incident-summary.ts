@@ -30,14 +30,14 @@ function causeTexts({ effect, steps }: Incident): string[] {
   const stepsBeforeSymptom = steps.filter(({ number }) => number < (symptom?.number ?? 0));
   const changeStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.changed');
   const finding = stepsBeforeSymptom.find(({ kind }) => kind === 'app.affected');
-  const failure = effect === undefined ? [] : [effect.failure];
+  const failureTexts = effect === undefined ? [] : [effect.failure];
   const isSymptomFirst = symptom !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
-  if (changeStep === undefined && !isSymptomFirst) return failure;
+  if (changeStep === undefined && !isSymptomFirst) return failureTexts;
   const isCertain = steps.some(({ causes }) =>
     causes.some(({ step, inferred }) => step === changeStep?.number && !inferred),
   );
   const texts = [
-    ...(isSymptomFirst ? [] : failure),
+    ...(isSymptomFirst ? [] : failureTexts),
     ...(finding === undefined ? [] : [`${finding.instance} ${finding.text}.`]),
     ...(changeStep === undefined
       ? []

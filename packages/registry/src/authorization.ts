@@ -2,7 +2,7 @@
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import { type Credentials, RegistryError, tokenBytesMax } from './contract.js';
-import { statusFailure } from './failure.js';
+import { readStatusError } from './failure.js';
 import type { HttpResponse } from './http.adapter.js';
 
 /** One way to authenticate that a server offers in `WWW-Authenticate` (RFC 9110). */
@@ -77,7 +77,7 @@ async function fetchToken(
   if (response.status !== 200) {
     const isDenied = response.status === 401 || response.status === 403;
     // Without credentials, a refused token usually means that the image is private or does not exist.
-    if (isDenied && credentials === undefined) throw await statusFailure(response, url.host);
+    if (isDenied && credentials === undefined) throw await readStatusError(response, url.host);
     response.discard();
     const reason = isDenied ? 'wrong user name or password' : `status ${response.status}`;
     throw new RegistryError(

@@ -9,7 +9,7 @@ import {
   RegistryError,
   retryAfterMsMax,
 } from './contract.js';
-import { connectionFailure, isBrokenConnection, isWithoutTls, statusFailure } from './failure.js';
+import { toConnectionError, isBrokenConnection, isWithoutTls, readStatusError } from './failure.js';
 import type { RegistryHost } from './hosts.js';
 import type { Http, HttpRequest, HttpResponse, TlsSettings } from './http.adapter.js';
 import { type ImageReference, isDigest } from './reference.js';
@@ -96,7 +96,7 @@ export class RegistryClient {
     try {
       return await readBody(response, manifestBytesMax);
     } catch (error) {
-      throw connectionFailure(error, this.#lastHost.url, this.#lastHost);
+      throw toConnectionError(error, this.#lastHost.url, this.#lastHost);
     }
   }
 
@@ -168,7 +168,7 @@ export class RegistryClient {
       signal?.throwIfAborted();
       const response = await this.#send(host, url, request).catch((error: unknown) => {
         if (signal?.aborted === true) throw signal.reason;
-        if (attempt >= attemptsMax || !isBrokenConnection(error)) throw connectionFailure(error, url, host);
+        if (attempt >= attemptsMax || !isBrokenConnection(error)) throw toConnectionError(error, url, host);
         return undefined;
       });
       if (response !== undefined) {
@@ -183,7 +183,7 @@ export class RegistryClient {
           if (await this.#authorize(host, response)) continue;
         }
         if (attempt >= attemptsMax || !mayRetry(response))
-          throw await statusFailure(response, this.#describePath(path));
+          throw await readStatusError(response, this.#describePath(path));
         response.discard();
       }
       await world.timers.sleep(retryDelayMs(response, attempt, world), signal);
@@ -219,7 +219,7 @@ export class RegistryClient {
           headers: origin === realm.origin ? authHeaders : {},
           tls: isSameOrigin && origin === realm.origin ? host.tls : this.#storageTls(host),
         })).catch((error: unknown) => {
-          throw connectionFailure(error, realm, host);
+          throw toConnectionError(error, realm, host);
         }),
     });
     if (authHeader !== undefined) this.#authorizations.set(authorizationKey(host, server), authHeader);

@@ -24,7 +24,7 @@ export const isWithoutTls = (error: unknown): boolean =>
  * Explains why `url` could not be reached, and what to do. The URL points to `host` or to the host's token
  * server.
  */
-export function connectionFailure(error: unknown, url: URL, host: RegistryHost): RegistryError {
+export function toConnectionError(error: unknown, url: URL, host: RegistryHost): RegistryError {
   if (error instanceof RegistryError) return error;
   const message = `failed to do request to ${url.host}: ${explain(error, url, host)}`;
   return new RegistryError('unavailable', message, { cause: error });
@@ -58,7 +58,7 @@ function plainHttpAdvice({ url, directory, section, namespace }: RegistryHost): 
 }
 
 /** Explains an error response. Reads the registry's own message, which is often the only hint. */
-export async function statusFailure(response: HttpResponse, resource: string): Promise<RegistryError> {
+export async function readStatusError(response: HttpResponse, resource: string): Promise<RegistryError> {
   const { status, headers } = response;
   const message = await readErrorMessage(response);
   const detail = message === '' ? '' : `: ${message}`;

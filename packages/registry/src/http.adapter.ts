@@ -13,7 +13,7 @@ import type { Duplex } from 'node:stream';
 import { connect as connectTls, createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import { addressAttemptMs, propertiesOf } from '@kubelab/world/helpers';
 import { idleMsMax } from './contract.js';
-import { type ProxySettings, proxyFailure, proxyOf } from './proxy.js';
+import { type ProxySettings, createProxyError, proxyOf } from './proxy.js';
 
 export interface TlsSettings {
   /** Certificate authorities in PEM, in addition to those of this machine. */
@@ -89,7 +89,7 @@ export function createHttp(options: HttpOptions): Http {
           path: url.href,
           headers: { ...headers, host: url.host, ...proxyAuthorization(proxy) },
         }),
-      ).catch((error: unknown) => Promise.reject(proxyFailure(error, { proxy, url })));
+      ).catch((error: unknown) => Promise.reject(createProxyError(error, { proxy, url })));
     },
     close: () => {
       plain.destroy();
@@ -196,7 +196,7 @@ class TunnelAgent extends HttpsAgent {
     const socket = await (proxy === undefined
       ? dial(this.#options, target)
       : this.#throughProxy(proxy, target).catch((error: unknown) =>
-          Promise.reject(proxyFailure(error, { proxy, url })),
+          Promise.reject(createProxyError(error, { proxy, url })),
         ));
     const { ca = [], cert, key, skipVerify = false } = this.#tls ?? {};
     this.#context ??= createSecureContext({

@@ -58,7 +58,7 @@ export class ProxyError extends Error {
 }
 
 /** Explains why `proxy` gave no connection for `url`. */
-export function proxyFailure(cause: unknown, { proxy, url }: { readonly proxy: URL; readonly url: URL }) {
+export function createProxyError(cause: unknown, { proxy, url }: { readonly proxy: URL; readonly url: URL }) {
   const reason = messageOf(cause).trim() || codeOf(cause);
   const remedy = /: 407\b/.test(reason)
     ? `sign in with ${proxyVariableOf(url)}=${proxy.protocol}//USER:PASSWORD@${proxy.host}`

@@ -67,7 +67,7 @@ async function probeHost(
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.
   const timeoutError = () =>
     hasResponded ? undefined : `${host.url.host} did not respond within ${responseTimeoutMs / 1000} s`;
-  const failure = (error: unknown) => {
+  const describeFailure = (error: unknown) => {
     if (hasResponded && !isMirror) return undefined;
     if (!(error instanceof RegistryError)) throw error;
     return isMirror ? `mirror ${host.url.host}: ${error.message}` : error.message;
@@ -75,7 +75,7 @@ async function probeHost(
   try {
     return await Promise.race([
       world.timers.sleep(responseTimeoutMs, signal).then(timeoutError, timeoutError),
-      client.digestOf(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, failure),
+      client.digestOf(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, describeFailure),
     ]);
   } finally {
     controller.abort();

@@ -33,7 +33,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
   const post = otlpClient({ url, headers, contentType: 'application/json', deadlineMs: 5_000, log });
   const queue: SpanRecord[] = [];
   let dropped = 0;
-  let failures = 0;
+  let consecutiveFailures = 0;
   let timer: NodeJS.Timeout | undefined;
   let sending: Promise<void> = Promise.resolve();
   // The name that OpenTelemetry's SDKs use for their own metric, as written by its Prometheus exporter.
@@ -57,13 +57,13 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
       const batch = queue.slice(0, batchMax);
       const response = await post(JSON.stringify(toExportRequest(batch)));
       if ('body' in response) {
-        failures = 0;
+        consecutiveFailures = 0;
         exported.add({ error_type: '' }, batch.length);
       } else {
-        if (failures === 0) log.warn({ error: response.problem, url }, 'the collector does not accept spans');
-        failures += 1;
+        if (consecutiveFailures === 0) log.warn({ error: response.problem, url }, 'the collector does not accept spans');
+        consecutiveFailures += 1;
         if (response.isRetryable)
-          return Math.min(retryMsMax, response.retryAfterMs ?? exportIntervalMs * 2 ** (failures - 1));
+          return Math.min(retryMsMax, response.retryAfterMs ?? exportIntervalMs * 2 ** (consecutiveFailures - 1));
         drop(batch.length, 'not_taken');
       }
       queue.splice(0, batch.length);

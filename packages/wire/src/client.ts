@@ -53,7 +53,7 @@ class Client implements WireClient {
   readonly #openSessions = new Set<ClientSession>();
   #dialing: AbortController | undefined;
   #redialTimer: Timer | undefined;
-  #failures = 0;
+  #backoffFailures = 0;
   #dialFailures = 0;
   dialError: NetworkErrorCode | undefined;
   /** The last connection closed without a close message. */
@@ -256,13 +256,13 @@ class Client implements WireClient {
    */
   #retryAfterFailure(reason: string, wasRefused = false): void {
     this.#lastFailure = reason;
-    this.#failures += 1;
+    this.#backoffFailures += 1;
     this.#dialFailures += 1;
-    this.#dialSoon(this.#failures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0);
+    this.#dialSoon(this.#backoffFailures % this.#attemptsPerRound === 0 ? this.#backoffMs(wasRefused) : 0);
   }
 
   #backoffMs(wasRefused: boolean): number {
-    const round = Math.floor(this.#failures / this.#attemptsPerRound);
+    const round = Math.floor(this.#backoffFailures / this.#attemptsPerRound);
     const mayBeStarting = wasRefused && round <= limits.refusedRoundsMax;
     const longestMs = mayBeStarting ? limits.refusedDelayMaxMs : limits.redialDelayMaxMs;
     const ceilingMs = Math.min(longestMs, limits.redialDelayMinMs * 2 ** Math.min(round, 10));
@@ -364,7 +364,7 @@ class Client implements WireClient {
       return;
     }
     this.#lastFailure = reason;
-    this.#failures = 0;
+    this.#backoffFailures = 0;
     this.#dialSoon(0);
   }
 

@@ -312,7 +312,7 @@ class FrameReader extends ByteReader {
         return { type, id: this.uint(), message: this.#message() };
       case 'error':
       case 'streamFail':
-        return { type, id: this.uint(), error: this.#failure() };
+        return { type, id: this.uint(), error: this.#readError() };
       case 'streamMessage': {
         const id = this.uint();
         const trace = this.#trace();
@@ -383,7 +383,7 @@ class FrameReader extends ByteReader {
     return { head, payload };
   }
 
-  #failure(): WireError {
+  #readError(): WireError {
     const fields = this.#readHead();
     if (!Array.isArray(fields)) throw new ProtocolError('the error of a frame is not a list');
     const [code, message, retryable, mayHaveExecuted, details]: unknown[] = fields;

@@ -40,13 +40,13 @@ function reach(host: string): Promise<string | undefined> {
 const dead = Array.from({ length: 16 }, (_, index) => reach(`dead-${index}`));
 // Lookups of live names must finish while the lookups of dead names are still pending.
 const firstResult = await Promise.race([Promise.all([reach('alive'), reach('listed')]), ...dead]);
-const failures = [...new Set(await Promise.all(dead))];
+const errorCodes = [...new Set(await Promise.all(dead))];
 // dead-0 has timed out before, so it gets a shorter timeout than a new name.
 const failsFirst = await Promise.race(['dead-new', 'dead-0'].map((name) => reach(name).then(() => name)));
 Object.assign(zone, { 'dead-0': 5, alive: 6 });
 const results = {
   first: firstResult,
-  failures,
+  failures: errorCodes,
   failsFirst,
   restarted: await reach('dead-0'),
   moved: await reach('alive'),

@@ -23,7 +23,7 @@ const upgrade = (path: string) => [
 const plain = (path: string) => [`GET ${path} HTTP/1.1`, 'host: a', 'connection: close'];
 
 t.test('an error in a handler affects only its own client', async (t) => {
-  const failures: string[] = [];
+  const reportedErrors: string[] = [];
   const handle = ({ url }: IncomingMessage): Promise<void> => {
     if (url === '/late') return Promise.reject(new Error('late'));
     throw new Error('at once');
@@ -38,7 +38,7 @@ t.test('an error in a handler affects only its own client', async (t) => {
       if (request.url === '/begun') socket.write('HTTP/1.1 101 Switching Protocols\r\n\r\n');
       return handle(request);
     },
-    onError: (error) => failures.push(String(error)),
+    onError: (error) => reportedErrors.push(String(error)),
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -51,7 +51,7 @@ t.test('an error in a handler affects only its own client', async (t) => {
   }
   t.notMatch(await exchange(port, plain('/begun')), /400/, 'a response that has begun is cut off');
   t.notMatch(await exchange(port, upgrade('/begun')), /400/);
-  t.equal(failures.length, 6, 'each failure is reported');
+  t.equal(reportedErrors.length, 6, 'each failure is reported');
   t.match(await exchange(port, ['no request']), /^HTTP\/1.1 400 /);
   // `exchange` rejects if the connection is reset.
   t.match(await exchange(port, plain(`/${'x'.repeat(8 * 2 ** 20)}`)), /^HTTP\/1.1 431 /, 'a long URL');

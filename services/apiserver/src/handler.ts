@@ -46,7 +46,7 @@ import { readTimeoutMs } from './request/request-timeout.js';
 import type { RequestScope } from './request/scope.js';
 import {
   begin,
-  failure,
+  errorReply,
   finish,
   type RequestState,
   recordKind,
@@ -103,7 +103,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       // 7. Let flow control count a streamed body, record metrics and audit events, add the common headers.
       return finish(dependencies, state, call, trackStreams(dependencies, state, response, timeoutMs));
     } catch (error) {
-      return finish(dependencies, state, call, failure(dependencies, received, error));
+      return finish(dependencies, state, call, errorReply(dependencies, received, error));
     } finally {
       state.releaseSeats();
       share.release();

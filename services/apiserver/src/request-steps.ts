@@ -147,14 +147,14 @@ export function trackStreams(
 }
 
 /** Turns an error into a Status. An unexpected error is logged and becomes InternalError (500). */
-export function failure(dependencies: HandlerDependencies, call: ApiCall, thrown: unknown): ApiReply {
+export function errorReply(dependencies: HandlerDependencies, call: ApiCall, thrown: unknown): ApiReply {
   const error = asStatus(thrown);
   if (!(error instanceof ApiError)) {
     dependencies.log.error(
       { error, method: call.method, path: call.path, trace: call.trace },
       'request failed',
     );
-    return failure(dependencies, call, statusErrors.internal(messageOf(error)));
+    return errorReply(dependencies, call, statusErrors.internal(messageOf(error)));
   }
   const retryAfterSeconds = error.status.details?.retryAfterSeconds;
   return reply(

@@ -103,7 +103,7 @@ export class SimulatedCluster {
   }
 
   /** Returns a logger that appends error messages to `errors`. */
-  failureLog(component: string): Logger {
+  errorRecordingLogger(component: string): Logger {
     const { log } = silentTelemetry(this.world, component, `${component}-0`);
     return { ...log, error: (fields: object, message: string) => this.#recordError(fields, message) };
   }

@@ -13,7 +13,7 @@ import type { ProcessControl } from './process-control.js';
 import type { ScenarioDependencies } from './scenario/dependencies.js';
 import { parseObservations } from './scenario/observations.js';
 import { Scenarios } from './scenario/service.js';
-import type { httpFailure } from './verdict/http.adapter.js';
+import type { probeHttp } from './verdict/http.adapter.js';
 import { clientsMax, LiveVerdict } from './verdict/live-verdict.js';
 
 const encoder = new TextEncoder();
@@ -30,7 +30,7 @@ export interface LiveDependencies {
   readonly apiservers: MayChange<readonly Address[]>;
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
-  readonly httpFailure: typeof httpFailure;
+  readonly httpFailure: typeof probeHttp;
   readonly certify: ScenarioDependencies['certify'];
   readonly operationsPerSecond: number | undefined;
   readonly dataDirectory: string;

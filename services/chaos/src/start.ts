@@ -20,7 +20,7 @@ import { certify } from './scenario/certificates.js';
 import type { ScenarioDependencies } from './scenario/dependencies.js';
 import { selfControl } from './self-control.js';
 import { StateFile } from './state-file.js';
-import { httpFailure } from './verdict/http.adapter.js';
+import { probeHttp } from './verdict/http.adapter.js';
 
 export interface ChaosConfig extends ComponentConfig {
   /** The addresses of the debug services of all other components. */
@@ -38,7 +38,7 @@ export interface ChaosConfig extends ComponentConfig {
    * Probes a Service and returns the error, if any. The default sends an HTTP GET; simulations pass a
    * replacement.
    */
-  readonly httpFailure?: typeof httpFailure;
+  readonly httpFailure?: typeof probeHttp;
   /** Issues certificates for the webhooks of scenarios. Simulations pass a replacement. */
   readonly certify?: ScenarioDependencies['certify'];
   /**
@@ -90,7 +90,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     processes,
     labsDirectory,
     dataDirectory,
-    httpFailure: config.httpFailure ?? httpFailure,
+    httpFailure: config.httpFailure ?? probeHttp,
     certify: config.certify ?? ((host) => certify(world, host)),
     operationsPerSecond: config.verdictOperationsPerSecond,
   });

@@ -27,7 +27,7 @@ export class CloudCluster extends SimulatedCluster {
   /** Starts the controllers for the provider's features, and any additional controllers. */
   startControllers(cloud: CloudProvider, extraControllers: readonly CloudController[] = []): void {
     const { world } = this;
-    const log = this.failureLog('cloud-controller-manager');
+    const log = this.errorRecordingLogger('cloud-controller-manager');
     const client = new Client(this.transportOf(user));
     const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
     this.#stopping = new AbortController();

@@ -147,20 +147,20 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
     reason: 'NewReplicaSetAvailable',
     lastUpdateTime: atSecond(-999),
   };
-  const failure = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate' };
+  const failureCondition = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate' };
   for (const [availableReplicas, status] of [
     [3, 'True'],
     [2, 'False'],
   ] as const) {
     const currentSet = {
       ...setOf('new', 1, 4),
-      status: { replicas: 3, availableReplicas, conditions: [failure] },
+      status: { replicas: 3, availableReplicas, conditions: [failureCondition] },
     };
     t.hasStrict(
       rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { currentSet, oldSets: [] }, sceneStartMs),
       {
         unavailableReplicas: 4 - availableReplicas,
-        conditions: [complete, { type: 'Available', status }, failure],
+        conditions: [complete, { type: 'Available', status }, failureCondition],
       },
     );
   }

@@ -37,12 +37,12 @@ t.test("namespace deletion waits for an aggregated API, then deletes that API's 
     spec: { finalizers: ['kubernetes'] },
   });
   t.strictSame(await scene.run(), ['PUT status']);
-  const failure = {
+  const failureCondition = {
     type: 'NamespaceDeletionDiscoveryFailure',
     status: 'True',
     message: 'stale GroupVersion discovery: a.io/v1',
   };
-  t.match(scene.written('status'), { status: { conditions: [failure] } });
+  t.match(scene.written('status'), { status: { conditions: [failureCondition] } });
   t.strictSame(await scene.put(apiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
 });
 

@@ -82,7 +82,7 @@ export class TestCluster extends SimulatedCluster {
     const unknownNames = controllerNames.filter((name) => !enabledControllers.some((controller) => controller.name === name));
     if (unknownNames.length > 0) throw new Error(`no such controllers: ${unknownNames.join(', ')}`);
     const { world, options } = this;
-    const log = this.failureLog('controller-manager');
+    const log = this.errorRecordingLogger('controller-manager');
     const transport = this.transportOf(manager);
     const client = new Client(
       intercepting(transport, refuse ?? (() => undefined), mockResponse ?? (() => undefined)),

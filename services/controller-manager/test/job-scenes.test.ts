@@ -134,20 +134,20 @@ t.test(
       backoff.note(finished);
       return Math.max(0, backoff.endMs - sceneStartMs) / 1000;
     };
-    const failures = (count: number) =>
+    const makeFailedPods = (count: number) =>
       Array.from({ length: count }, (_, number) => makePod('Failed', `x${number}`));
     t.strictSame(
-      [1, 2, 6, 7, 9].map((count) => backoffSecondsAfter(...failures(count))),
+      [1, 2, 6, 7, 9].map((count) => backoffSecondsAfter(...makeFailedPods(count))),
       [10, 20, 320, 600, 600],
     );
-    t.equal(backoffSecondsAfter(withContainers('Failed', exited(1, 3), exited(1, 7)), ...failures(1)), 27);
+    t.equal(backoffSecondsAfter(withContainers('Failed', exited(1, 3), exited(1, 7)), ...makeFailedPods(1)), 27);
     t.equal(
       backoffSecondsAfter(
         makePod('Ready', 'x', { deletionTimestamp: atSecond(35), deletionGracePeriodSeconds: 30 }),
       ),
       15,
     );
-    t.equal(backoffSecondsAfter(withContainers('Succeeded', exited(0, 1)), ...failures(3)), 0);
+    t.equal(backoffSecondsAfter(withContainers('Succeeded', exited(0, 1)), ...makeFailedPods(3)), 0);
   },
 );
 

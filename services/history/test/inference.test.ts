@@ -308,7 +308,7 @@ t.test('a split vote is named, and inferred links name their rules', async (t) =
 
 t.test('a topology change affects no earlier incident', async (t) => {
   const victims = ['etcd-raft-0', 'etcd-raft-1', 'scheduler-0', 'scheduler-1'];
-  const failure = (seconds: number) => [
+  const failureSteps = (seconds: number) => [
     ...victims.map((name) => createStep(seconds, name, 'component.ended')),
     ...stall(seconds, seconds + 10),
     ...victims.map((name) => createStep(seconds + 10, name, 'component.ready')),
@@ -319,17 +319,17 @@ t.test('a topology change affects no earlier incident', async (t) => {
   const allComponents = [...components, ...addedComponents];
   const each = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
   const growth = [...each(100, 'component.added'), ...each(102, 'component.ready')];
-  const small = firstIncident(failure(0), components);
+  const small = firstIncident(failureSteps(0), components);
   t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
-  t.strictSame(firstIncident([...failure(0), ...growth], allComponents), small);
+  t.strictSame(firstIncident([...failureSteps(0), ...growth], allComponents), small);
   t.strictSame(
-    firstIncident([...failure(0), ...each(5, 'component.added')], allComponents),
+    firstIncident([...failureSteps(0), ...each(5, 'component.added')], allComponents),
     small,
     'added components do not count until they are ready',
   );
-  const large = firstIncident(failure(120), allComponents);
+  const large = firstIncident(failureSteps(120), allComponents);
   t.notMatch(large?.effect?.failure, /quorum/);
-  t.strictSame(firstIncident([...growth, ...failure(120), ...each(180, 'component.removed')], components), large);
+  t.strictSame(firstIncident([...growth, ...failureSteps(120), ...each(180, 'component.removed')], components), large);
 });
 
 t.test('a single write between two failures ends the first outage', async (t) => {

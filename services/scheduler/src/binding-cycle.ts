@@ -4,7 +4,7 @@ import type { PermitWait, Plugin } from './framework/contract.js';
 import type { NodeInfo } from './framework/node-info.js';
 import type { PodInfo } from './framework/pod-info.js';
 import type { Profile } from './framework/profile.js';
-import { failure, type Status, unschedulable } from './framework/status.js';
+import { errorStatus, type Status, unschedulable } from './framework/status.js';
 
 type Sleep = (delayMs: number, signal: AbortSignal) => Promise<void>;
 
@@ -80,13 +80,13 @@ async function runBindPlugins(
     if (result === 'bound') return undefined;
     if (result !== undefined && result !== 'skip') return withPhase('Bind', result);
   }
-  return failure('Bind', 'no bind plugin took the pod');
+  return errorStatus('Bind', 'no bind plugin took the pod');
 }
 
 /** Adds the phase to the message of an error. */
 function withPhase(phase: string, status: Status): Status {
   const { code, plugin, reasons } = status;
   return code === 'error'
-    ? failure(plugin, `running ${phase} plugin "${plugin}": ${reasons.join(', ')}`)
+    ? errorStatus(plugin, `running ${phase} plugin "${plugin}": ${reasons.join(', ')}`)
     : status;
 }

@@ -87,8 +87,8 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
       return code;
     } finally {
       progress('removing the cluster');
-      const failure = await cluster.remove();
-      if (failure !== undefined) progress(`warning: the cluster was not removed: ${failure}`);
+      const removalError = await cluster.remove();
+      if (removalError !== undefined) progress(`warning: the cluster was not removed: ${removalError}`);
     }
   });
 }

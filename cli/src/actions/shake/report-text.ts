@@ -112,11 +112,11 @@ function escapeXml(text: string): string {
  * reported as skipped.
  */
 export function junitXml({ title, seconds, plans, findings }: Report): string {
-  const failure = (finding: Finding) =>
+  const failureElement = (finding: Finding) =>
     `<failure message="${escapeXml(finding.differences[0]?.text ?? '')}">${escapeXml(formatFinding(finding, plans).join('\n'))}</failure>`;
   const bodyOf = ({ plan, outcome, reason }: PlanResult) => {
     const finding = findings.find((candidate) => candidate.plans.includes(plan));
-    if (finding !== undefined) return failure(finding);
+    if (finding !== undefined) return failureElement(finding);
     return outcome === 'passed'
       ? ''
       : `<skipped message="${escapeXml(`${outcomeLabels[outcome]}: ${reason}`)}"/>`;
@@ -124,7 +124,7 @@ export function junitXml({ title, seconds, plans, findings }: Report): string {
   const cases = [
     ...findings
       .filter(({ plan }) => plan === null)
-      .map((finding) => ({ plan: 'no faults', kind: 'none', seconds, body: failure(finding) })),
+      .map((finding) => ({ plan: 'no faults', kind: 'none', seconds, body: failureElement(finding) })),
     ...plans.map((result) => ({ ...result, body: bodyOf(result) })),
   ];
   const countElements = (tag: string) => cases.filter(({ body }) => body.startsWith(`<${tag}`)).length;

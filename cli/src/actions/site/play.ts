@@ -44,8 +44,8 @@ export async function testCustomMaterial(
       continue;
     }
     const problem = await withTab(built, play);
-    const failure = mustPass ? 'FAILED ' : 'WARNING';
-    terminal.print(`${problem === undefined ? 'ok     ' : failure} ${title}`);
+    const failureLabel = mustPass ? 'FAILED ' : 'WARNING';
+    terminal.print(`${problem === undefined ? 'ok     ' : failureLabel} ${title}`);
     for (const line of problem?.trimEnd().split('\n') ?? []) terminal.print(`        ${line}`);
     if (problem !== undefined && mustPass) failureCount += 1;
   }

@@ -117,11 +117,11 @@ function ignoreNoHistory(error: unknown): undefined {
 
 /** Describes the writes that were sent from the kill until the new leader was known. */
 export function describeWrites({ count, failedCount, repeated, longestMs, lost }: ProbedWrites): string {
-  const failures = failedCount === 0 ? 'none failed' : `${failedCount} failed`;
+  const failureText = failedCount === 0 ? 'none failed' : `${failedCount} failed`;
   const losses = { true: 'an acknowledged write is LOST', false: 'none was lost' };
   const loss = lost === undefined ? 'etcd is not responding now' : losses[`${lost}`];
   const retryNote = repeated === 0 ? '' : ` (${repeated} got no response and was retried)`;
-  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failures}, ${loss}, the slowest took ${formatSeconds(longestMs)}${retryNote}`;
+  return `${count} ${count === 1 ? 'write' : 'writes'} during the recovery: ${failureText}, ${loss}, the slowest took ${formatSeconds(longestMs)}${retryNote}`;
 }
 
 async function startProbe(

@@ -25,15 +25,15 @@ const rawReply =
   (body: unknown, code?: number, type?: string): Reply =>
   (out) =>
     send(out, body, code, type);
-const failure = { apiVersion: 'v1', kind: 'Status', status: 'Failure', message: 'own words', code: 409 };
+const failureStatus = { apiVersion: 'v1', kind: 'Status', status: 'Failure', message: 'own words', code: 409 };
 const codes = [204, 207, 302, 400, 401, 403, 404, 405, 406, 409, 410, 415, 418, 422, 429, 500, 502, 503, 504];
 
 const httpReplies: Readonly<Record<string, Reply>> = {
   ...Object.fromEntries(codes.map((code) => [`code-${code}`, rawReply('why\n', code, 'text/plain')])),
   'json-500': rawReply({ error: 'why' }, 500),
   'empty-500': rawReply('', 500, ''),
-  'status-500': rawReply(failure, 500),
-  'status-200': rawReply(failure),
+  'status-500': rawReply(failureStatus, 500),
+  'status-200': rawReply(failureStatus),
   empty: rawReply(''),
   html: rawReply('<html>', 200, 'text/html'),
   words: rawReply('ok'),

@@ -141,9 +141,9 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   if (allOf.length > 0) {
     const results = allOf.map((branch) => check(branch, value, path, undefined));
     for (const outcome of results) mergeResult(result, outcome);
-    const failures = results.filter((outcome) => outcome.errors.length > 0).length;
-    const none = failures === results.length ? '. None validated' : '';
-    if (failures > 0) errors.push(compositeError(path, `must validate all the schemas (allOf)${none}`));
+    const failureCount = results.filter((outcome) => outcome.errors.length > 0).length;
+    const none = failureCount === results.length ? '. None validated' : '';
+    if (failureCount > 0) errors.push(compositeError(path, `must validate all the schemas (allOf)${none}`));
   }
   if (not !== undefined && check(not, value, path, undefined).errors.length === 0)
     errors.push(compositeError(path, 'must not validate the schema (not)'));

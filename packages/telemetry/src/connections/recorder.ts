@@ -56,7 +56,7 @@ export class HopRecorder {
   readonly #skipped = new Map<string, number>();
   #currentSecond = 0;
   #countThisSecond = 0;
-  #failures = { second: 0, denied: 0, failed: 0 };
+  #failureCounts = { second: 0, denied: 0, failed: 0 };
   #loadUntilSecond = 0;
 
   constructor(options: HopRecorderOptions) {
@@ -96,10 +96,10 @@ export class HopRecorder {
   #admitsFailure(outcome: Outcome): boolean {
     if (!hasFailed({ outcome })) return false;
     const second = Math.floor(this.#options.telemetry.tracer.nowMs() / 1_000);
-    if (second !== this.#failures.second) this.#failures = { second, denied: 0, failed: 0 };
+    if (second !== this.#failureCounts.second) this.#failureCounts = { second, denied: 0, failed: 0 };
     const quota = outcome === 'denied' ? 'denied' : 'failed';
-    this.#failures[quota] += 1;
-    return this.#failures[quota] <= failuresPerSecondMax;
+    this.#failureCounts[quota] += 1;
+    return this.#failureCounts[quota] <= failuresPerSecondMax;
   }
 }
 

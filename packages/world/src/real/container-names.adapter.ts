@@ -97,17 +97,17 @@ async function query(name: string): Promise<string[]> {
   const resolver = new dns.promises.Resolver({ timeout: 3 * responseMs, tries: 1 });
   const domains = wordsOf('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
   const qualified = domains.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
-  const failures: string[] = [];
+  const errorCodes: string[] = [];
   for (const candidate of [name, ...qualified]) {
     try {
       return await resolver.resolve4(candidate);
     } catch (error) {
       if (codeOf(error) === dns.TIMEOUT) throw lookupError(name, 'EAI_AGAIN');
-      failures.push(codeOf(error));
+      errorCodes.push(codeOf(error));
     }
   }
-  if (failures.includes(dns.NODATA)) return [];
-  throw lookupError(name, failures.includes(dns.NOTFOUND) ? 'ENOTFOUND' : 'EAI_AGAIN');
+  if (errorCodes.includes(dns.NODATA)) return [];
+  throw lookupError(name, errorCodes.includes(dns.NOTFOUND) ? 'ENOTFOUND' : 'EAI_AGAIN');
 }
 
 /** Has the fields of an error of dns.lookup(), which callers match. */

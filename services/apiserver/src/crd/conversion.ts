@@ -65,10 +65,10 @@ export function webhookConverter(
     for (const batch of splitIntoBatches(sent)) {
       const errorPrefix = `conversion webhook for ${batch[0]?.apiVersion}, Kind=${batch[0]?.kind}`;
       const received = await convert(batch, apiVersion).catch((error: unknown) => {
-        throw failure(`${errorPrefix} failed: ${messageOf(error)}`);
+        throw conversionError(`${errorPrefix} failed: ${messageOf(error)}`);
       });
       if (received.length !== batch.length)
-        throw failure(`${errorPrefix} returned ${received.length} objects, expected ${batch.length}`);
+        throw conversionError(`${errorPrefix} returned ${received.length} objects, expected ${batch.length}`);
       for (const [index, object] of batch.entries())
         converted.push(validateConverted(object, received[index], { apiVersion, about: errorPrefix, index }));
     }
@@ -78,7 +78,7 @@ export function webhookConverter(
 }
 
 /** Kubernetes reports failed conversions with code 500 and without a reason. */
-function failure(message: string) {
+function conversionError(message: string) {
   return apiError('', message);
 }
 
@@ -129,7 +129,7 @@ function validateConverted(
   received: unknown,
   { apiVersion, about, index }: { readonly apiVersion: string; readonly about: string; readonly index: number },
 ): KubeObject {
-  const invalidError = (subject: string, why: string) => failure(`${about} returned invalid ${subject}: ${why}`);
+  const invalidError = (subject: string, why: string) => conversionError(`${about} returned invalid ${subject}: ${why}`);
   const object = isObject(received) ? received : {};
   if (object.apiVersion !== apiVersion)
     throw invalidError(

@@ -175,12 +175,12 @@ async function removeInBatches(
   objects: readonly StoredObject[],
   remove: (stored: StoredObject) => Promise<void>,
 ): Promise<void> {
-  let failure: PromiseRejectedResult | undefined;
+  let firstFailure: PromiseRejectedResult | undefined;
   for (let batchStart = 0; batchStart < objects.length; batchStart += parallelDeletions) {
     const results = await Promise.allSettled(objects.slice(batchStart, batchStart + parallelDeletions).map(remove));
-    failure ??= results.find((result) => result.status === 'rejected');
+    firstFailure ??= results.find((result) => result.status === 'rejected');
   }
-  if (failure !== undefined) throw failure.reason;
+  if (firstFailure !== undefined) throw firstFailure.reason;
 }
 
 function isNotFound(error: unknown): boolean {

@@ -63,7 +63,7 @@ export class WatchCache implements FeedListener {
   /** Events that are being converted by a webhook, or wait for that. */
   #unconverted: PendingEvent[] = [];
   /** The conversion error that ended the last load. The next use of the cache starts a new load. */
-  #failure: ApiError | undefined;
+  #conversionError: ApiError | undefined;
   /** True from a conversion error until the cache is loaded again. */
   #hasFailed = false;
   /** The revision of the last loaded state or, during a reload, the one that the cache had reached before. */
@@ -181,7 +181,7 @@ export class WatchCache implements FeedListener {
     if (this.#loaded && this.revision >= revision) return;
     if (this.#stopped) throw initializingError();
     this.start();
-    if (this.#failure !== undefined) this.begin();
+    if (this.#conversionError !== undefined) this.begin();
     const waitMs = this.kind.custom?.convert === undefined ? freshWaitMs : convertedWaitMs;
     if (await this.#waiters.wait(revision, waitMs, signal)) return;
     if (!this.#loaded) throw initializingError();
@@ -193,7 +193,7 @@ export class WatchCache implements FeedListener {
    * progress.
    */
   failsToConvert(): boolean {
-    if (this.#failure !== undefined) this.begin();
+    if (this.#conversionError !== undefined) this.begin();
     return this.#hasFailed;
   }
 
@@ -222,13 +222,13 @@ export class WatchCache implements FeedListener {
     this.#revision = this.revision;
     this.#pending = [];
     this.#unconverted = [];
-    this.#failure = undefined;
+    this.#conversionError = undefined;
     this.#loadCount += 1;
     void this.#load(this.#loadCount);
   }
 
   event(type: 'put' | 'delete', key: string, kv: KeyValue): void {
-    if (this.#failure !== undefined) return;
+    if (this.#conversionError !== undefined) return;
     if (this.#pending === undefined) this.#receiveEvent({ type, key, kv });
     else if (this.#pending.length < pendingMax) this.#pending.push({ type, key, kv });
     else this.begin();
@@ -237,7 +237,7 @@ export class WatchCache implements FeedListener {
   #receiveEvent(event: PendingEvent): void {
     if (this.kind.custom?.convert === undefined) {
       try {
-        if (this.#failure === undefined) this.#decodeAndApply(event.type, event.key, event.kv);
+        if (this.#conversionError === undefined) this.#decodeAndApply(event.type, event.key, event.kv);
       } catch (error) {
         // The value has a version that this generation of the CRD lacks.
         if (!(error instanceof ApiError)) throw error;
@@ -278,7 +278,7 @@ export class WatchCache implements FeedListener {
   #fail(error: ApiError): void {
     this.#log.warn({ resource: this.kind.resource, error: error.message }, 'the conversion failed');
     this.#revision = this.revision;
-    this.#failure = error;
+    this.#conversionError = error;
     this.#hasFailed = true;
     this.#loaded = false;
     this.#pending = [];

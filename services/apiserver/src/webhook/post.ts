@@ -96,7 +96,7 @@ async function resolveService(
 }
 
 /** The messages of client-go for error responses. */
-const failures: Readonly<Record<number, string>> = {
+const messagesByStatusCode: Readonly<Record<number, string>> = {
   400: 'the server rejected our request for an unknown reason',
   401: 'the server has asked for the client to provide credentials',
   404: 'the server could not find the requested resource',
@@ -109,7 +109,7 @@ const failures: Readonly<Record<number, string>> = {
 };
 
 function failureOf({ code, text, contentType = 'text/plain' }: WebhookReply): string {
-  const knownMessage = statusMessage(text) ?? failures[code];
+  const knownMessage = statusMessage(text) ?? messagesByStatusCode[code];
   if (knownMessage !== undefined) return knownMessage;
   const detail = contentType.startsWith('text/') ? text.slice(0, 2048).trim() : 'unknown';
   if ([403, 406, 415].includes(code)) return detail;

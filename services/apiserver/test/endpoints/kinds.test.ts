@@ -20,7 +20,7 @@ const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 const served = [...kinds, ...viewKinds];
 
 const keyOf = (kind: KindInfo) => `${groupVersionOf(kind)} ${kind.kind}`;
-const failure = (response: ApiResult) => (response.code < 300 ? '' : `${response.code} ${response.text}`);
+const errorOf = (response: ApiResult) => (response.code < 300 ? '' : `${response.code} ${response.text}`);
 
 /**
  * For these kinds, the apiserver writes the status shortly after creation. The test waits until the object
@@ -79,7 +79,7 @@ t.test('every kind', async (t) => {
         body: { metadata: { name }, ...body },
         query: { fieldValidation: 'Strict' },
       });
-      t.equal(failure(created), '', 'create');
+      t.equal(errorOf(created), '', 'create');
       t.match(created.json, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name } });
       t.match(
         created.at('metadata.generation'),
@@ -93,7 +93,7 @@ t.test('every kind', async (t) => {
         t.strictSame(got.json, created.json, 'a read equals the response to the create');
 
       const put = await call('PUT', path, { body: got.json });
-      t.equal(failure(put), '', 'update');
+      t.equal(errorOf(put), '', 'update');
       t.equal(
         put.at('metadata.resourceVersion') === got.at('metadata.resourceVersion'),
         kind.kind !== 'PersistentVolumeClaim',
@@ -101,7 +101,7 @@ t.test('every kind', async (t) => {
       );
       const patch = { metadata: { labels: { patched: 'yes' } } };
       const patched = await call('PATCH', path, { body: patch, headers: merge });
-      t.equal(failure(patched), '', 'patch');
+      t.equal(errorOf(patched), '', 'patch');
       t.match(patched.json, patch);
       const query = { fieldManager: 'test', force: 'true' };
       const intent = {
@@ -110,7 +110,7 @@ t.test('every kind', async (t) => {
         metadata: { name, annotations: { a: 'b' } },
       };
       const applied = await call('PATCH', path, { body: intent, headers: apply, query });
-      t.equal(failure(applied), '', 'apply');
+      t.equal(errorOf(applied), '', 'apply');
       t.equal(
         applied.at('metadata.generation'),
         ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : created.at('metadata.generation'),
@@ -122,7 +122,7 @@ t.test('every kind', async (t) => {
           body: { status: sampleStatus },
           headers: merge,
         });
-        t.equal(failure(status), '', 'status');
+        t.equal(errorOf(status), '', 'status');
         t.match(status.at('status'), sampleStatus);
         const ignored = await call('PATCH', path, { body: { status: null }, headers: merge });
         t.match(ignored.at('status'), sampleStatus, 'status is written through /status alone');
@@ -150,7 +150,7 @@ t.test('every kind', async (t) => {
       if (cells !== undefined) t.match(printed.rows[0]?.cells, cells, 'cells');
 
       const deleted = await call('DELETE', path, { body: { propagationPolicy: 'Background' } });
-      t.equal(failure(deleted), '', 'delete');
+      t.equal(errorOf(deleted), '', 'delete');
       if (kind.kind === 'Namespace') {
         const { code } = await call('PUT', `${path}/finalize`, {
           body: { metadata: { name }, spec: { finalizers: [] } },

@@ -4,7 +4,7 @@ import { request } from 'node:http';
  * Sends one GET over a new connection, like a new client. Resolves with an error message, or with
  * undefined if the response was 200.
  */
-export function httpFailure(
+export function probeHttp(
   target: { readonly host: string; readonly port: number; readonly path: string },
   timeoutMs: number,
 ): Promise<string | undefined> {

@@ -20,7 +20,7 @@ import { RaftLog } from '../report/raft-log.js';
 import { RaftPoller } from '../report/raft-poller.js';
 import { ReadinessLog } from '../report/readiness-log.js';
 import { ControllersVerdict } from './controllers-verdict.js';
-import { httpFailure } from './http.adapter.js';
+import { probeHttp } from './http.adapter.js';
 import { ServiceVerdict } from './service-verdict.js';
 import { StoreVerdict } from './store-verdict.js';
 import { WatchVerdict } from './watch-verdict.js';
@@ -47,7 +47,7 @@ const neededForServices = ['controller-manager', 'scheduler', 'kubelet', 'kube-p
 
 export interface LiveVerdictDependencies {
   readonly operationsPerSecond?: number | undefined;
-  readonly httpFailure?: typeof httpFailure | undefined;
+  readonly httpFailure?: typeof probeHttp | undefined;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
   /** All components of the cluster. */
@@ -132,7 +132,7 @@ export class LiveVerdict {
       client,
       failures,
       namespace: verdictNamespace,
-      request: this.#dependencies.httpFailure ?? httpFailure,
+      request: this.#dependencies.httpFailure ?? probeHttp,
       // Only kubelab's own nodes: others, such as one that joined by kubeadm, may have no kube-proxy.
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentOf(components))),
       getService: (key) => controllers.getService(key),

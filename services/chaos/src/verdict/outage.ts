@@ -13,7 +13,7 @@ const failuresMin = 100;
 export class OutageDetector {
   /** Monotonic time of the first failed request after the last success. */
   #firstFailureAtMs: number | undefined;
-  #failures = 0;
+  #consecutiveFailures = 0;
   #longestMs = 0;
 
   /** The duration of the longest outage that exceeded the limit, otherwise undefined. */
@@ -23,7 +23,7 @@ export class OutageDetector {
 
   succeeded(): void {
     this.#firstFailureAtMs = undefined;
-    this.#failures = 0;
+    this.#consecutiveFailures = 0;
   }
 
   recordFailure(request: { readonly atMs: number; readonly nowMs: number; readonly readyEndpoints: number }): void {
@@ -33,8 +33,8 @@ export class OutageDetector {
       return;
     }
     this.#firstFailureAtMs ??= request.atMs;
-    this.#failures += 1;
-    if (this.#failures >= failuresMin)
+    this.#consecutiveFailures += 1;
+    if (this.#consecutiveFailures >= failuresMin)
       this.#longestMs = Math.max(this.#longestMs, request.nowMs - this.#firstFailureAtMs);
   }
 }

@@ -31,7 +31,7 @@ export const serviceController: CloudController = {
     const nodes = context.informer<Node>(nodeKind);
     /** Keys of Services whose spec has changed. They get an Event even if their status stays the same. */
     const edited = new Set<string>();
-    const failures = new Map<string, number>();
+    const failureCounts = new Map<string, number>();
     services.handle({
       changed: (service, oldObject, trace) => {
         const isManaged = wantsBalancer(service) || hasFinalizer(service);
@@ -43,7 +43,7 @@ export const serviceController: CloudController = {
       },
       deleted: (service) => {
         edited.delete(keyOf(service));
-        failures.delete(keyOf(service));
+        failureCounts.delete(keyOf(service));
         // Release the load balancer in case a user removed the finalizer. The call is idempotent.
         void balancers?.ensureDeleted(service);
       },
@@ -65,11 +65,11 @@ export const serviceController: CloudController = {
       const reconciler = new LoadBalancerReconciler(context, balancers, service, callContext);
       const problem = await reconciler.reconcile(usableNodes(), isEdited);
       if (problem === undefined) {
-        failures.delete(key);
+        failureCounts.delete(key);
         return undefined;
       }
-      const failureCount = failures.get(key) ?? 0;
-      failures.set(key, failureCount + 1);
+      const failureCount = failureCounts.get(key) ?? 0;
+      failureCounts.set(key, failureCount + 1);
       return { requeueAfterMs: Math.min(retryMaxMs, retryMinMs * 2 ** failureCount) };
     };
   },

@@ -52,19 +52,19 @@ export class Forwarder {
 
   async #queryInOrder(query: Query, transport: Transport): Promise<UpstreamResponse> {
     const { exchange, servers } = this.#options;
-    let failure = new Error('there is no other server to ask');
+    let lastError = new Error('there is no other server to ask');
     for (const server of (await servers()).slice(0, serversMax)) {
       try {
         const answer = await exchange.query(server, query, transport);
         // NOERROR (0) and NXDOMAIN (3) are final. After any other code, such as SERVFAIL or REFUSED, try the
         // next server.
         if (answer.rcode === 0 || answer.rcode === 3) return answer;
-        failure = new Error(`${server.host} answered with the status ${answer.rcode}`);
+        lastError = new Error(`${server.host} answered with the status ${answer.rcode}`);
       } catch (error) {
-        failure = error instanceof Error ? error : new Error(String(error));
+        lastError = error instanceof Error ? error : new Error(String(error));
       }
     }
-    throw failure;
+    throw lastError;
   }
 }
 

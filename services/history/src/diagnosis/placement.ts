@@ -58,9 +58,9 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       pod.spec?.tolerations?.some((toleration) => tolerates(toleration, taint)),
     );
   const nodes = await evidence.list('Node');
-  const [failure] = nodes.filter(admits).flatMap((node) => diagnoseNotReady(node) ?? []);
+  const [nodeFinding] = nodes.filter(admits).flatMap((node) => diagnoseNotReady(node) ?? []);
   // The pod might fit on the node that has failed, so no change is blamed.
-  if (failure !== undefined) return because(ref, text, failure);
+  if (nodeFinding !== undefined) return because(ref, text, nodeFinding);
   const fieldPattern = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
   const workloadChanges =
     fieldPattern === ''

@@ -37,10 +37,10 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   if (spec?.nodeName) {
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
     const node = await get(evidence, 'Node', nodeRef);
-    const failure = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : diagnoseNotReady(node);
-    const isMisnamed = failure?.changes.some(({ kind }) => kind !== 'Node');
-    if (failure !== undefined)
-      return because(ref, `is on ${spec.nodeName}`, isMisnamed ? failure : { ...failure, isFault: true });
+    const nodeFinding = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : diagnoseNotReady(node);
+    const isMisnamed = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
+    if (nodeFinding !== undefined)
+      return because(ref, `is on ${spec.nodeName}`, isMisnamed ? nodeFinding : { ...nodeFinding, isFault: true });
   }
   if (metadata.deletionTimestamp)
     return finding(

@@ -8,9 +8,9 @@ import { longestTimeoutMs, recurrenceMs } from './model/tolerances.js';
  */
 export function lastIncident(incidents: readonly IncidentSummary[]): IncidentSummary | undefined {
   const newest = incidents.at(-1);
-  const failure = incidents.findLast(({ origin = 'failure' }) => origin === 'failure');
-  if (newest === undefined || failure === undefined) return newest;
-  return newest.startMs - failure.lastMs < (isOpen(failure) ? recurrenceMs : longestTimeoutMs)
-    ? failure
+  const newestFailure = incidents.findLast(({ origin = 'failure' }) => origin === 'failure');
+  if (newest === undefined || newestFailure === undefined) return newest;
+  return newest.startMs - newestFailure.lastMs < (isOpen(newestFailure) ? recurrenceMs : longestTimeoutMs)
+    ? newestFailure
     : newest;
 }

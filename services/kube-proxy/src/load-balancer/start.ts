@@ -47,7 +47,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const events = new EventRecorder({ world, log, client, component: 'load-balancer' });
   const checks = new HealthChecks(world, wireProbes(context, tls));
   const health = new NodeHealth(checks, config.healthPorts);
-  const failures = new ConnectionCounter(world.timers, telemetry.journal);
+  const failureCounter = new ConnectionCounter(world.timers, telemetry.journal);
   const mirror = new SilenceMirror(world.timers, log);
   const proxy = new TcpProxy({
     world,
@@ -60,7 +60,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
     listensAlways: true,
     // Count only failures. A connection that reaches a node is counted by that node's kube-proxy.
     counter: {
-      add: (port, outcome, openedMs) => outcome === 'failed' && failures.add(port, outcome, openedMs),
+      add: (port, outcome, openedMs) => outcome === 'failed' && failureCounter.add(port, outcome, openedMs),
     },
   });
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
@@ -81,7 +81,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
       stopping.abort();
       await controllersDone;
       for (const part of [proxy, mirror, checks, events]) part.stop();
-      failures.flush();
+      failureCounter.flush();
       await server.close();
       await transport.close();
     },

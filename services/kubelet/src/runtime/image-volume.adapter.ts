@@ -5,7 +5,7 @@ import { type Mount, RuntimeError } from './cri.js';
 import { pathWithin } from './namespace/image/within.adapter.js';
 import type { Image, ImageCatalogue } from './process/images.js';
 
-const failure = (reference: string, reason: string) =>
+const mountError = (reference: string, reason: string) =>
   new RuntimeError(`failed to mount image volume "${reference}": ${reason}`, { reason: 'CreateContainerError' });
 
 /**
@@ -16,12 +16,12 @@ export async function imageVolumeFolder(
   { reference, subPath }: NonNullable<Mount['image']>,
   image: Image | undefined,
 ): Promise<string> {
-  if (image === undefined) throw failure(reference, 'the image is gone');
+  if (image === undefined) throw mountError(reference, 'the image is gone');
   const top = image.rootfs ?? image.folder;
-  if (top === undefined) throw failure(reference, 'this node has only a stand-in for it, without its files');
+  if (top === undefined) throw mountError(reference, 'this node has only a stand-in for it, without its files');
   const resolvedPath = await pathWithin(await realpath(top), Buffer.from(subPath).toString('latin1'));
   const isFolder = resolvedPath && isUtf8(resolvedPath) && (await lstat(resolvedPath).catch(() => undefined))?.isDirectory();
-  if (!isFolder) throw failure(reference, `the subPath "${subPath}" is not a folder of the image`);
+  if (!isFolder) throw mountError(reference, `the subPath "${subPath}" is not a folder of the image`);
   return resolvedPath.toString();
 }
 
@@ -40,7 +40,7 @@ export function copyImageVolumes(
     const source = await imageVolumeFolder(mount.image, await catalogue.find(reference));
     const hostPath = `${directory}/images/${index}`;
     await cp(source, hostPath, { recursive: true, verbatimSymlinks: true }).catch((error) => {
-      throw failure(reference, messageOf(error));
+      throw mountError(reference, messageOf(error));
     });
     return { ...mount, hostPath };
   });

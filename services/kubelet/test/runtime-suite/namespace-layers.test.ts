@@ -20,7 +20,7 @@ import { gzipSync } from 'node:zlib';
 import t, { type Test } from 'tap';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { copyTools } from '../../src/runtime/namespace/host/tools.js';
-import { applyLayer, MissingIdsError, tarFailure } from '../../src/runtime/namespace/image/layer.adapter.js';
+import { applyLayer, MissingIdsError, toTarError } from '../../src/runtime/namespace/image/layer.adapter.js';
 import { linkTree } from '../../src/runtime/namespace/image/link-tree.adapter.js';
 import {
   assertMountPoints,
@@ -212,8 +212,8 @@ testWithNamespaces('modes do not depend on the umask, and a linked tree equals i
 });
 
 t.test('the error explains a file owner outside the mapped id range', async (t) => {
-  const failure = '/.kubelab/bin/tar: app/x: Cannot change ownership to uid 100001, gid 5: Invalid argument';
-  const error = tarFailure('sha256:1', `${failure}\ntar: Exiting with failure status due to previous errors`);
+  const tarMessage = '/.kubelab/bin/tar: app/x: Cannot change ownership to uid 100001, gid 5: Invalid argument';
+  const error = toTarError('sha256:1', `${tarMessage}\ntar: Exiting with failure status due to previous errors`);
   t.type(error, MissingIdsError);
   t.match(error.message, /app\/x belongs to 100001:5, .* at least 100001 ids in \/etc\/subuid/);
 });

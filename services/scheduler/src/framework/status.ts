@@ -47,6 +47,6 @@ export function unresolvable(plugin: string, ...reasons: readonly string[]): Sta
   return { code: 'unresolvable', reasons, plugin };
 }
 
-export function failure(plugin: string, message: string): Status {
+export function errorStatus(plugin: string, message: string): Status {
   return { code: 'error', reasons: [message], plugin };
 }

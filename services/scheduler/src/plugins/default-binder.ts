@@ -1,6 +1,6 @@
 import { ApiError } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
-import { failure } from '../framework/status.js';
+import { errorStatus } from '../framework/status.js';
 
 const name = 'DefaultBinder';
 
@@ -14,7 +14,7 @@ export function defaultBinder({ actions }: Pick<Handle, 'actions'>): Plugin {
         return 'bound';
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        return failure(name, error.message);
+        return errorStatus(name, error.message);
       }
     },
   };

@@ -26,7 +26,7 @@ import type {
   QueueingHint,
 } from '../framework/contract.js';
 import type { PodInfo } from '../framework/pod-info.js';
-import { failure, type Status, unresolvable } from '../framework/status.js';
+import { errorStatus, type Status, unresolvable } from '../framework/status.js';
 
 const name = 'DynamicResources';
 const claimUnavailable = unresolvable(name, 'resourceclaim not available on the node');
@@ -97,7 +97,7 @@ export function dynamicResources(handle: Handle): Plugin {
         return undefined;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        return failure(name, error.message);
+        return errorStatus(name, error.message);
       }
     },
   };
@@ -129,7 +129,7 @@ function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): 
       return unreachableClaims.length > 0 ? claimUnavailable : choices;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
-      return failure(name, error.message);
+      return errorStatus(name, error.message);
     }
   };
   return { claims, choose, obstacles, allocations: new Map() };

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import type { Handle, NodeFilter, Plugin } from '../framework/contract.js';
 import type { PodInfo } from '../framework/pod-info.js';
-import { failure, type Status, unresolvable } from '../framework/status.js';
+import { errorStatus, type Status, unresolvable } from '../framework/status.js';
 import { type Shape, shapeFunction } from './resources-fit.js';
 import {
   canProvision,
@@ -238,7 +238,7 @@ class Binder {
       return await this.#waitUntilBound(info, nodeName);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      return failure(name, `binding volumes: ${error.message}`);
+      return errorStatus(name, `binding volumes: ${error.message}`);
     } finally {
       this.release(info);
     }
@@ -251,7 +251,7 @@ class Binder {
     const inaccessible = claims.find((claim) => this.#checkBound([claim], node) === affinityConflict);
     if (inaccessible === undefined) return undefined;
     const mismatch = `pv "${inaccessible.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
-    return failure(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);
+    return errorStatus(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);
   }
 
   async #waitUntilBound(info: PodInfo, nodeName: string): Promise<Status | undefined> {
@@ -261,13 +261,13 @@ class Binder {
     for (;;) {
       const pod = listers.pods.get(info.key)?.metadata;
       if (pod?.uid !== info.uid || pod.deletionTimestamp !== undefined)
-        return failure(name, 'binding volumes: pod does not exist any more');
+        return errorStatus(name, 'binding volumes: pod does not exist any more');
       const claims = claimsOf(info.pod, listers);
-      if (typeof claims === 'string') return failure(name, `binding volumes: ${claims}`);
+      if (typeof claims === 'string') return errorStatus(name, `binding volumes: ${claims}`);
       const unboundClaims = claims.filter((claim) => !isBound(claim));
       const node = listers.nodes.get(nodeName);
       if (node === undefined)
-        return failure(
+        return errorStatus(
           name,
           `binding volumes: failed to get node "${nodeName}": node "${nodeName}" not found`,
         );
@@ -278,9 +278,9 @@ class Binder {
         if (claim.metadata.annotations?.[selectedNodeAnnotation] !== undefined)
           claimsWithSelectedNode.add(claimKey(claim));
         else if (claimsWithSelectedNode.has(claimKey(claim)))
-          return failure(name, `binding volumes: provisioning failed for PVC "${claim.metadata.name}"`);
+          return errorStatus(name, `binding volumes: provisioning failed for PVC "${claim.metadata.name}"`);
       }
-      if (now() >= deadlineMs) return failure(name, 'binding volumes: context deadline exceeded');
+      if (now() >= deadlineMs) return errorStatus(name, 'binding volumes: context deadline exceeded');
       await sleep(pollMs);
     }
   }

@@ -25,7 +25,7 @@ const recoveredOperationsMin = 30;
 /** How long a fault must last for the pods' probes to fail and for Leases to expire. */
 export function delayedEffectsMs(kind: FaultKind, pods: readonly Pod[], leases: readonly Lease[]): number {
   const delaysMs = [
-    ...pods.flatMap(containersOf).flatMap((item) => [item.livenessProbe, item.readinessProbe].map(failureMs)),
+    ...pods.flatMap(containersOf).flatMap((item) => [item.livenessProbe, item.readinessProbe].map(timeToFailMs)),
     ...leases.map(({ spec }) => (spec?.leaseDurationSeconds ?? 0) * 1_000),
   ];
   const longestMs = Math.min(delayMsMax, Math.max(0, ...delaysMs) + marginMs);
@@ -37,7 +37,7 @@ export function livenessRestartMs(pod: Pod): number {
   const restartDelaysMs = containersOf(pod).map(({ livenessProbe: probe }) => {
     const graceSeconds =
       probe?.terminationGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds ?? 30;
-    return probe === undefined ? 0 : failureMs(probe) + graceSeconds * 1_000 + marginMs;
+    return probe === undefined ? 0 : timeToFailMs(probe) + graceSeconds * 1_000 + marginMs;
   });
   return Math.min(delayMsMax, Math.max(0, ...restartDelaysMs));
 }
@@ -87,7 +87,7 @@ function containersOf({ spec }: Pod): Container[] {
   return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
 }
 
-function failureMs(probe: Probe | undefined): number {
+function timeToFailMs(probe: Probe | undefined): number {
   if (probe === undefined) return 0;
   const { periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 } = probe;
   return (Math.max(periodSeconds, timeoutSeconds) * failureThreshold + timeoutSeconds) * 1_000;

@@ -85,9 +85,9 @@ export class FaultPhase {
 
   #noteUnknownLeader({ leader, target }: SuiteCase): void {
     const { faults, replicas, notes } = this.#findings;
-    const failure = faults.find(isFailure);
+    const unplannedFault = faults.find(isFailure);
     if (
-      failure === undefined ||
+      unplannedFault === undefined ||
       (leader ?? target) !== undefined ||
       replicas.every(({ total }) => total === 1)
     )
@@ -95,7 +95,7 @@ export class FaultPhase {
     this.#session.warn(
       'The leader is unknown, and may have moved between faults. If there is one, set suite.leader.',
     );
-    if (!this.#wasDisturbedSince(failure.fromMs))
+    if (!this.#wasDisturbedSince(unplannedFault.fromMs))
       notes.push('The client noticed none of these faults, so they may have missed the leader.');
   }
 

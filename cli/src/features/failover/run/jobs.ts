@@ -59,16 +59,16 @@ export class SetupJobs {
     const { namespace, name, uid } = job.metadata;
     const labelSelector = `batch.kubernetes.io/controller-uid=${uid}`;
     const { items: pods } = await api.for<Pod>(podKind).list({ namespace, labelSelector });
-    const failures = failureCount(pods);
-    if (!areWorkloadsReady) this.#earlyFailures.set(tracked, failures);
-    const keepsFailing = failures >= attemptsMax && failures > (this.#earlyFailures.get(tracked) ?? 0) + 1;
+    const failedAttempts = failureCount(pods);
+    if (!areWorkloadsReady) this.#earlyFailures.set(tracked, failedAttempts);
+    const keepsFailing = failedAttempts >= attemptsMax && failedAttempts > (this.#earlyFailures.get(tracked) ?? 0) + 1;
     const givesUp = keepsFailing && test.isStrict && test.setupTimeoutMs === undefined;
     const failure =
       jobFailure(job) ??
-      (givesUp ? `${failures} attempts failed (to wait for more, set setupTimeout)` : undefined);
+      (givesUp ? `${failedAttempts} attempts failed (to wait for more, set setupTimeout)` : undefined);
     if (failure !== undefined)
       throw new UsageError(`Job ${name} failed: ${failure}${await exitDetails(this.#session, pods)}`);
-    return `Job ${name}: ${jobObstacle(job)}${failures > 0 ? `; failed attempts: ${failures}` : ''}`;
+    return `Job ${name}: ${jobObstacle(job)}${failedAttempts > 0 ? `; failed attempts: ${failedAttempts}` : ''}`;
   }
 
   async restoreTtls(): Promise<void> {

@@ -121,13 +121,13 @@ export class Targets {
     const { target, leader, workloads } = this.#case;
     let selections: Selection[] = [];
     const obstacle = await pollUntilClear(session, async () => {
-      const failures = new Set<string | undefined>();
-      selections = await Promise.all(session.test.workloads.map((workload) => this.#selectIn(workload, failures)));
+      const leaderFailures = new Set<string | undefined>();
+      selections = await Promise.all(session.test.workloads.map((workload) => this.#selectIn(workload, leaderFailures)));
       const empty = selections.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));
       if (empty !== undefined) return `no pod of ${workloadText(empty.workload)} is running`;
       if (selections.some(({ candidates }) => candidates.length > 0)) return undefined;
-      if (leader !== undefined && failures.size > 0)
-        return `suite.leader succeeded in no pod (${[...failures].join('; ')})`;
+      if (leader !== undefined && leaderFailures.size > 0)
+        return `suite.leader succeeded in no pod (${[...leaderFailures].join('; ')})`;
       await this.#rejectForeignTarget();
       return `no pod of ${workloads.map(workloadText).join(' or ')} matches ${target}`;
     });
@@ -137,14 +137,14 @@ export class Targets {
       .map((item) => (item.candidates.length > 0 ? item : { ...item, candidates: item.pods }));
   }
 
-  async #selectIn(workload: ObjectName, failures: Set<string | undefined>): Promise<Selection> {
+  async #selectIn(workload: ObjectName, leaderFailures: Set<string | undefined>): Promise<Selection> {
     const { target, leader } = this.#case;
     const pods = await workloadPods(this.#session, workload);
     const matching = target === undefined ? pods : await workloadPods(this.#session, workload, target);
     const results = await Promise.all(
       matching.map((pod) => leader && leaderCommandFailure(this.#session, pod, leader)),
     );
-    for (const result of results) failures.add(result);
+    for (const result of results) leaderFailures.add(result);
     return { workload, pods, candidates: matching.filter((_, index) => results[index] === undefined) };
   }
 

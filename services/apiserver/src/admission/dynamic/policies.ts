@@ -83,7 +83,7 @@ class Policies {
   async validate(attributes: ReviewedAttributes): Promise<void> {
     const { clock } = this.#observer;
     const annotations = new Map<string, Set<string>>();
-    const failures: object[] = [];
+    const auditedFailures: object[] = [];
     let denied: ApiError | undefined;
     for (const bound of await this.#bound.select(attributes)) {
       const { policy, binding } = bound;
@@ -112,7 +112,7 @@ class Policies {
         for (const action of validationActions)
           this.#observer.policy({ enforcement_action: action.toLowerCase(), ...labels }, seconds);
         if (validationActions.includes('Audit'))
-          failures.push({ message, ...policyAndBinding, expressionIndex, validationActions });
+          auditedFailures.push({ message, ...policyAndBinding, expressionIndex, validationActions });
         if (validationActions.includes('Warn'))
           attributes.scope.warn(`Validation failed for ${description}: ${message}`);
         // Only the first denial is reported, like in Kubernetes.
@@ -122,7 +122,7 @@ class Policies {
     }
     const { annotate } = attributes.scope;
     for (const [key, values] of annotations) annotate?.(key, [...values].join(', '));
-    if (failures.length > 0) annotate?.(failureAnnotation, JSON.stringify(failures));
+    if (auditedFailures.length > 0) annotate?.(failureAnnotation, JSON.stringify(auditedFailures));
     if (denied !== undefined) throw denied;
   }
 

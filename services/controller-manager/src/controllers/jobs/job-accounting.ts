@@ -94,8 +94,8 @@ function countIndexes(
   const retried = new Map<number, Pod>();
   if (limit === undefined) return { status, retried };
   const failedIndexes = parseIndexes(job.status?.failedIndexes, completions);
-  const failures = finished.filter((pod) => !isSucceeded(pod));
-  for (const pod of failures.sort((a, b) => earlierFailures(a).all - earlierFailures(b).all)) {
+  const failedPods = finished.filter((pod) => !isSucceeded(pod));
+  for (const pod of failedPods.sort((a, b) => earlierFailures(a).all - earlierFailures(b).all)) {
     const { action } = judgeFailure(job, pod);
     const index = indexOf(pod) ?? 0;
     if (action === 'FailIndex' || (action !== 'Ignore' && earlierFailures(pod).counted >= limit))

@@ -7,7 +7,7 @@ import { isSucceeded, judgeFailure } from './job-policy.js';
  * The delay after the first failure, the second, and so on. The last delay applies to all further failures.
  */
 const delaysMs = [10, 20, 40, 80, 160, 320, 600].map((seconds) => seconds * 1000);
-const delayMsAfter = (failures: number): number => delaysMs[Math.min(failures, delaysMs.length) - 1] ?? 0;
+const delayMsAfter = (failureCount: number): number => delaysMs[Math.min(failureCount, delaysMs.length) - 1] ?? 0;
 
 /** Returns when the pod's last container exited, or else when it became unready, or else was deleted. */
 function finishedAtMs(pod: Pod): number {
@@ -33,20 +33,20 @@ export class Backoff {
   /**
    * Failure times, keyed by pod UID because a pod can be reported repeatedly until its finalizer is removed.
    */
-  readonly #failures = new Map<string | undefined, number>();
+  readonly #failureTimesMs = new Map<string | undefined, number>();
 
   note(finished: readonly Pod[]): void {
     for (const pod of [...finished].sort((a, b) => finishedAtMs(a) - finishedAtMs(b))) {
-      if (isSucceeded(pod)) this.#failures.clear();
-      else this.#failures.set(pod.metadata.uid, finishedAtMs(pod));
-      const [oldest] = this.#failures.keys();
-      if (this.#failures.size > delaysMs.length) this.#failures.delete(oldest);
+      if (isSucceeded(pod)) this.#failureTimesMs.clear();
+      else this.#failureTimesMs.set(pod.metadata.uid, finishedAtMs(pod));
+      const [oldest] = this.#failureTimesMs.keys();
+      if (this.#failureTimesMs.size > delaysMs.length) this.#failureTimesMs.delete(oldest);
     }
   }
 
   /** No pod is created before this time. */
   get endMs(): number {
-    return Math.max(0, ...this.#failures.values()) + delayMsAfter(this.#failures.size);
+    return Math.max(0, ...this.#failureTimesMs.values()) + delayMsAfter(this.#failureTimesMs.size);
   }
 }
 

@@ -11,7 +11,7 @@ export interface JobOutcome {
   readonly message: string;
 }
 
-const failure = (reason: string, message: string): JobOutcome => ({ type: 'FailureTarget', reason, message });
+const makeFailure = (reason: string, message: string): JobOutcome => ({ type: 'FailureTarget', reason, message });
 const success = (reason: string, message: string): JobOutcome => ({
   type: 'SuccessCriteriaMet',
   reason,
@@ -47,22 +47,22 @@ export function outcomeOf(
     .filter((pod) => !isSucceeded(pod))
     .map((pod) => judgeFailure(job, pod))
     .find(({ action }) => action === 'FailJob');
-  if (fatal !== undefined) return failure('PodFailurePolicy', fatal.message);
+  if (fatal !== undefined) return makeFailure('PodFailurePolicy', fatal.message);
   const restarts = template?.spec?.restartPolicy === 'OnFailure' ? restartsOf(pods) : 0;
   if (totalOf(status, 'failed') > backoffLimit || restarts >= Math.max(1, backoffLimit))
-    return failure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
+    return makeFailure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
   // withSuspension() resets the startTime of a job that is being resumed, so its deadline starts again.
   if ((deadlineInMs(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
-    return failure('DeadlineExceeded', 'Job was active longer than specified deadline');
+    return makeFailure('DeadlineExceeded', 'Job was active longer than specified deadline');
   const completed = parseIndexes(status.completedIndexes, completions ?? 0);
   const failedIndexes = parseIndexes(status.failedIndexes, completions ?? 0);
   if (maxFailedIndexes !== undefined && failedIndexes.size > maxFailedIndexes)
-    return failure(
+    return makeFailure(
       'MaxFailedIndexesExceeded',
       'Job has exceeded the specified maximal number of failed indexes',
     );
   if (failedIndexes.size > 0 && completed.size + failedIndexes.size >= (completions ?? 0))
-    return failure('FailedIndexes', 'Job has failed indexes');
+    return makeFailure('FailedIndexes', 'Job has failed indexes');
   const rule = meetsSuccessPolicy(job.spec, completed);
   if (rule !== undefined) return success('SuccessPolicy', rule);
   if (totalOf(status, 'succeeded') < (completions ?? 1) || pods.some(isActive)) return undefined;

@@ -72,7 +72,7 @@ class DaemonManager {
   readonly #queue: WorkQueue;
   readonly #expectations: Expectations;
   /** When the next terminated pod may be deleted and replaced, by DaemonSet and node. */
-  readonly #failures = new Map<string, { generation: number | undefined; count: number; untilMs: number }>();
+  readonly #backoffs = new Map<string, { generation: number | undefined; count: number; untilMs: number }>();
 
   constructor(context: ControllerContext, queue: WorkQueue, expectations: Expectations) {
     this.#context = context;
@@ -167,15 +167,15 @@ class DaemonManager {
   #isBackingOff(key: string, { metadata: { generation } }: DaemonSet, pod: Pod): boolean {
     const slot = `${key} ${pod.spec?.nodeName}`;
     const nowMs = this.#context.world.clock.monotonicMs();
-    if (this.#failures.get(slot)?.generation !== generation) this.#failures.delete(slot);
-    const backoff = this.#failures.get(slot) ?? { count: 0, untilMs: 0 };
+    if (this.#backoffs.get(slot)?.generation !== generation) this.#backoffs.delete(slot);
+    const backoff = this.#backoffs.get(slot) ?? { count: 0, untilMs: 0 };
     if (backoff.untilMs > nowMs) {
       this.#queue.addAfter(key, backoff.untilMs - nowMs);
       return true;
     }
     const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(backoff.count, 20));
     const isLongAgo = backoff.untilMs > 0 && nowMs - backoff.untilMs > 2 * failedBackoffMaxMs;
-    this.#failures.set(slot, {
+    this.#backoffs.set(slot, {
       generation,
       count: isLongAgo ? 0 : backoff.count + 1,
       untilMs: nowMs + delayMs,
@@ -185,8 +185,8 @@ class DaemonManager {
 
   #forget(key: string): void {
     this.#expectations.forget(key);
-    for (const slot of [...this.#failures.keys()])
-      if (slot.startsWith(`${key} `)) this.#failures.delete(slot);
+    for (const slot of [...this.#backoffs.keys()])
+      if (slot.startsWith(`${key} `)) this.#backoffs.delete(slot);
   }
 }
 

@@ -19,7 +19,7 @@ import {
   checking,
   type ExerciseAction,
   easiestFirst,
-  failure,
+  actionError,
   followExercises,
   activeExercise,
   perform,
@@ -78,8 +78,8 @@ function ExerciseSlide(props: {
           </p>
         </Callout>
       )}
-      {failure.value?.name === exercise.name ? (
-        <Callout class="callout-bad">{failure.value.message}</Callout>
+      {actionError.value?.name === exercise.name ? (
+        <Callout class="callout-bad">{actionError.value.message}</Callout>
       ) : null}
     </Slide>
   );

@@ -22,7 +22,7 @@ export const activeExercise = signal<OpenExercise | undefined>(undefined);
 export const activity = signal('');
 export const checking = 'Checking';
 /** Why the last action has failed. */
-export const failure = signal<{ readonly name: string; readonly message: string } | undefined>(undefined);
+export const actionError = signal<{ readonly name: string; readonly message: string } | undefined>(undefined);
 
 let isFollowing = false;
 
@@ -78,15 +78,15 @@ const actions = {
 
 export type ExerciseAction = keyof typeof actions;
 
-/** Runs an action on the named exercise. The result is published in `activeExercise` or `failure`. */
+/** Runs an action on the named exercise. The result is published in `activeExercise` or `actionError`. */
 export async function perform(action: ExerciseAction, name: string): Promise<void> {
   activity.value = actions[action].text;
-  failure.value = undefined;
+  actionError.value = undefined;
   try {
     await actions[action].run(name);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    failure.value = { name, message: error.message };
+    actionError.value = { name, message: error.message };
   } finally {
     activity.value = '';
   }
@@ -125,6 +125,6 @@ async function* latestMessages<Message>(method: string, params: object): AsyncGe
 
 onRewind(() => {
   activeExercise.value = undefined;
-  failure.value = undefined;
+  actionError.value = undefined;
   followExercises();
 });

@@ -16,7 +16,7 @@ const publishMs = 300;
 
 /** The latest connections to Services, oldest first. The signal updates at most once per `publishMs`. */
 export const connections = signal<readonly Connection[]>([]);
-export const failures = computed(() => unresolvedFailures(connections.value));
+export const connectionFailures = computed(() => unresolvedFailures(connections.value));
 /** The connections that have just been reported. */
 export const newConnections = signal<readonly Connection[]>([]);
 

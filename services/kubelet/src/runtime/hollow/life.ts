@@ -58,11 +58,11 @@ export function lifecycleOf(annotations: Annotations, container: string, attempt
     const text = setting(key);
     return text !== undefined && /^\d{1,6}$/.test(text) ? Number(text) : undefined;
   };
-  const failures = readInteger('failures');
-  const failing = failures !== undefined && attempt < failures;
+  const failureCount = readInteger('failures');
+  const failing = failureCount !== undefined && attempt < failureCount;
   const exitCode =
-    failures === undefined ? (readInteger('exit-code') ?? 0) : failing ? (readInteger('exit-code') ?? 1) : 0;
-  const isOomKilled = setting('oom-killed') === 'true' && (failures === undefined || failing);
+    failureCount === undefined ? (readInteger('exit-code') ?? 0) : failing ? (readInteger('exit-code') ?? 1) : 0;
+  const isOomKilled = setting('oom-killed') === 'true' && (failureCount === undefined || failing);
   return {
     // A run that is meant to fail needs a finite duration.
     runMs: duration('run-duration') ?? (failing || isOomKilled ? 1_000 : Number.POSITIVE_INFINITY),

@@ -41,11 +41,11 @@ export async function openPort(url: string, port: number): Promise<TcpStreams> {
   const error = await openStream('error');
   await error.end();
   const dataStream = await openStream('data');
-  const failure = readAllText(error.data);
+  const errorText = readAllText(error.data);
   const received = async function* (): AsyncGenerator<Uint8Array> {
     try {
       yield* dataStream.data;
-      const text = await failure;
+      const text = await errorText;
       if (text !== '') throw new RuntimeError(text);
     } finally {
       connection.close();

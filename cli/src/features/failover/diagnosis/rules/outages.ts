@@ -68,20 +68,20 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
   return outagesIn(row, workload).flatMap((outage): Finding[] => {
     const { fault, pods, fromMs } = outage;
     const bystanders = pods.filter((pod) => !isHit(fault, pod));
-    const failures = bystanders.map((pod) =>
+    const probeFailures = bystanders.map((pod) =>
       eventsOf(row, pod, /Readiness probe failed/).find(({ timeMs }) => timeMs > fault.fromMs),
     );
-    if ((fault.pods === undefined && fault.kind !== 'api') || failures.length === 0) return [];
+    if ((fault.pods === undefined && fault.kind !== 'api') || probeFailures.length === 0) return [];
     // Uses container statuses to check that the pods kept running, because Events are rate-limited.
     const isRunning = ({ changes }: PodRecord): boolean =>
       !stateAt(changes, fromMs)?.isTerminating &&
       JSON.stringify(stateAt(changes, fromMs)?.containers) ===
         JSON.stringify(stateAt(changes, fault.fromMs)?.containers);
-    if (!bystanders.every(isRunning) || failures.some((event) => event?.message.includes('refused')))
+    if (!bystanders.every(isRunning) || probeFailures.some((event) => event?.message.includes('refused')))
       return [];
     const periodBefore = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - marginMs };
     if ((successRate(row, periodBefore) ?? 0) < 0.95) return [];
-    const isRejected = failures.every((event) => event?.message.includes('statuscode'));
+    const isRejected = probeFailures.every((event) => event?.message.includes('statuscode'));
     return [
       {
         id: 'readiness-checks-dependency',

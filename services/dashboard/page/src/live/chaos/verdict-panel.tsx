@@ -62,9 +62,9 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
   const watchViolations = watch.gaps + watch.duplicates + watch.backwards;
   const unconvergedObjects = controllers.waitingFor.slice(0, 3).join(', ');
   const { outageMs, lastFailure, skipped } = services;
-  const failure = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
+  const failureText = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
   const countsText = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
-  const responses = failure === undefined ? countsText : `${countsText}: ${failure}`;
+  const responses = failureText === undefined ? countsText : `${countsText}: ${failureText}`;
   return (
     <ul class="verdict-lines">
       <CheckResult

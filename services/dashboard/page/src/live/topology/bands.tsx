@@ -5,7 +5,7 @@ import { partsOfHeader, type RowHeader } from '../../model/application.js';
 import type { Chart, PlacedHeader } from '../../model/chart.js';
 import { rateText } from '../../model/format.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
-import { connectionRates, connections, failures } from '../connections.js';
+import { connectionRates, connections, connectionFailures } from '../connections.js';
 import { boxStyle } from './box-style.js';
 import { onDemand } from './on-demand.js';
 import { podProblems } from './pod-traffic-state.js';
@@ -29,7 +29,7 @@ export function Bands(props: {
   const { visitors } = chart.layout;
   const rates = connectionRates();
   const sinceMs = clusterNowMs() - failingMs;
-  const recentFailures = failures.value.filter(
+  const recentFailures = connectionFailures.value.filter(
     (connection) => hasFailed(connection) && lastSeenMs(connection) > sinceMs,
   );
   const outcomes = new Map(recentFailures.map(({ service, outcome }) => [service, outcome]));

@@ -2,20 +2,20 @@ import './connections.css';
 import { remarkOn, resultOf, shortKey } from '@kubelab/telemetry/connections';
 import { clockText, rateText } from '../../model/format.js';
 import { hasProblem, lastSeenMs } from '../../model/recent-connections.js';
-import { connectionRates, connections, failures } from '../connections.js';
+import { connectionRates, connections, connectionFailures } from '../connections.js';
 import { routeText } from './connection-list.js';
 
 /** How long an unresolved failure is shown instead of later successful connections. */
-const failureMs = 120_000;
+const failureDisplayMs = 120_000;
 
 /**
  * The line below the diagram: the rate of all connections, and the latest failure or else the latest
  * connection.
  */
 export function ConnectionsStrip({ select }: { readonly select: (selection: string) => void }) {
-  const [latest, failure] = [connections.value.at(-1), failures.value.at(-1)];
+  const [latest, latestFailure] = [connections.value.at(-1), connectionFailures.value.at(-1)];
   if (latest === undefined) return null;
-  const shownConnection = failure && lastSeenMs(latest) - lastSeenMs(failure) < failureMs ? failure : latest;
+  const shownConnection = latestFailure && lastSeenMs(latest) - lastSeenMs(latestFailure) < failureDisplayMs ? latestFailure : latest;
   const rate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
   const isBad = hasProblem(shownConnection);
   // A connection that had a problem but is now open is shown as rerouted.

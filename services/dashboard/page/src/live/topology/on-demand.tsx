@@ -9,7 +9,7 @@ export function onDemand<Props extends object>(
   load: () => Promise<ComponentType<Props>>,
 ): ComponentType<Props> {
   const loaded = signal<ComponentType<Props>>(() => null);
-  const Failure = () => (
+  const LoadFailure = () => (
     <p class="load-failure" role="alert">
       Part of the dashboard could not be loaded. Reload the page.
     </p>
@@ -19,7 +19,7 @@ export function onDemand<Props extends object>(
     if (!isRequested)
       load().then(
         (component) => (loaded.value = component),
-        () => (loaded.value = Failure),
+        () => (loaded.value = LoadFailure),
       );
     isRequested = true;
     const Component = loaded.value;

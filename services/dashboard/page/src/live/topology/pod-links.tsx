@@ -16,7 +16,7 @@ import type { PodCell } from '../../objects/model/pods.js';
 import { queryHistory } from '../../past.js';
 import { tab } from '../../tab/tab.js';
 import { activeFaults } from '../chaos/chaos.js';
-import { failures } from '../connections.js';
+import { connectionFailures } from '../connections.js';
 import { flowsError, observedFlows, podProblems } from './pod-traffic-state.js';
 
 /** If there are more links than this, only broken links get a label. */
@@ -43,7 +43,7 @@ export function PodLinks(props: {
   );
   const links = useMemo(() => podLinksOf(flows, cuts, chart), [flows, cuts, chart]);
   useEffect(() => {
-    const problems = podProblemsOf(flows, cuts, failures.peek().flatMap(unresponsivePodOf));
+    const problems = podProblemsOf(flows, cuts, connectionFailures.peek().flatMap(unresponsivePodOf));
     // Assign only on a change, because each assignment re-renders all pods.
     if (JSON.stringify([...problems]) !== JSON.stringify([...podProblems.peek()]))
       podProblems.value = problems;

@@ -5,7 +5,7 @@ import { clusterNowMs } from '../../cluster-clock.js';
 import type { Chart } from '../../model/chart.js';
 import { type ConnectionRoute, connectionRoutes } from '../../model/connection-routes.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
-import { connections, failures, newConnections } from '../connections.js';
+import { connections, connectionFailures, newConnections } from '../connections.js';
 import { ConnectionDots } from './connection-dots.js';
 import { connectionOf, isSelectedBy } from './connection-selection.js';
 
@@ -46,7 +46,7 @@ export function TrafficLayer(props: {
   const marks = new Map<string, { x: number; y: number; connection: Connection }>();
   const nowMs = clusterNowMs();
   const selectedConnection = connectionOf(selected);
-  const marked = new Set(selectedConnection ? [selectedConnection] : failures.value);
+  const marked = new Set(selectedConnection ? [selectedConnection] : connectionFailures.value);
   for (const connection of selectedConnection ? [selectedConnection] : connections.value.filter(isSelectedBy(selected))) {
     const ageMs = selectedConnection ? 0 : nowMs - lastSeenMs(connection);
     for (const line of ageMs < markMs ? ways(connection) : []) {

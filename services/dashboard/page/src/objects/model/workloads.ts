@@ -210,11 +210,11 @@ function jobProgress(
   if (complete) return progress('complete', desired, `${counted(available, 'pod')} succeeded`);
   if (trouble !== '') return progress('stalled', available, trouble);
   if (paused) return progress('paused', available, 'Suspended');
-  const failures = failed === 0 ? '' : `, ${failed} failed`;
+  const failuresText = failed === 0 ? '' : `, ${failed} failed`;
   return progress(
     'progressing',
     available,
-    `${available} of ${desired} succeeded, ${total} running${failures}`,
+    `${available} of ${desired} succeeded, ${total} running${failuresText}`,
   );
 }
 

@@ -242,12 +242,12 @@ async function extract(
   // truncated archive.
   if (inputResult.status === 'rejected' && !earlyCloseCodes.has(codeOf(inputResult.reason)))
     throw inputResult.reason;
-  if (exit.value !== 0) throw tarFailure(digest, errors.trim() || `tar: ${exit.value}`);
+  if (exit.value !== 0) throw toTarError(digest, errors.trim() || `tar: ${exit.value}`);
   if (inputResult.status === 'rejected') throw inputResult.reason;
 }
 
 /** Explains `tar`'s errors. The kernel returns EINVAL for an owner that the user namespace lacks. */
-export function tarFailure(digest: string, errors: string): RuntimeError {
+export function toTarError(digest: string, errors: string): RuntimeError {
   const [, path, user, group] =
     /tar: (.*): Cannot change ownership to uid (\d+), gid (\d+): Invalid argument$/m.exec(errors) ?? [];
   if (path === undefined) return new RuntimeError(`layer ${digest}: ${errors}`);

@@ -45,9 +45,9 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   ])
     t.strictSame((await json(`GET ${path}`)).items, [], path);
   t.notMatch((await callApi('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
-  const created = await json(`POST ${core}/pods`, makePod('first', true));
-  t.match(created.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
-  t.equal(created.spec.serviceAccountName, undefined);
+  const firstPod = await json(`POST ${core}/pods`, makePod('first', true));
+  t.match(firstPod.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
+  t.equal(firstPod.spec.serviceAccountName, undefined);
   const node = await json('POST /api/v1/nodes', objectNamed('bare'));
   t.has(node.status, { nodeInfo: { bootID: '' }, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } });
   await callApi(`POST ${core}/serviceaccounts`, objectNamed('operator'));
@@ -91,10 +91,10 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     '--service-node-port-range=20000-20000',
     `--token-auth-file=${directory}/tokens.csv`,
   ]);
-  t.strictSame(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
+  t.strictSame(await json(`GET ${core}/pods/first`), firstPod, 'objects survive a restart');
   t.equal((await callApi('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
   const secondPod = await json(`POST ${core}/pods`, makePod('second'));
-  t.ok(Number(secondPod.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
+  t.ok(Number(secondPod.metadata.resourceVersion) > Number(firstPod.metadata.resourceVersion));
   t.match(secondPod.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
   t.match(await callApi(`POST ${core}/pods`, makePod('third', true)), {
     code: 422,

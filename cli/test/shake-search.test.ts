@@ -13,10 +13,10 @@ const missingObject = { in: 'existence', object: 'b', path: '', text: 'b is <mis
 
 function entriesOf(step: number): Entry[] {
   if (step === 0) return [{ is: 'read', step, verb: 'list', resource: 'configmaps', allowsStale: true }];
-  const created = change(step, { name: `a${step}` });
-  const { target } = created;
+  const creation = change(step, { name: `a${step}` });
+  const { target } = creation;
   return [
-    created,
+    creation,
     { is: 'write', step, action: 'create', target, code: 201, hadEffect: true },
     { is: 'event', step, action: 'ADDED', target },
   ];

@@ -102,10 +102,10 @@ export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
   let attemptCount = 0;
   await lab.wait(async () => {
     attemptCount += 1;
-    const created = await configMap(lab, `try-${attemptCount}`);
+    const createdConfigMap = await configMap(lab, `try-${attemptCount}`);
     const wrong = Object.entries(data).find(
-      ([key, value]) => fieldAt(created.data, key) !== (value === absent ? undefined : value),
+      ([key, value]) => fieldAt(createdConfigMap.data, key) !== (value === absent ? undefined : value),
     );
-    return wrong === undefined ? undefined : `data.${wrong[0]} is ${fieldAt(created.data, wrong[0])}`;
+    return wrong === undefined ? undefined : `data.${wrong[0]} is ${fieldAt(createdConfigMap.data, wrong[0])}`;
   }, 'a new ConfigMap');
 }

@@ -90,12 +90,12 @@ export class Lab {
     const { metadata = {}, ...rest } = manifest;
     const name = metadata.generateName === undefined ? { name: this.id } : {};
     const body = { apiVersion, kind, metadata: { ...name, ...metadata }, ...rest };
-    const created = asApiObject(
+    const createdObject = asApiObject(
       await this.request('POST', this.path(plural, undefined, target), { body, query: target.query }),
     );
     if (!namespaced && target.query?.dryRun === undefined)
-      this.later(() => this.call('DELETE', this.path(plural, created.metadata.name)));
-    return created;
+      this.later(() => this.call('DELETE', this.path(plural, createdObject.metadata.name)));
+    return createdObject;
   }
 
   async read(plural: string, name = this.id, target: RequestTarget = {}): Promise<ApiObject> {

@@ -80,17 +80,17 @@ const deployment: V1Deployment = {
 };
 
 t.test('create, read, list, replace, delete', async (t) => {
-  const created = await core().createNamespacedConfigMap({
+  const createdConfigMap = await core().createNamespacedConfigMap({
     namespace,
     body: { metadata: { name: 'cm', labels: { set: 'one' } }, data: { a: '1' } },
   });
-  t.match(created, {
+  t.match(createdConfigMap, {
     kind: 'ConfigMap',
     apiVersion: 'v1',
     metadata: { name: 'cm', namespace },
     data: { a: '1' },
   });
-  t.ok(created.metadata?.creationTimestamp instanceof Date);
+  t.ok(createdConfigMap.metadata?.creationTimestamp instanceof Date);
   const { items, metadata } = await core().listNamespacedConfigMap({ namespace, labelSelector: 'set=one' });
   t.strictSame(
     items.map((item) => item.metadata?.name),
@@ -100,7 +100,7 @@ t.test('create, read, list, replace, delete', async (t) => {
   const replaced = await core().replaceNamespacedConfigMap({
     namespace,
     name: 'cm',
-    body: { ...created, data: { a: '2' } },
+    body: { ...createdConfigMap, data: { a: '2' } },
   });
   t.strictSame(replaced.data, { a: '2' });
   const firstPage = await core().listNamespacedConfigMap({ namespace, limit: 1 });
@@ -159,7 +159,7 @@ t.test('the generic object client finds a resource through discovery', async (t)
 
 t.test('errors are Status objects with reason, code and causes', async (t) => {
   const body: V1ConfigMap = { metadata: { name: 'twice' } };
-  const created = await core().createNamespacedConfigMap({ namespace, body });
+  const createdConfigMap = await core().createNamespacedConfigMap({ namespace, body });
   const exists = await errorResponseOf(core().createNamespacedConfigMap({ namespace, body }));
   t.match(exists, {
     code: 409,
@@ -168,10 +168,10 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
   await core().replaceNamespacedConfigMap({
     namespace,
     name: 'twice',
-    body: { ...created, data: { a: '1' } },
+    body: { ...createdConfigMap, data: { a: '1' } },
   });
   const stale = await errorResponseOf(
-    core().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...created, data: { a: '2' } } }),
+    core().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...createdConfigMap, data: { a: '2' } } }),
   );
   t.match(stale, { code: 409, status: { reason: 'Conflict', message: /the object has been modified/ } });
   const notFoundError = await errorResponseOf(core().readNamespacedConfigMap({ namespace, name: 'nothing' }));

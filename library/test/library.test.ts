@@ -145,8 +145,8 @@ t.test('many embedded clusters are independent', async (t) => {
   t.teardown(() => Promise.all(clusters.map((cluster) => cluster.stop())));
   t.equal(new Set(clusters.map(({ url }) => url)).size, 4);
   for (const [index, cluster] of clusters.entries()) {
-    const created = await callApi(cluster, 'POST', '/api/v1/namespaces', { metadata: { name: `of-${index}` } });
-    t.equal(created.code, 201);
+    const createResult = await callApi(cluster, 'POST', '/api/v1/namespaces', { metadata: { name: `of-${index}` } });
+    t.equal(createResult.code, 201);
   }
   for (const cluster of clusters)
     t.equal(
@@ -197,8 +197,8 @@ t.test('a node runs pods; stop() kills their processes', async (t) => {
   const cluster = await startCluster({ nodes: 1, name: 'noded' });
   t.teardown(() => cluster.stop());
   const folder = join(cluster.kubeconfig.path, '..');
-  const created = await callApi(cluster, 'POST', podsPath, { ...template, metadata: { name: 'p' } });
-  t.equal(created.code, 201, JSON.stringify(created.body));
+  const createResult = await callApi(cluster, 'POST', podsPath, { ...template, metadata: { name: 'p' } });
+  t.equal(createResult.code, 201, JSON.stringify(createResult.body));
   await eventually('running', async () => {
     const { body } = await callApi(cluster, 'GET', `${podsPath}/p`);
     return JSON.stringify(body).includes('"phase":"Running"') ? true : undefined;

@@ -18,12 +18,12 @@ function hasLength(count: number) {
 }
 
 async function createController(lab: Lab, name = 'web', replicas = 2): Promise<ApiObject> {
-  const created = await lab.create('replicationcontrollers', {
+  const controller = await lab.create('replicationcontrollers', {
     metadata: { name },
     spec: { replicas, selector: { app: name }, template: template(name, unscheduled) },
   });
   await lab.untilList('pods', `app=${name}`, hasLength(replicas));
-  return created;
+  return controller;
 }
 
 async function createDeployment(lab: Lab): Promise<void> {

@@ -58,10 +58,10 @@ async function checkScopes(
   await Promise.all([untilUsed(lab, { pods: '0' }, 'first'), untilUsed(lab, { pods: '0' }, 'second')]);
   const quotaNames = ['first', 'second'];
   for (const [index, pod] of pods.entries()) {
-    const created = await lab.create('pods', pod);
+    const createdPod = await lab.create('pods', pod);
     await untilUsed(lab, { pods: '1' }, quotaNames[index]);
     await untilUsed(lab, { pods: '0' }, quotaNames[1 - index]);
-    await lab.remove('pods', created.metadata.name);
+    await lab.remove('pods', createdPod.metadata.name);
     await untilUsed(lab, { pods: '0' }, quotaNames[index]);
   }
 }

@@ -103,11 +103,11 @@ export const auth: readonly Behaviour[] = [
       const choice = (automountServiceAccountToken?: boolean) =>
         automountServiceAccountToken === undefined ? {} : { automountServiceAccountToken };
       await lab.create('serviceaccounts', { metadata: { name }, ...choice(account) });
-      const created = await createUnscheduledPod(lab, {
+      const createdPod = await createUnscheduledPod(lab, {
         name,
         spec: { serviceAccountName: name, ...choice(pod) },
       });
-      const hasToken = JSON.stringify(fieldAt(created, 'spec.containers.0.volumeMounts') ?? []).includes(
+      const hasToken = JSON.stringify(fieldAt(createdPod, 'spec.containers.0.volumeMounts') ?? []).includes(
         tokenFolder,
       );
       expect(hasToken, isMounted, `account ${account}, pod ${pod}`);

@@ -101,10 +101,10 @@ export const cli: readonly Behaviour[] = [
     },
   ),
   check('kubectl diff shows another image', async (lab) => {
-    const created = await createUnscheduledPod(lab);
-    const container = propertiesOf(valueAt(created.spec, 'containers', 0));
+    const createdPod = await createUnscheduledPod(lab);
+    const container = propertiesOf(valueAt(createdPod.spec, 'containers', 0));
     const { apiVersion, kind } = { apiVersion: 'v1', kind: 'Pod' };
-    const spec = { ...propertiesOf(created.spec), containers: [{ ...container, image: 'busybox:other' }] };
+    const spec = { ...propertiesOf(createdPod.spec), containers: [{ ...container, image: 'busybox:other' }] };
     const { code, stdout } = await kubectl(lab, ['diff', '-f', '-'], {
       apiVersion,
       kind,

@@ -107,7 +107,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
     port: 80,
     targetPort: 8_080,
   });
-  const created = await createService(lab, { selector: { app: 'both' }, ports: [port('TCP'), port('UDP')] });
+  const webService = await createService(lab, { selector: { app: 'both' }, ports: [port('TCP'), port('UDP')] });
   await startPod(lab, {
     name: 'both',
     container: {
@@ -120,7 +120,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
     },
   });
   await untilRunning(lab, 'both');
-  const to = `${fieldAt(created, 'spec.clusterIP')}:80`;
+  const to = `${fieldAt(webService, 'spec.clusterIP')}:80`;
   const [datagram] = await Promise.all([
     datagramResponse(lab, 'first-client', to),
     untilResponds(lab, `http://${to}/`, /^both/, 'second-client'),
@@ -134,7 +134,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
 
 async function checkNamedPorts(lab: Lab): Promise<void> {
   const ports = ['one', 'two'].map((name, index) => ({ name, port: 80 + index, targetPort: name }));
-  const created = await createService(lab, { selector: { side: 'server' }, ports });
+  const webService = await createService(lab, { selector: { side: 'server' }, ports });
   const startWithPort = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
   const pods = await Promise.all([startWithPort('first', 'one', 8_080), startWithPort('second', 'two', 8_081)]);
@@ -143,7 +143,7 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
     including({ addresses: [{ ip }], ports: [{ name, port }] });
   await untilEndpoints(lab, subset(firstPodIp, 'one', 8_080));
   await untilEndpoints(lab, subset(secondPodIp, 'two', 8_081));
-  const ip = fieldAt(created, 'spec.clusterIP');
+  const ip = fieldAt(webService, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, /^first 8080/, 'first-client'),
     untilResponds(lab, `http://${ip}:81/`, /^second 8081/, 'second-client'),
@@ -154,7 +154,7 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
 
 /** Sends requests to the node port of each node, and checks sessionAffinity there. */
 async function checkNodePorts(lab: Lab): Promise<void> {
-  const created = await createService(lab, {
+  const webService = await createService(lab, {
     type: 'NodePort',
     selector: { app: 'web' },
     sessionAffinity: 'ClientIP',
@@ -162,7 +162,7 @@ async function checkNodePorts(lab: Lab): Promise<void> {
   });
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
   await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
-  const port = fieldAt(created, 'spec.ports.0.nodePort');
+  const port = fieldAt(webService, 'spec.ports.0.nodePort');
   const nodes = await readyNodes(lab);
   const requested = nodes
     .slice(0, 3)

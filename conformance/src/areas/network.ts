@@ -192,11 +192,11 @@ async function checkManualSlices(lab: Lab, podNames: readonly [string, string]):
     { name: 'one', port: 80, targetPort: 8_080 },
     { name: 'two', port: 81, targetPort: 8_081 },
   ];
-  const created = await createService(lab, { ports: servicePorts });
+  const webService = await createService(lab, { ports: servicePorts });
   const [firstIp, secondIp = firstIp] = addresses;
   await lab.create('endpointslices', manualSlice('one', firstIp, 8_080));
   await lab.create('endpointslices', manualSlice('two', secondIp, 8_081));
-  const ip = fieldAt(created, 'spec.clusterIP');
+  const ip = fieldAt(webService, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, new RegExp(`^${podNames[0]} 8080`), 'first-client'),
     untilResponds(lab, `http://${ip}:81/`, new RegExp(`^${podNames[1]} 8081`), 'second-client'),
@@ -260,11 +260,11 @@ const traffic: readonly Behaviour[] = [
     );
   }),
   checkOnNodes('a Service leads to its pods while they come and go', async (lab) => {
-    const created = await createService(lab, {
+    const webService = await createService(lab, {
       selector: { app: 'web' },
       ports: [{ port: 80, targetPort: 8_080 }],
     });
-    const url = `http://${fieldAt(created, 'spec.clusterIP')}/`;
+    const url = `http://${fieldAt(webService, 'spec.clusterIP')}/`;
     await startServer(lab, 'one');
     await untilResponds(lab, url, /^one /, 'first-client');
     await startServer(lab, 'two');

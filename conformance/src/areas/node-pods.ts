@@ -128,8 +128,8 @@ const runtimeClasses: readonly Behaviour[] = [
           ...(overhead === undefined ? {} : { overhead }),
         });
         await lab.sleep(500);
-        const created = await startPod(lab, { spec: { runtimeClassName: lab.id } });
-        expect(created, { spec: { overhead: overhead?.podFixed ?? absent } });
+        const createdPod = await startPod(lab, { spec: { runtimeClassName: lab.id } });
+        expect(createdPod, { spec: { overhead: overhead?.podFixed ?? absent } });
         await lab.until('pods', 'pod', { spec: { nodeName: /./ } });
       },
     ),
@@ -418,10 +418,10 @@ const resizes: readonly Behaviour[] = [
     'a pod has resources of its own',
     async (lab) => {
       const amounts = { cpu: '100m', memory: '64Mi' };
-      const created = await createUnscheduledPod(lab, {
+      const createdPod = await createUnscheduledPod(lab, {
         spec: { resources: { requests: amounts, limits: amounts } },
       });
-      expect(created, { status: { qosClass: 'Guaranteed' } });
+      expect(createdPod, { status: { qosClass: 'Guaranteed' } });
     },
     { since: 38 },
   ),

@@ -153,9 +153,9 @@ export class ResettableCluster {
       for (const owner of metadata.ownerReferences ?? [])
         owner.uid = this.#baselineObjects.get(`${owner.kind} default/${owner.name}`)?.metadata.uid ?? '';
       const client = this.#client.for(kindOf(kind));
-      const created = await client.create(object);
-      if (status) await client.put(metadata, 'status', { ...created, status });
-      this.#baselineObjects.set(keyOf(object), status ? await client.get(metadata.namespace, metadata.name) : created);
+      const createdObject = await client.create(object);
+      if (status) await client.put(metadata, 'status', { ...createdObject, status });
+      this.#baselineObjects.set(keyOf(object), status ? await client.get(metadata.namespace, metadata.name) : createdObject);
     }
     this.#revision = await this.#currentRevision();
   }

@@ -50,16 +50,16 @@ export const run: Verb = {
         "--dry-run=[server|client] can't be used with attached containers options (--attach, --stdin, or --tty)",
       );
     const podClient = session.client.for<Pod>(podKind);
-    const created = await podClient.create({
+    const createdPod = await podClient.create({
       ...pod,
       metadata: { ...pod.metadata, namespace: session.namespace },
     });
     try {
-      await followPod(session, created);
+      await followPod(session, createdPod);
     } finally {
-      if (args.has('rm')) await podClient.delete(created.metadata);
+      if (args.has('rm')) await podClient.delete(createdPod.metadata);
       if (args.has('rm') && !args.has('quiet'))
-        session.print(`pod "${created.metadata.name}" deleted from ${session.namespace} namespace`);
+        session.print(`pod "${createdPod.metadata.name}" deleted from ${session.namespace} namespace`);
     }
   },
 };
@@ -72,7 +72,7 @@ async function createPodAndService(session: Session, pod: KubeObject): Promise<v
     throw new RefusedError('--expose for an attached pod');
   const { name, labels: selector } = podFromFlags(session).metadata;
   // kubectl creates the pod first, but reports it last.
-  const created = await session.write('POST', session.placed(podKind, pod));
+  const createdPod = await session.write('POST', session.placed(podKind, pod));
   await session.create(serviceKind, {
     apiVersion: 'v1',
     kind: 'Service',
@@ -81,7 +81,7 @@ async function createPodAndService(session: Session, pod: KubeObject): Promise<v
     status: { loadBalancer: {} },
   });
   if (args.text('output') === 'yaml') session.print('---');
-  session.report(created, 'created');
+  session.report(createdPod, 'created');
 }
 
 function applyOverrides(pod: KubeObject, overrides: string | undefined): KubeObject {

@@ -36,9 +36,9 @@ t.test('a stored pod template stays unchanged in a Deployment and its ReplicaSet
   applyLateRules(deploymentKind, updated, stored);
   t.strictSame(updated, stored);
   const replicaSet = decodeWithDefaults(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
-  const created = deepClone(replicaSet);
-  applyLateRules(replicaSetKind, created);
-  t.strictSame(created, replicaSet);
+  const createdReplicaSet = deepClone(replicaSet);
+  applyLateRules(replicaSetKind, createdReplicaSet);
+  t.strictSame(createdReplicaSet, replicaSet);
 });
 
 t.test('an update may keep a stored validation error, but not add one', async (t) => {

@@ -86,11 +86,11 @@ t.test('only new objects get the defaults of a later version', async (t) => {
     volumes: [{ name: 'v', image: { reference: 'a' } }],
   };
   const stored = decodeWithDefaults(kind, { metadata: { name: 'a' }, spec: { template: { spec } } });
-  const [updated, created] = [deepClone(stored), deepClone(stored)];
+  const [updated, createdSet] = [deepClone(stored), deepClone(stored)];
   applyLateRules(kind, updated, stored, cluster('1.37'));
   t.strictSame(updated, stored);
-  applyLateRules(kind, created, undefined, cluster('1.37'));
-  t.has(created.spec, {
+  applyLateRules(kind, createdSet, undefined, cluster('1.37'));
+  t.has(createdSet.spec, {
     updateStrategy: { rollingUpdate: { maxUnavailable: 1 } },
     template: { spec: { volumes: [{ image: { pullPolicy: 'Always' } }] } },
   });

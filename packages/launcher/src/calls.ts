@@ -18,12 +18,12 @@ export function writeFile(plan: Plan, path: string, text: string, flags = 0): vo
 
 /** Creates an empty folder or file, unless the path already exists. */
 export function createIfMissing(plan: Plan, path: string, type: 'folder' | 'file'): void {
-  const created =
+  const createResult =
     type === 'file'
       ? plan.attempt('mknodat', AT.FDCWD, path, 0o644)
       : plan.attempt('mkdirat', AT.FDCWD, path, 0o755);
-  plan.whenEqual(created, -errno.EXIST, () => plan.set(created, 0));
-  plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, created);
+  plan.whenEqual(createResult, -errno.EXIST, () => plan.set(createResult, 0));
+  plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, createResult);
 }
 
 /** Branches on whether the path is a directory when the plan runs. */

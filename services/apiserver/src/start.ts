@@ -208,7 +208,7 @@ function createBootstrap(
     serviceAddress: serviceAllocator.firstAddress,
     serviceCidrs: serviceAllocator.cidrs,
     compactionIntervalMs: config.compactionIntervalMs ?? compactionIntervalMsDefault,
-    created: () => apiServices.publish(),
+    onCreated: () => apiServices.publish(),
   });
 }
 

@@ -120,11 +120,11 @@ export class SimulatedCluster {
   async addNode(name: string, overrides: Partial<Node> = {}): Promise<Node> {
     const labels = { 'kubernetes.io/hostname': name, ...overrides.metadata?.labels };
     const node: Node = { apiVersion: 'v1', kind: 'Node', ...overrides, metadata: { name, labels } };
-    const created = await this.create(nodeKind, node);
+    const createdNode = await this.create(nodeKind, node);
     const now = new Date(this.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
     const readyCondition = { type: 'Ready', status: 'True', lastTransitionTime: now, lastHeartbeatTime: now };
     const status = { conditions: [readyCondition], allocatable: { cpu: '8', memory: '16Gi', pods: '110' } };
-    await this.act(() => this.client.for<Node>(nodeKind).updateStatus({ ...created, status }));
+    await this.act(() => this.client.for<Node>(nodeKind).updateStatus({ ...createdNode, status }));
     // A new node has the taint not-ready until the node lifecycle controller has processed it.
     return this.patch<Node>(nodeKind, name, { spec: { taints: overrides.spec?.taints ?? null } });
   }

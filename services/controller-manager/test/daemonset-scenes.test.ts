@@ -173,11 +173,11 @@ t.test('default DaemonSet tolerations override only matching template toleration
 });
 
 t.test('a node with two pods is counted by its older pod, and the name breaks a tie', async (t) => {
-  for (const [created, numberReady] of [
+  for (const [createdAtSecond, numberReady] of [
     [-99, 2],
     [-100, 1],
   ] as const) {
-    const fresh = daemonPod('a-new', 'Running', { creationTimestamp: atSecond(created) });
+    const fresh = daemonPod('a-new', 'Running', { creationTimestamp: atSecond(createdAtSecond) });
     const scene = sceneOf(
       { updateStrategy: { rollingUpdate: surge } },
       daemonPod('a-old'),

@@ -106,11 +106,11 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
 });
 
 t.test('a scale-down deletes unscheduled pods first, then unready pods, then the newest', async (t) => {
-  const makePod = (name: string, overrides: Partial<Pod>, created = '2026-01-01T00:00:00Z'): Pod => ({
+  const makePod = (name: string, overrides: Partial<Pod>, createdAt = '2026-01-01T00:00:00Z'): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
     ...overrides,
-    metadata: { name, creationTimestamp: created },
+    metadata: { name, creationTimestamp: createdAt },
   });
   const readyStatus = {
     phase: 'Running',
@@ -132,8 +132,8 @@ t.test('expectations are satisfied by the observed events, or expire after a tim
   const expectations = new Expectations();
   expectations.expect('k', 2, ['x'], 0);
   t.ok(expectations.waitMs('k', 1) > 0);
-  expectations.created('k');
-  expectations.created('k');
+  expectations.creationObserved('k');
+  expectations.creationObserved('k');
   t.ok(expectations.waitMs('k', 1) > 0);
   expectations.deleted('k', 'x');
   t.equal(expectations.waitMs('k', 1), 0);

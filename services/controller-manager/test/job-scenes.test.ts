@@ -245,22 +245,22 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
     initContainers: [{ name: 'b', env: [otherVariable] }],
   };
   const testJob = job({ template: { metadata: makePod('Pending').metadata, spec }, ...indexed });
-  const [created] =
+  const [createdPod] =
     planPods(testJob, { active: [], terminating: [] }, countPods(testJob, []), { nowMs: 0, backoffEndMs: 0 })
       .podsToCreate ?? [];
   t.strictSame(
-    [created?.metadata.finalizers, created?.spec?.containers],
+    [createdPod?.metadata.finalizers, createdPod?.spec?.containers],
     [[trackingFinalizer], spec.containers],
   );
-  t.hasStrict(created?.spec?.initContainers, [{ env: [otherVariable, { name: indexVariable.name }] }]);
+  t.hasStrict(createdPod?.spec?.initContainers, [{ env: [otherVariable, { name: indexVariable.name }] }]);
 });
 
 t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {
   const scene = new Scene(jobController, job());
   await scene.run();
-  const created = scene.written('POST pods');
+  const createdPod = scene.written('POST pods');
   t.strictSame(
-    [created?.metadata.generateName, created?.metadata.annotations, created?.spec],
+    [createdPod?.metadata.generateName, createdPod?.metadata.annotations, createdPod?.spec],
     ['work-', undefined, workload.template.spec],
   );
 });

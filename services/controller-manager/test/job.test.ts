@@ -103,10 +103,10 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
   t.equal(createdPodCount(cluster), 3);
   t.equal((await status(cluster))?.failed, 3);
   t.match(await cluster.events('BackoffLimitExceeded'), [/Job has reached the specified backoff limit/]);
-  const created = (await cluster.listPods())
+  const creationTimesMs = (await cluster.listPods())
     .map((pod) => Date.parse(pod.metadata.creationTimestamp ?? ''))
     .sort();
-  const gaps = created.slice(1).map((createdAtMs, previousIndex) => createdAtMs - (created[previousIndex] ?? 0));
+  const gaps = creationTimesMs.slice(1).map((createdAtMs, previousIndex) => createdAtMs - (creationTimesMs[previousIndex] ?? 0));
   t.ok((gaps[0] ?? 0) >= 10_000 && (gaps[1] ?? 0) >= 20_000, `${gaps} ms apart`);
 });
 

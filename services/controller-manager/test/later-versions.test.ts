@@ -34,14 +34,14 @@ async function startCluster(t: Test, controllerNames: readonly string[], overrid
   });
   const create = async (kind: KindInfo, name: string, spec: object) => {
     const metadata = { name, namespace: kind.namespaced ? 'default' : undefined };
-    const created = await lab.create<KubeObject>(kind, {
+    const createdObject = await lab.create<KubeObject>(kind, {
       apiVersion: groupVersionOf(kind),
       kind: kind.kind,
       metadata,
       spec,
     });
     await lab.advance(1_000);
-    return created;
+    return createdObject;
   };
   const statusAfter = async (ms: number, kind: KindInfo, name: string) => {
     await lab.advance(ms);

@@ -10,7 +10,7 @@ import { TestCluster } from './harness.js';
 const heartbeatMs = 5_000;
 /** Simulates kubelet heartbeats: periodically renews the Lease of each node in `alive`. */
 function keepAlive(cluster: TestCluster, alive: Set<string>): void {
-  const created = new Set<string>();
+  const nodesWithLease = new Set<string>();
   const renewLease = async (name: string) => {
     const leases = cluster.client.for<Lease>(leaseKind);
     const lease: Lease = {
@@ -20,9 +20,9 @@ function keepAlive(cluster: TestCluster, alive: Set<string>): void {
       spec: { holderIdentity: name },
     };
     const renewTime = new Date(cluster.world.clock.nowMs()).toISOString().replace('Z', '000Z');
-    if (created.has(name)) await leases.patch(lease.metadata, 'merge', { spec: { renewTime } });
+    if (nodesWithLease.has(name)) await leases.patch(lease.metadata, 'merge', { spec: { renewTime } });
     else await leases.create({ ...lease, spec: { ...lease.spec, renewTime } });
-    created.add(name);
+    nodesWithLease.add(name);
   };
   cluster.world.timers.setInterval(() => {
     for (const name of alive) renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));

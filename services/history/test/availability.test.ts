@@ -131,8 +131,8 @@ t.test('the outage of a primary lasts from the loss of its node until the switch
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
   t.match(steps.at(-1), { kind: 'service.switched', isMain: true, causes: [{ rule: 'switchover' }] });
-  const created = createStep(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
-  const replaced = firstReport([createStep(0, 'supervisor', 'command.given', kill), created], db({ backends }));
+  const podCreatedStep = createStep(25, 'controller-manager-0', 'pod.created', { subject: 'pod/default/db-1' });
+  const replaced = firstReport([createStep(0, 'supervisor', 'command.given', kill), podCreatedStep], db({ backends }));
   t.match(replaced.noticed, /^Service db was down for 27\.0 s/);
   t.notOk(replaced.notes?.length, 'a pod that a rollout has created is not a switchover');
 });

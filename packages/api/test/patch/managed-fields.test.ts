@@ -114,11 +114,11 @@ t.test(
         },
       },
     };
-    const created = update(deploymentKind, 'kubectl', undefined, body);
+    const createdObject = update(deploymentKind, 'kubectl', undefined, body);
     // kubectl turns its Update entries into Apply entries when it migrates to server-side apply.
-    for (const entry of created.metadata.managedFields ?? []) entry.operation = 'Apply';
-    const { spec, metadata } = apply(deploymentKind, 'kubectl', created, body, { minutes: 1 });
-    t.strictSame([spec, metadata.labels], [created.spec, created.metadata.labels]);
+    for (const entry of createdObject.metadata.managedFields ?? []) entry.operation = 'Apply';
+    const { spec, metadata } = apply(deploymentKind, 'kubectl', createdObject, body, { minutes: 1 });
+    t.strictSame([spec, metadata.labels], [createdObject.spec, createdObject.metadata.labels]);
   },
 );
 

@@ -48,7 +48,7 @@ export class EtcdWatch implements StoreWatch {
   #skip = 0;
   #stream: Stream | undefined;
   /** The server has created the watch. Progress requests are held back until then. */
-  #created = false;
+  #isWatchCreated = false;
   #hasPendingProgressRequest = false;
   #closed = false;
 
@@ -62,7 +62,7 @@ export class EtcdWatch implements StoreWatch {
   }
 
   requestProgress(): void {
-    if (this.#created) this.#stream?.send({ progress: {} });
+    if (this.#isWatchCreated) this.#stream?.send({ progress: {} });
     else this.#hasPendingProgressRequest = true;
   }
 
@@ -119,14 +119,14 @@ export class EtcdWatch implements StoreWatch {
       }
     } finally {
       this.#stream = undefined;
-      this.#created = false;
+      this.#isWatchCreated = false;
       stream.cancel();
     }
   }
 
   #handleCreated(header: ResponseHeader): WatchResponse | undefined {
     this.#skip = this.#deliveredOfNext;
-    this.#created = true;
+    this.#isWatchCreated = true;
     if (this.#hasPendingProgressRequest) this.requestProgress();
     this.#hasPendingProgressRequest = false;
     if (this.#nextRevision > 0) return undefined;

@@ -8,7 +8,7 @@ import type { ObservedRequest, ObservedResponse } from './contract.js';
 /** Summarizes a request for fault matching and for ClientObservers. The body must already have been read. */
 export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequest {
   const { verb, group, version, subresource, namespace } = info;
-  const created = verb === 'create' && info.name === '' ? parseObject(call)?.metadata : undefined;
+  const bodyMetadata = verb === 'create' && info.name === '' ? parseObject(call)?.metadata : undefined;
   const isCollectionRead = verb === 'list' || verb === 'watch';
   return {
     verb,
@@ -17,8 +17,8 @@ export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequ
     resource: info.resourceName,
     subresource,
     namespace,
-    name: info.name || textOf(created?.name) || selectedName(call),
-    generateName: textOf(created?.generateName),
+    name: info.name || textOf(bodyMetadata?.name) || selectedName(call),
+    generateName: textOf(bodyMetadata?.generateName),
     resourceVersion: call.query.resourceVersion?.[0] ?? '',
     allowsStale:
       isCollectionRead && ifValid(() => allowsStale(readListOptions(call.query, verb), verb)) === true,

@@ -73,7 +73,7 @@ export interface BootstrapDependencies {
   /** Interval for the compaction of the store's history. 0 if something else compacts it. */
   readonly compactionIntervalMs: number;
   /** Called once the system namespaces and roles exist. */
-  readonly created: () => void;
+  readonly onCreated: () => void;
 }
 
 /**
@@ -198,7 +198,7 @@ export class Bootstrap {
     this.#isReady = true;
     this.#endPending();
     await this.#runLoggingErrors('instances', () => this.#instances.heartbeat());
-    this.#dependencies.created();
+    this.#dependencies.onCreated();
     while (
       !this.#stopped &&
       !(await this.#runLoggingErrors('bootstrap', () => this.#createDeferredObjects()))

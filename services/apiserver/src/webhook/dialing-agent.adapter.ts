@@ -25,13 +25,13 @@ export class DialingAgent extends Agent {
 
   override createConnection(
     _options: object,
-    created?: (error: Error | null, stream: Duplex) => void,
+    callback?: (error: Error | null, stream: Duplex) => void,
   ): undefined {
-    if (created === undefined) return;
+    if (callback === undefined) return;
     this.#dial().then(
-      (socket) => created(null, socket),
+      (socket) => callback(null, socket),
       // On failure, the callback takes only the error, although its type requires a stream too.
-      (error: unknown) => Reflect.apply(created, undefined, [error]),
+      (error: unknown) => Reflect.apply(callback, undefined, [error]),
     );
   }
 }

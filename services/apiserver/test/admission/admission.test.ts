@@ -63,12 +63,12 @@ t.test('admission', async (t) => {
       const response = await call('POST', podsPath('limited'), { body: makePod('a'), query: dryRun });
       return response.at('metadata.annotations') !== undefined;
     });
-    const created = await call('POST', podsPath('limited'), { body: makePod('a') });
-    t.match(created.at('metadata.annotations'), {
+    const createResponse = await call('POST', podsPath('limited'), { body: makePod('a') });
+    t.match(createResponse.at('metadata.annotations'), {
       'kubernetes.io/limit-ranger':
         'LimitRanger plugin set: cpu, memory request for container c; cpu, memory limit for container c',
     });
-    t.match(created.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
+    t.match(createResponse.at('status.qosClass'), 'Burstable', 'the QoS class reflects the defaults');
     const rejectionOf = async (requests: object, containerLimits: object) =>
       codeAndMessage(
         await call('POST', podsPath('limited'), { body: makePod('x', {}, { resources: { requests, limits: containerLimits } }) }),
@@ -101,12 +101,12 @@ t.test('admission', async (t) => {
       imagePullSecrets: [{ name: 'key' }],
       secrets: [{ name: 's' }],
     });
-    const created = await call('POST', podsPath(), { body: makePod('pulls', { serviceAccountName: 'puller' }) });
-    t.strictSame(created.at('spec.imagePullSecrets'), [{ name: 'key' }]);
-    const [{ name = '' } = {}] = created.at('spec.volumes') as { name?: string }[];
+    const createResponse = await call('POST', podsPath(), { body: makePod('pulls', { serviceAccountName: 'puller' }) });
+    t.strictSame(createResponse.at('spec.imagePullSecrets'), [{ name: 'key' }]);
+    const [{ name = '' } = {}] = createResponse.at('spec.volumes') as { name?: string }[];
     t.match(name, /^kube-api-access-[a-z0-9]{5}$/);
-    t.match(created.at('spec.volumes.0.projected.sources.0'), { serviceAccountToken: { path: 'token' } });
-    t.match(created.at('spec.containers.0.volumeMounts'), [
+    t.match(createResponse.at('spec.volumes.0.projected.sources.0'), { serviceAccountToken: { path: 'token' } });
+    t.match(createResponse.at('spec.containers.0.volumeMounts'), [
       { name, mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
     ]);
     const withoutToken = await call('POST', podsPath(), {
@@ -240,9 +240,9 @@ t.test('admission', async (t) => {
     t.equal(warned.headers.warning, `299 - ${JSON.stringify(warning)}`);
     const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [makeContainer()] } };
     const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } };
-    const created = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
-    t.equal(created.code, 201);
-    t.match(created.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
+    const createResponse = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
+    t.equal(createResponse.code, 201);
+    t.match(createResponse.headers.warning, /would violate PodSecurity/, 'a workload gets only a warning');
     const raised = await call('PATCH', '/api/v1/namespaces/strict', {
       body: { metadata: { labels: { [label('enforce')]: 'restricted' } } },
       headers: merge,

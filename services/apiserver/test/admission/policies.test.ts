@@ -207,8 +207,8 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
     variables: [{ name: 'replicas', expression: 'object.spec.replicas' }],
     validations: expressions.map((expression) => ({ expression, messageExpression: '"a"' })),
   };
-  const created = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
-  t.equal(created.code, 201, codeAndMessage(created));
+  const createResponse = await call('POST', policies, { body: { metadata: { name: 'typed' }, spec } });
+  t.equal(createResponse.code, 201, codeAndMessage(createResponse));
   const readStatus = async () => (await call('GET', `${policies}/typed`)).at('status');
   await eventually('the policy is type-checked', async () => pick(await readStatus(), 'observedGeneration') === 1);
   const caretLine = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;

@@ -26,9 +26,9 @@ async function createQuota(
   const [server] = servers;
   if (server === undefined) throw new Error('no server');
   const path = `${base}/resourcequotas`;
-  const created = await server.call('POST', path, { body: { metadata: { name }, spec } });
+  const createdQuota = await server.call('POST', path, { body: { metadata: { name }, spec } });
   const status = { hard: pick(spec, 'hard'), used };
-  await server.call('PUT', `${path}/${name}/status`, { body: { ...(created.json as object), status } });
+  await server.call('PUT', `${path}/${name}/status`, { body: { ...(createdQuota.json as object), status } });
   for (const server of servers)
     await eventually('admission has seen the quota', async () => {
       const body = makePod('probe', { cpu: '1', memory: '1' }, { cpu: '1', memory: '1' });

@@ -86,7 +86,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   const containers = [{ name: 'c', image: 'busybox' }];
   const deployments = '/apis/apps/v1/namespaces/default/deployments';
   const labels = { app: 'web' };
-  const created = [
+  const createResponses = [
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n1' } } }),
     await call('POST', podsPath, { body: { metadata: { name: 'web' }, spec: { containers } } }),
     await call('POST', podsPath, { body: { metadata: { name: 'other' }, spec: { containers } } }),
@@ -97,7 +97,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
       },
     }),
   ];
-  for (const response of created) t.equal(response.code, 201, codeAndMessage(response));
+  for (const response of createResponses) t.equal(response.code, 201, codeAndMessage(response));
   const matchAll = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
   await configure(server, validating, [hook('sees', matchAll)]);
   await call('POST', mutating, {
@@ -243,9 +243,9 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
     await dryRunCreateHpa();
     return hooks.calledPaths().join() === '/mutates,/equivalent';
   });
-  const created = await dryRunCreateHpa();
-  t.equal(created.at('apiVersion'), 'autoscaling/v2');
-  t.equal(created.at('spec.metrics.0.resource.target.averageUtilization'), 70, codeAndMessage(created));
+  const createdHpa = await dryRunCreateHpa();
+  t.equal(createdHpa.at('apiVersion'), 'autoscaling/v2');
+  t.equal(createdHpa.at('spec.metrics.0.resource.target.averageUtilization'), 70, codeAndMessage(createdHpa));
   t.match(hooks.calls[1]?.request, {
     kind: { group: 'autoscaling', version: 'v1', kind: 'HorizontalPodAutoscaler' },
     requestKind: { version: 'v2' },

@@ -89,8 +89,8 @@ t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are sup
   hooks.handlers.set('/b', () =>
     JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
   );
-  const created = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
-  t.equal(created.at('metadata.name'), 'renamed', codeAndMessage(created));
+  const createResponse = await server.call('POST', maps, { body: { metadata: { name: 'chained' } } });
+  t.equal(createResponse.at('metadata.name'), 'renamed', codeAndMessage(createResponse));
 });
 
 t.test('webhooks are selected by rules, selectors and matchConditions', async (t) => {
@@ -227,14 +227,14 @@ t.test('mutating webhooks run in order, and are called again after later changes
       { op: 'add', path: '/metadata/name', value: 'stolen' },
     ]),
   );
-  const created = await call('POST', podsPath, {
+  const createResponse = await call('POST', podsPath, {
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
-  t.equal(created.code, 201, codeAndMessage(created));
+  t.equal(createResponse.code, 201, codeAndMessage(createResponse));
   t.strictSame(hooks.calledPaths(), ['/first', '/second', '/first'], 'the first webhook is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
-  t.not(created.at('metadata.name'), 'web', 'a new object can be renamed');
-  t.match(created.at('spec.containers.1'), {
+  t.not(createResponse.at('metadata.name'), 'web', 'a new object can be renamed');
+  t.match(createResponse.at('spec.containers.1'), {
     name: 'sidecar',
     imagePullPolicy: 'IfNotPresent',
     volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
@@ -255,7 +255,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   const { server, hooks } = await withHooks();
   const { call } = server;
   const spec = { ports: [{ port: 443 }], selector: { app: 'hook' } };
-  const created = await call('POST', '/api/v1/namespaces/default/services', {
+  const createResponse = await call('POST', '/api/v1/namespaces/default/services', {
     body: { metadata: { name: 'hook' }, spec },
   });
   const service = { namespace: 'default', name: 'hook', path: '/check' };
@@ -264,7 +264,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   t.equal((await call('POST', maps, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
-    connectTo: { host: created.at('spec.clusterIP'), port: 443 },
+    connectTo: { host: createResponse.at('spec.clusterIP'), port: 443 },
     caPem: server.caPem,
   });
   await call('DELETE', '/api/v1/namespaces/default/services/hook');

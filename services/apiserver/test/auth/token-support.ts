@@ -57,12 +57,12 @@ export const accounts = '/api/v1/namespaces/default/serviceaccounts';
 
 /** Returns the uid of the new ServiceAccount. */
 export async function createServiceAccount(server: TestServer, name: string): Promise<string> {
-  const created = await server.call('POST', accounts, { body: { metadata: { name } } });
-  return String(created.at('metadata.uid'));
+  const response = await server.call('POST', accounts, { body: { metadata: { name } } });
+  return String(response.at('metadata.uid'));
 }
 
 export async function requestToken(server: TestServer, name: string, spec: object = {}): Promise<string> {
-  const created = await server.call('POST', `${accounts}/${name}/token`, { body: { spec } });
-  if (created.code !== 201) throw new Error(created.text);
-  return String(created.at('status.token'));
+  const response = await server.call('POST', `${accounts}/${name}/token`, { body: { spec } });
+  if (response.code !== 201) throw new Error(response.text);
+  return String(response.at('status.token'));
 }

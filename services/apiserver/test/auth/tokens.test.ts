@@ -17,19 +17,19 @@ t.test('tokens of service accounts', async (t) => {
   const uid = await createServiceAccount(server, 'robot');
 
   t.test('TokenRequest returns a token for the account that is valid for this API', async (t) => {
-    const created = await call('POST', `${accounts}/robot/token`, {
+    const createResponse = await call('POST', `${accounts}/robot/token`, {
       body: { spec: { expirationSeconds: 1200 } },
     });
-    t.equal(created.code, 201);
-    t.match(created.json, {
+    t.equal(createResponse.code, 201);
+    t.match(createResponse.json, {
       kind: 'TokenRequest',
       apiVersion: 'authentication.k8s.io/v1',
       metadata: { name: 'robot', namespace: 'default' },
       spec: { audiences: ['https://kubernetes.default.svc.cluster.local'], expirationSeconds: 1200 },
     });
-    const remainingMs = Date.parse(String(created.at('status.expirationTimestamp'))) - Date.now();
+    const remainingMs = Date.parse(String(createResponse.at('status.expirationTimestamp'))) - Date.now();
     t.ok(remainingMs > 1_100_000 && remainingMs <= 1_200_000, `${remainingMs} ms`);
-    const token = String(created.at('status.token'));
+    const token = String(createResponse.at('status.token'));
     const claims: unknown = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
     t.match(claims, {
       iss: 'https://kubernetes.default.svc.cluster.local',
@@ -90,8 +90,8 @@ t.test('tokens of service accounts', async (t) => {
     const podsPath = '/api/v1/namespaces/default/pods';
     const spec = { serviceAccountName: 'robot', containers: [{ name: 'c', image: 'nginx' }] };
     const makePod = async () => {
-      const created = await call('POST', podsPath, { body: { metadata: { name: 'p' }, spec } });
-      return String(created.at('metadata.uid'));
+      const createResponse = await call('POST', podsPath, { body: { metadata: { name: 'p' }, spec } });
+      return String(createResponse.at('metadata.uid'));
     };
     const podUid = await makePod();
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'n' } } });

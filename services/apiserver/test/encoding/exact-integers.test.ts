@@ -40,9 +40,9 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   await eventually('served', async () => (await server.call('GET', thingsPath)).code === 200);
 
   const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${large},"set":[${large},${largeIntPlusOne}]}}`;
-  const created = await send('POST', thingsPath, 'application/json', text);
-  t.equal(created.code, 201, created.text);
-  t.match(created.text, `"byDefault":${large}`);
+  const createResponse = await send('POST', thingsPath, 'application/json', text);
+  t.equal(createResponse.code, 201, createResponse.text);
+  t.match(createResponse.text, `"byDefault":${large}`);
   for (const document of ['/openapi/v2', '/openapi/v3/apis/e.com/v1', definitions])
     t.match(
       (await server.call('GET', document, { headers: { accept: 'application/json' } })).text,
@@ -114,10 +114,10 @@ t.test('built-in kinds accept integers above 2^53', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const text = `{"metadata":{"name":"c","generation":${large}},"data":{"a":"${large}"}}`;
-  const created = await server.call('POST', '/api/v1/namespaces/default/configmaps', {
+  const createResponse = await server.call('POST', '/api/v1/namespaces/default/configmaps', {
     body: Buffer.from(text),
     headers: { 'content-type': 'application/json' },
   });
-  t.equal(created.code, 201, created.text);
-  t.equal(created.at('data.a'), large);
+  t.equal(createResponse.code, 201, createResponse.text);
+  t.equal(createResponse.at('data.a'), large);
 });

@@ -105,7 +105,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
 
   await t.test('a stored Service with only `clusterIP` keeps its address', async (t) => {
     const { call, store } = server;
-    const created = await call('POST', servicesPath, {
+    const createResponse = await call('POST', servicesPath, {
       body: { metadata: { name: 'old' }, spec: { ports: [{ port: 80 }] } },
     });
     const key = objectKey(serviceKind, 'default', 'old');
@@ -116,7 +116,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
     await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
     const body = { metadata: { labels: { a: 'b' } } };
     const changed = await call('PATCH', `${servicesPath}/old`, { body, headers: merge });
-    t.equal(changed.at('spec.clusterIP'), created.at('spec.clusterIP'), changed.text);
+    t.equal(changed.at('spec.clusterIP'), createResponse.at('spec.clusterIP'), changed.text);
   });
 });
 
@@ -135,8 +135,8 @@ t.test('in a dual-stack cluster', async (t) => {
   await t.test('Services get the IP families that they request', (t) => check(t, server, dualStack));
 
   await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
-    const created = await createService('one', {});
-    const primaryIp = created.at('spec.clusterIP');
+    const createResponse = await createService('one', {});
+    const primaryIp = createResponse.at('spec.clusterIP');
     const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
     t.strictSame(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
     t.equal(dual.at('spec.clusterIP'), primaryIp);

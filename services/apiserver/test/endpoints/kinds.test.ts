@@ -75,14 +75,14 @@ t.test('every kind', async (t) => {
       const path = objectPath(kind, namespace, name);
 
       const startRevision = String((await call('GET', collection)).at('metadata.resourceVersion'));
-      const created = await call('POST', collection, {
+      const createResponse = await call('POST', collection, {
         body: { metadata: { name }, ...body },
         query: { fieldValidation: 'Strict' },
       });
-      t.equal(errorOf(created), '', 'create');
-      t.match(created.json, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name } });
+      t.equal(errorOf(createResponse), '', 'create');
+      t.match(createResponse.json, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name } });
       t.match(
-        created.at('metadata.generation'),
+        createResponse.at('metadata.generation'),
         kind.hasGeneration || kind.group === 'autoscaling' ? 1 : undefined,
       );
       const reported = reportedByServer[kind.kind];
@@ -90,7 +90,7 @@ t.test('every kind', async (t) => {
         await eventually(reported, async () => (await call('GET', path)).text.includes(reported));
       const got = await call('GET', path);
       if (reported === undefined)
-        t.strictSame(got.json, created.json, 'a read equals the response to the create');
+        t.strictSame(got.json, createResponse.json, 'a read equals the response to the create');
 
       const put = await call('PUT', path, { body: got.json });
       t.equal(errorOf(put), '', 'update');
@@ -113,7 +113,7 @@ t.test('every kind', async (t) => {
       t.equal(errorOf(applied), '', 'apply');
       t.equal(
         applied.at('metadata.generation'),
-        ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : created.at('metadata.generation'),
+        ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : createResponse.at('metadata.generation'),
         'a new generation only for the annotations of a Deployment or the labels of an EndpointSlice',
       );
 

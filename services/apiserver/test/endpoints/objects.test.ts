@@ -36,16 +36,16 @@ t.test('objects', async (t) => {
   const merge = { 'content-type': 'application/merge-patch+json' };
 
   t.test('create sets the server-generated fields, and rejects a duplicate name', async (t) => {
-    const created = await call('POST', configMaps, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
-    t.equal(created.code, 201);
-    t.match(created.json, {
+    const createResponse = await call('POST', configMaps, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
+    t.equal(createResponse.code, 201);
+    t.match(createResponse.json, {
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { namespace: 'default', name: 'a' },
     });
-    t.match(created.at('metadata.uid'), /^[0-9a-f-]{36}$/);
-    t.match(created.at('metadata.creationTimestamp'), /Z$/);
-    t.match(created.at('metadata.resourceVersion'), /^\d+$/);
+    t.match(createResponse.at('metadata.uid'), /^[0-9a-f-]{36}$/);
+    t.match(createResponse.at('metadata.creationTimestamp'), /Z$/);
+    t.match(createResponse.at('metadata.resourceVersion'), /^\d+$/);
     const again = await call('POST', configMaps, { body: { metadata: { name: 'a' } } });
     t.match(statusOf(again), {
       code: 409,
@@ -93,9 +93,9 @@ t.test('objects', async (t) => {
 
   t.test('dryRun does everything except the write', async (t) => {
     const query = { dryRun: 'All' };
-    const created = await call('POST', configMaps, { body: { metadata: { name: 'dry' } }, query });
-    t.equal(created.code, 201);
-    t.match(created.at('metadata.uid'), /./);
+    const createResponse = await call('POST', configMaps, { body: { metadata: { name: 'dry' } }, query });
+    t.equal(createResponse.code, 201);
+    t.match(createResponse.at('metadata.uid'), /./);
     t.equal((await call('GET', `${configMaps}/dry`)).code, 404);
   });
 
@@ -159,9 +159,9 @@ t.test('objects', async (t) => {
   });
 
   t.test('admission: tolerations, priority, service account, namespaces', async (t) => {
-    const created = await call('POST', podsPath, { body: makePod('admitted') });
-    t.match(created.at('spec'), { serviceAccountName: 'default', priority: 0, enableServiceLinks: true });
-    t.match(created.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
+    const createResponse = await call('POST', podsPath, { body: makePod('admitted') });
+    t.match(createResponse.at('spec'), { serviceAccountName: 'default', priority: 0, enableServiceLinks: true });
+    t.match(createResponse.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
     const toleration = { key: 'x', operator: 'Exists' };
     for (const code of [201, 200]) {
       const applied = await call('PATCH', `${podsPath}/applied`, {
@@ -183,15 +183,15 @@ t.test('objects', async (t) => {
   });
 
   t.test('addresses and node ports are unique, kept by updates and released by deletions', async (t) => {
-    const created = await call('POST', servicesPath, { body: makeService('one', { type: 'NodePort' }) });
-    const [ip, port] = [created.at('spec.clusterIP'), created.at('spec.ports.0.nodePort')];
+    const createResponse = await call('POST', servicesPath, { body: makeService('one', { type: 'NodePort' }) });
+    const [ip, port] = [createResponse.at('spec.clusterIP'), createResponse.at('spec.ports.0.nodePort')];
     t.match(ip, /^127\.96\./);
     const same = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
     t.match(statusOf(same), { code: 422, message: /provided IP is already allocated/ });
     const dryRun = (spec: unknown) =>
       call('POST', servicesPath, { body: { metadata: { name: 'two' }, spec }, query: { dryRun: 'All' } });
     t.equal((await dryRun({ clusterIP: ip, ports: [{ port: 80 }] })).code, 201);
-    t.match(statusOf(await dryRun(created.at('spec'))), {
+    t.match(statusOf(await dryRun(createResponse.at('spec'))), {
       code: 422,
       message: /provided port is already allocated/,
     });
@@ -210,10 +210,10 @@ t.test('objects', async (t) => {
       { name: 'b', port: 53 },
     ];
     const body = makeService('dns', { type: 'NodePort', ports });
-    const created = await call('POST', servicesPath, { body });
-    const sharedNodePort = created.at('spec.ports.0.nodePort');
-    t.equal(created.code, 201, created.text);
-    t.equal(created.at('spec.ports.1.nodePort'), sharedNodePort, 'both protocols get the same node port');
+    const createResponse = await call('POST', servicesPath, { body });
+    const sharedNodePort = createResponse.at('spec.ports.0.nodePort');
+    t.equal(createResponse.code, 201, createResponse.text);
+    t.equal(createResponse.at('spec.ports.1.nodePort'), sharedNodePort, 'both protocols get the same node port');
     const merge = { 'content-type': 'application/merge-patch+json' };
     const asClusterIp = await call('PATCH', `${servicesPath}/dns`, {
       body: { spec: { type: 'ClusterIP' } },
@@ -256,8 +256,8 @@ t.test('objects', async (t) => {
 
   t.test('create keeps the status of a Node, and rejects two controllers or a malformed body', async (t) => {
     const node = { metadata: { name: 'n' }, status: { capacity: { memory: '1.1Gi' } } };
-    const created = await call('POST', '/api/v1/nodes', { body: node });
-    t.equal(created.at('status.capacity.memory'), '1181116006400m');
+    const createResponse = await call('POST', '/api/v1/nodes', { body: node });
+    t.equal(createResponse.at('status.capacity.memory'), '1181116006400m');
     await call('DELETE', '/api/v1/nodes/n');
     const owner = (name: string) => ({ apiVersion: 'v1', kind: 'K', name, uid: name, controller: true });
     const metadata = { name: 'owned', ownerReferences: [owner('a'), owner('b')] };

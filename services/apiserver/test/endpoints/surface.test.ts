@@ -92,12 +92,12 @@ t.test('the API surface', async (t) => {
       maxReplicas: 3,
       targetCPUUtilizationPercentage: 60,
     };
-    const created = await call('POST', autoscalers('v1'), { body: { metadata: { name: 'h' }, spec } });
-    t.match(created.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, minReplicas: 1 } });
+    const createResponse = await call('POST', autoscalers('v1'), { body: { metadata: { name: 'h' }, spec } });
+    t.match(createResponse.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, minReplicas: 1 } });
     const v2 = await call('GET', `${autoscalers('v2')}/h`);
     t.match(v2.json, {
       apiVersion: 'autoscaling/v2',
-      metadata: { uid: created.at('metadata.uid') },
+      metadata: { uid: createResponse.at('metadata.uid') },
       spec: { metrics: [{ resource: { name: 'cpu', target: { averageUtilization: 60 } } }] },
     });
     t.equal(v2.at('spec.targetCPUUtilizationPercentage'), undefined);
@@ -135,18 +135,18 @@ t.test('the API surface', async (t) => {
   });
 
   t.test('a Job selects its pods by its uid, and orphans them by default when it is deleted', async (t) => {
-    const created = await call('POST', jobs, {
+    const createResponse = await call('POST', jobs, {
       body: { metadata: { name: 'j' }, spec: { template: jobTemplate } },
     });
-    const uid = created.at('metadata.uid');
+    const uid = createResponse.at('metadata.uid');
     const jobLabels = { 'batch.kubernetes.io/controller-uid': uid };
-    t.strictSame(created.at('spec.selector'), { matchLabels: jobLabels });
-    t.match(created.at('spec.template.metadata.labels'), {
+    t.strictSame(createResponse.at('spec.selector'), { matchLabels: jobLabels });
+    t.match(createResponse.at('spec.template.metadata.labels'), {
       ...jobLabels,
       'batch.kubernetes.io/job-name': 'j',
       'job-name': 'j',
     });
-    t.match(created.at('metadata.labels'), jobLabels, "a Job without labels gets its template's labels");
+    t.match(createResponse.at('metadata.labels'), jobLabels, "a Job without labels gets its template's labels");
     const changed = await call('PATCH', `${jobs}/j`, {
       body: { spec: { template: { spec: { schedulerName: 'x' } } } },
       headers: merge,
@@ -172,13 +172,13 @@ t.test('the API surface', async (t) => {
       groups: ['g'],
     };
     const user = { name: 'jane', groups: ['system:masters'], extra: { a: ['b'] } };
-    const created = await call('POST', path, { body: { metadata: { name: 'c' }, spec }, user });
-    t.match(created.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
+    const createResponse = await call('POST', path, { body: { metadata: { name: 'c' }, spec }, user });
+    t.match(createResponse.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
     const approved = { type: 'Approved', status: 'True', reason: 'Test' };
     const conditions = [approved, { type: 'Other', status: 'True' }];
     const certificate = btoa(server.caPem);
     const status = { conditions, certificate };
-    const body = { ...propertiesOf(created.json), spec: { ...spec, username: 'root' }, status };
+    const body = { ...propertiesOf(createResponse.json), spec: { ...spec, username: 'root' }, status };
     const put = await call('PUT', `${path}/c/approval`, { body });
     t.equal(put.at('spec.username'), 'jane');
     t.match(put.at('status'), { conditions, certificate: undefined });
@@ -242,8 +242,8 @@ t.test('the API surface', async (t) => {
     });
     const names = { plural: 'things', kind: 'Thing' };
     const spec = { group: 'example.com', scope: 'Cluster', names, versions: [version('v1', true)] };
-    const created = await call('POST', path, { body: { metadata: { name: 'things.example.com' }, spec } });
-    t.match(created.json, {
+    const createResponse = await call('POST', path, { body: { metadata: { name: 'things.example.com' }, spec } });
+    t.match(createResponse.json, {
       spec: { names: { singular: 'thing', listKind: 'ThingList' }, conversion: { strategy: 'None' } },
       status: { storedVersions: ['v1'] },
     });

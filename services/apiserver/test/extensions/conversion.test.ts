@@ -72,13 +72,13 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   const clientConfig = { url: `${hook.url}/convert`, caBundle: hook.caBundle };
   const names = { plural: 'crontabs', kind: 'CronTab' };
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
-  const created = await server.call('POST', crds, {
+  const createResponse = await server.call('POST', crds, {
     body: {
       metadata: { name: `crontabs.${group}` },
       spec: { group, scope: 'Namespaced', names, versions: versions('v1'), conversion },
     },
   });
-  if (created.code !== 201) throw new Error(created.text);
+  if (createResponse.code !== 201) throw new Error(createResponse.text);
   await eventually('served', async () => (await server.call('GET', v1)).code === 200);
   return { server, hook, state: webhookBehavior, requests, call: server.call };
 }
@@ -100,15 +100,15 @@ async function storedSpec({ store }: TestServer, name: string): Promise<unknown>
 
 t.test('objects are converted for writes, reads and lists', async (t) => {
   const { server, call, requests } = await startWithWebhook(t);
-  const created = await call('POST', beta, { body: cronTab('a', 'x:1') });
-  t.equal(created.code, 201, outcome(created));
-  t.match(created.json, {
+  const createResponse = await call('POST', beta, { body: cronTab('a', 'x:1') });
+  t.equal(createResponse.code, 201, outcome(createResponse));
+  t.match(createResponse.json, {
     apiVersion: `${group}/v1beta1`,
     metadata: { name: 'a' },
     spec: { hostPort: 'x:1' },
   });
-  t.match(created.at('metadata.resourceVersion'), /^\d+$/);
-  t.strictSame(created.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
+  t.match(createResponse.at('metadata.resourceVersion'), /^\d+$/);
+  t.strictSame(createResponse.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
   t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
   t.strictSame(
     requests.map(({ desiredAPIVersion, objects }) => [desiredAPIVersion, objects.length]),

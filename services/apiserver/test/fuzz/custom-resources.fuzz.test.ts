@@ -154,14 +154,14 @@ t.test('custom objects with random content cause no unexpected server error', as
           spec,
         };
         const path = `${collection}/o${index}`;
-        const created = await server.call('POST', collection, { body });
+        const createResponse = await server.call('POST', collection, { body });
         const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: merge });
         const applied = await server.call('PATCH', path, {
           body,
           headers: apply,
           query: { fieldManager: 'fuzz', force: 'true' },
         });
-        for (const response of [created, patched]) if (response.code >= 500) throw new Error(response.text);
+        for (const response of [createResponse, patched]) if (response.code >= 500) throw new Error(response.text);
         // Kubernetes also returns 500 for an apply that does not fit the schema.
         if (applied.code >= 500 && !applied.text.includes('failed to create typed patch object'))
           throw new Error(applied.text);

@@ -15,15 +15,15 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
 
   const checkLifecycle = async (kind: KindInfo, body: Record<string, unknown>) => {
     const path = objectPath(kind, kind.namespaced ? 'default' : undefined);
-    const created = await call('POST', path, { body: { metadata: { name: 'fuzz' }, ...body } });
-    if (created.code >= 500) throw new Error(`${created.code} ${created.text}`);
-    if (created.code !== 201) return;
+    const createResponse = await call('POST', path, { body: { metadata: { name: 'fuzz' }, ...body } });
+    if (createResponse.code >= 500) throw new Error(`${createResponse.code} ${createResponse.text}`);
+    if (createResponse.code !== 201) return;
     acceptedCount += 1;
     const samplePath = `${path}/fuzz`;
-    const put = await call('PUT', samplePath, { body: created.json });
+    const put = await call('PUT', samplePath, { body: createResponse.json });
     if (put.code !== 200) throw new Error(`sending the response back is refused: ${put.text}`);
-    if (put.at('metadata.resourceVersion') !== created.at('metadata.resourceVersion'))
-      throw new Error(`sending the response back changes it: ${created.text} became ${put.text}`);
+    if (put.at('metadata.resourceVersion') !== createResponse.at('metadata.resourceVersion'))
+      throw new Error(`sending the response back changes it: ${createResponse.text} became ${put.text}`);
     const status = await call('PATCH', `${samplePath}/status`, {
       body: { status: body.status ?? {} },
       headers: { 'content-type': 'application/merge-patch+json' },

@@ -32,12 +32,12 @@ t.test('each write is reported with its time, its author and the revision that i
   const startedAtMs = telemetry.tracer.nowMs();
   const body = { metadata: { name: 'colours' }, data: { sky: 'blue' } };
   await call('POST', `${core}/configmaps`, { body, query: { dryRun: 'All' } });
-  const created = await call('POST', `${core}/configmaps`, { body, query: { fieldManager: 'painter' } });
+  const createResponse = await call('POST', `${core}/configmaps`, { body, query: { fieldManager: 'painter' } });
   await call('POST', `${core}/configmaps`, { body });
   await merge(`${core}/configmaps/colours`, { data: { sky: 'grey' } });
   await call('DELETE', `${core}/configmaps/colours`, { user: { ...admin, name: 'ada' } });
   const records = recordsOf('colours');
-  const revision = Number(created.at('metadata.resourceVersion'));
+  const revision = Number(createResponse.at('metadata.resourceVersion'));
   t.equal(records.length, 3, 'a dry run and a refused write are not recorded');
   t.has(records, [
     {

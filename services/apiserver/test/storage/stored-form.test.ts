@@ -47,8 +47,8 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   t.test("a pod's generation counts changes of its spec, but not its binding", async (t) => {
     const zero = { ...container, resources: { requests: { cpu: '0' } } };
     const spec = { containers: [zero], terminationGracePeriodSeconds: -5 };
-    const created = await create(`${v1}/pods`, { metadata: { name: 'counted' }, spec });
-    t.match(created.json, {
+    const createResponse = await create(`${v1}/pods`, { metadata: { name: 'counted' }, spec });
+    t.match(createResponse.json, {
       metadata: { generation: 1 },
       spec: { terminationGracePeriodSeconds: 1 },
       status: { qosClass: 'BestEffort' },
@@ -102,13 +102,13 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   t.test('replacing a Lease requires a resourceVersion', async (t) => {
     const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
     const body = { metadata: { name: 'l' }, spec: { holderIdentity: 'a' } };
-    const created = await server.call('PUT', `${leases}/l`, { body });
-    t.equal(created.code, 201);
+    const createResponse = await server.call('PUT', `${leases}/l`, { body });
+    t.equal(createResponse.code, 201);
     t.match(
       (await server.call('PUT', `${leases}/l`, { body })).at('message'),
       /must be specified for an update/,
     );
-    t.equal((await server.call('PUT', `${leases}/l`, { body: created.json })).code, 200);
+    t.equal((await server.call('PUT', `${leases}/l`, { body: createResponse.json })).code, 200);
   });
 
   t.test('a budget with an empty selector protects all pods', async (t) => {
@@ -227,9 +227,9 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const metadata = { generateName: 'g-' };
     const spec = { containers: [container], serviceAccountName: 'missing' };
     t.match((await post(`${v1}/pods`, { metadata, spec })).at('message'), 'pods "g-" is forbidden');
-    const created = await post('/api/v1/namespaces', { metadata });
-    t.strictSame(created.at('metadata.labels'), {
-      'kubernetes.io/metadata.name': created.at('metadata.name'),
+    const createResponse = await post('/api/v1/namespaces', { metadata });
+    t.strictSame(createResponse.at('metadata.labels'), {
+      'kubernetes.io/metadata.name': createResponse.at('metadata.name'),
     });
   });
 

@@ -25,10 +25,10 @@ t.test('two apiservers that share a store', async (t) => {
     async (t) => {
       for (let index = 0; index < 20; index += 1) {
         const name = `w${index}`;
-        const created = await instance(index).call('POST', configMaps, {
+        const createResponse = await instance(index).call('POST', configMaps, {
           body: { metadata: { name, labels: { at: `${index}` } } },
         });
-        t.equal(created.code, 201);
+        t.equal(createResponse.code, 201);
         const [got, listed, selected, paged] = await Promise.all([
           otherServerFor(index).call('GET', `${configMaps}/${name}`),
           otherServerFor(index).call('GET', configMaps),
@@ -38,7 +38,7 @@ t.test('two apiservers that share a store', async (t) => {
         t.equal(got.code, 200);
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
-        t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(created.at('metadata.resourceVersion')));
+        t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));
         await instance(index).call('DELETE', `${configMaps}/${name}`);
         t.equal((await otherServerFor(index).call('GET', `${configMaps}/${name}`)).code, 404);
         t.notOk(
@@ -62,26 +62,26 @@ t.test('two apiservers that share a store', async (t) => {
   });
 
   t.test('generated names are unique', async (t) => {
-    const created = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 100 }, (_, index) =>
         instance(index).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
-    t.strictSame(new Set(created.map(({ code }) => code)), new Set([201]));
-    t.equal(new Set(created.map((response) => response.at('metadata.name'))).size, created.length);
+    t.strictSame(new Set(responses.map(({ code }) => code)), new Set([201]));
+    t.equal(new Set(responses.map((response) => response.at('metadata.name'))).size, responses.length);
   });
 
   t.test('addresses and ports are unique, even with concurrent requests to both servers', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
-    const created = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 40 }, (_, index) =>
         instance(index).call('POST', servicesPath, { body: { metadata: { name: `s${index}` }, spec } }),
       ),
     );
-    t.strictSame(new Set(created.map(({ code }) => code)), new Set([201]));
-    t.equal(new Set(created.map((response) => response.at('spec.clusterIP'))).size, created.length);
-    t.equal(new Set(created.map((response) => response.at('spec.ports.0.nodePort'))).size, created.length);
-    const allocatedPorts = new Set(created.map((response) => response.at('spec.ports.0.nodePort')));
+    t.strictSame(new Set(responses.map(({ code }) => code)), new Set([201]));
+    t.equal(new Set(responses.map((response) => response.at('spec.clusterIP'))).size, responses.length);
+    t.equal(new Set(responses.map((response) => response.at('spec.ports.0.nodePort'))).size, responses.length);
+    const allocatedPorts = new Set(responses.map((response) => response.at('spec.ports.0.nodePort')));
     const nodePort = Array.from({ length: 41 }, (_, index) => 31_700 + index).find(
       (port) => !allocatedPorts.has(port),
     );

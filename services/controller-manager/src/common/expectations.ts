@@ -19,7 +19,7 @@ export class Expectations {
     this.#byKey.set(ownerKey, { creations, deletions: new Set(deletions), atMs: nowMs });
   }
 
-  created(ownerKey: string): void {
+  creationObserved(ownerKey: string): void {
     const expectation = this.#byKey.get(ownerKey);
     if (expectation !== undefined) expectation.creations -= 1;
   }

@@ -38,7 +38,7 @@ export function followPods<T extends KubeObject>(
     trace: CallContext['trace'],
   ) => {
     for (const key of ownerKeys(informer, ownerType, pod)) {
-      if (eventType === 'created' && controllerOf(pod) !== undefined) expectations.created(key);
+      if (eventType === 'created' && controllerOf(pod) !== undefined) expectations.creationObserved(key);
       if (eventType === 'deleted' || pod.metadata.deletionTimestamp !== undefined)
         expectations.deleted(key, pod.metadata.uid ?? '');
       enqueue(key, trace);

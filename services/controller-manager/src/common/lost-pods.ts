@@ -78,7 +78,7 @@ export class LostPods {
   }
 
   /** Records a pod that was created at `timeMs`, as the replacement of a lost one if there is any. */
-  created(
+  recordCreation(
     owner: KubeObject,
     pod: Pod,
     { timeMs, trace }: { timeMs?: number | undefined; trace?: string | undefined },

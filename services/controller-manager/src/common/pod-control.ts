@@ -59,9 +59,9 @@ export async function createPod(
   const { trace } = callContext;
   try {
     const timeMs = context.tracer?.nowMs();
-    const created = await context.client.for<Pod>(podKind).create(pod, callContext);
-    lostPodsOf(context).created(owner, created, { timeMs, trace });
-    const message = `Created pod: ${created.metadata.name}`;
+    const createdPod = await context.client.for<Pod>(podKind).create(pod, callContext);
+    lostPodsOf(context).recordCreation(owner, createdPod, { timeMs, trace });
+    const message = `Created pod: ${createdPod.metadata.name}`;
     context.events.record(owner, { type: 'Normal', reason: 'SuccessfulCreate', message, trace });
     return undefined;
   } catch (error) {

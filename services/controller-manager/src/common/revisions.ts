@@ -93,12 +93,12 @@ export async function syncRevisions(
     return { all: [...otherRevisions, update], update, collisionCount };
   }
   for (;;) {
-    const created = await createRevision(
+    const createdRevision = await createRevision(
       context,
       { owner, ownerKind, data, collisionCount, revision: highest + 1 },
       callContext,
     );
-    if (created !== undefined) return { all: [...existingRevisions, created], update: created, collisionCount };
+    if (createdRevision !== undefined) return { all: [...existingRevisions, createdRevision], update: createdRevision, collisionCount };
     collisionCount += 1;
   }
 }

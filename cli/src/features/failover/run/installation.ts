@@ -32,7 +32,7 @@ interface Target {
 export class Installation {
   readonly images: TestImages;
   readonly #session: Session;
-  readonly #created: Target[] = [];
+  readonly #createdObjects: Target[] = [];
   /** The original manifests of the ResourceQuotas that were raised to make room for the probe pod. */
   readonly #raisedQuotas = new Map<Target, KubeObject>();
   readonly #skipped = new Set<string>();
@@ -84,7 +84,7 @@ export class Installation {
     // Delete the objects one by one in reverse order, because an operator has to outlive the custom resources
     // that it finalizes.
     return pollUntilClear(session, async () => {
-      for (const target of this.#created.toReversed()) {
+      for (const target of this.#createdObjects.toReversed()) {
         const object = await this.#read(target);
         if (object !== undefined && object.metadata.deletionTimestamp === undefined) {
           const propagationPolicy = ['apps', 'batch'].includes(target.kind.group)
@@ -95,7 +95,7 @@ export class Installation {
         const blocksOthers = target.kind.group !== '' || target.kind.kind === 'Namespace';
         if (blocksOthers && (await this.#read(target)) !== undefined)
           return `${target.kind.kind} ${target.name} is still being deleted`;
-        this.#created.pop();
+        this.#createdObjects.pop();
       }
       for (const [target, { spec }] of this.#raisedQuotas)
         await session.api.for(target.kind).patch(target, 'merge', { spec }).catch(ignoreNotFound);
@@ -193,9 +193,9 @@ export class Installation {
     const object = jobs?.track(placed) ?? placed;
     if ((await this.#read(target)) === undefined) {
       for (const pvc of statefulSetPvcs(object)) {
-        if ((await this.#read(pvc)) === undefined) this.#created.push(pvc);
+        if ((await this.#read(pvc)) === undefined) this.#createdObjects.push(pvc);
       }
-      this.#created.push(target);
+      this.#createdObjects.push(target);
     }
     const until = async (description: string, holds: () => Promise<boolean>) => {
       const obstacle = await pollUntilClear(this.#session, async () =>

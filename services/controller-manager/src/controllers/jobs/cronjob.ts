@@ -296,10 +296,10 @@ async function startDueJob(
   if (concurrencyPolicy === 'Replace') {
     for (const job of activeJobs) await removeJob(context, cronJob, job, callContext);
   }
-  const created = await createJob(context, cronJob, atMs, callContext);
-  if (created === undefined) return undefined;
+  const createdJob = await createJob(context, cronJob, atMs, callContext);
+  if (createdJob === undefined) return undefined;
   const retainedReferences = concurrencyPolicy === 'Replace' ? [] : (status.active ?? []);
-  return { ...withLastScheduleTime(input, atMs), active: [...retainedReferences, referenceTo(created)] };
+  return { ...withLastScheduleTime(input, atMs), active: [...retainedReferences, referenceTo(createdJob)] };
 }
 
 function withLastScheduleTime({ status }: ScheduleInput, atMs: number): CronJobStatus {
@@ -337,9 +337,9 @@ async function createJob(
   };
   const client = context.client.for<Job>(jobKind);
   try {
-    const created = await client.create(job, callContext);
+    const createdJob = await client.create(job, callContext);
     recordEvent(context, cronJob, 'Normal', 'SuccessfulCreate', `Created job ${name}`);
-    return created;
+    return createdJob;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') {

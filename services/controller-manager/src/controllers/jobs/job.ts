@@ -174,12 +174,12 @@ class JobManager {
     const removed = new Set(plan.remove);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removed].filter(isTracked), callContext);
-    const { created, failure } = await this.#applyPlan(job, plan, callContext);
+    const { createdCount, failure } = await this.#applyPlan(job, plan, callContext);
     const staying = active.filter((pod) => !removed.has(pod));
     // While earlier changes are not confirmed, keep the old counts. Otherwise they would go back and forth.
     const counts = settled
       ? {
-          active: staying.length + created,
+          active: staying.length + createdCount,
           ready: staying.filter(isReady).length,
           terminating: terminating.length + removed.size,
         }
@@ -224,17 +224,17 @@ class JobManager {
     job: Job,
     { podsToCreate = [], remove = [] }: PodPlan,
     callContext: CallContext,
-  ): Promise<{ created: number; failure?: ApiError | undefined }> {
+  ): Promise<{ createdCount: number; failure?: ApiError | undefined }> {
     const context = this.#context;
     const key = keyOf(job);
-    let created = podsToCreate.length;
-    if (created + remove.length === 0) return { created };
+    let createdCount = podsToCreate.length;
+    if (createdCount + remove.length === 0) return { createdCount };
     // Skip pods that are already gone or terminating. No further event would confirm their expected deletion.
     const toDelete = remove
       .flatMap((pod) => this.#pods.get(keyOf(pod)) ?? [])
       .filter((pod) => !isTerminating(pod));
     const uids = toDelete.map(({ metadata }) => metadata.uid ?? '');
-    this.#expectations.expect(key, created, uids, context.world.clock.monotonicMs());
+    this.#expectations.expect(key, createdCount, uids, context.world.clock.monotonicMs());
     const notDeleted = await deletePods(context, job, toDelete, callContext, (uid) =>
       this.#expectations.deleted(key, uid),
     );
@@ -243,11 +243,11 @@ class JobManager {
       callContext,
       (pod, podCall) => createPod(context, job, pod, podCall),
       () => {
-        created -= 1;
-        this.#expectations.created(key);
+        createdCount -= 1;
+        this.#expectations.creationObserved(key);
       },
     );
-    return { created, failure: notDeleted ?? notCreated };
+    return { createdCount, failure: notDeleted ?? notCreated };
   }
 
   /**

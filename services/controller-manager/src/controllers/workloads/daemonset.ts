@@ -155,7 +155,7 @@ class DaemonManager {
       create,
       callContext,
       (node, podCall) => createPod(context, set, pinToNode(template, node), podCall),
-      () => this.#expectations.created(key),
+      () => this.#expectations.creationObserved(key),
     );
     const notDeleted = await deletePods(context, set, toDelete, callContext, (uid) =>
       this.#expectations.deleted(key, uid),

@@ -32,9 +32,9 @@ export async function createSet(
   const client = context.client.for<ReplicaSet>(replicaSetKind);
   const deployments = context.client.for<Deployment>(deploymentKind);
   try {
-    const created = await client.create(set, callContext);
+    const createdSet = await client.create(set, callContext);
     if (replicas > 0) recordScaling(context, deployment, { name, oldReplicas: 0, replicas }, callContext);
-    return created;
+    return createdSet;
   } catch (error) {
     if (!(error instanceof ApiError) || isNamespaceTerminating(error)) throw error;
     if (error.reason === 'AlreadyExists') {

@@ -142,7 +142,7 @@ class ReplicaManager<T extends Replicated> {
       expectations.expect(key, count, [], nowMs);
       const pods = Array.from({ length: count }, () => podFromTemplate(set, kind, set.spec?.template));
       const create = (pod: Pod, podCall: CallContext) => createPod(context, set, pod, podCall);
-      return slowStart(pods, callContext, create, () => expectations.created(key));
+      return slowStart(pods, callContext, create, () => expectations.creationObserved(key));
     }
     const toDelete = deletionOrder(activePods, deletionCosts(this.#related(set))).slice(
       0,

@@ -88,8 +88,8 @@ export function createStatefulPod(
   return withEvent(context, { set, pod, verb: 'Create' }, callContext, async () => {
     await ensureClaims(context, set, ordinal, callContext);
     const timeMs = context.tracer?.nowMs();
-    const created = await context.client.for<Pod>(podKind).create(pod, callContext);
-    lostPodsOf(context).created(set, created, { timeMs, trace: callContext.trace });
+    const createdPod = await context.client.for<Pod>(podKind).create(pod, callContext);
+    lostPodsOf(context).recordCreation(set, createdPod, { timeMs, trace: callContext.trace });
   });
 }
 

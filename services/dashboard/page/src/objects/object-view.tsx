@@ -77,7 +77,7 @@ function ObjectHeader(props: {
   const { kind, namespace, name } = objectRef;
   const [isConfirming, setConfirming] = useState(false);
   const metadata = isObject(object?.metadata) ? object.metadata : {};
-  const created = Date.parse(String(metadata.creationTimestamp));
+  const createdAtMs = Date.parse(String(metadata.creationTimestamp));
   const isPod = kind.group === '' && kind.resource === 'pods';
   const query = { ns: kind.namespaced ? namespace : '' };
   const historyKey = `${kindKey(kind)}/${namespace === '' ? '-' : namespace}/${name}`;
@@ -95,10 +95,10 @@ function ObjectHeader(props: {
         ) : null}
         <span class="muted">
           {apiVersionOf(kind)}
-          {Number.isNaN(created) ? null : (
+          {Number.isNaN(createdAtMs) ? null : (
             <>
               {', '}
-              <Age since={created} /> old
+              <Age since={createdAtMs} /> old
             </>
           )}
         </span>

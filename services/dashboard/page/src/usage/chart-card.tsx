@@ -85,7 +85,7 @@ function usePlot(props: Props) {
   const { width } = useSize(element);
   useEffect(() => {
     if (element.current === null || width === 0) return;
-    const created = createPlot(element.current, {
+    const newPlot = createPlot(element.current, {
       chart,
       width,
       getResponse: () => latest.current.response,
@@ -94,10 +94,10 @@ function usePlot(props: Props) {
       },
       onSelect: (period) => latest.current.onSelect(period),
     });
-    plot.current = created;
+    plot.current = newPlot;
     return () => {
       plot.current = undefined;
-      created.destroy();
+      newPlot.destroy();
     };
   }, [width, effectiveTheme.value, chart.lines.map(({ series }) => series).join()]);
   useEffect(() => plot.current?.setData(dataOf(chart, response)), [response]);

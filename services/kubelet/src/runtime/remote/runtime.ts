@@ -147,12 +147,12 @@ export class RemoteRuntime implements ContainerRuntime {
     };
     await this.#call(criMethods.runPodSandbox, request, sandboxTimeoutMs);
     await this.ListPodSandbox();
-    const created = this.#pods.get(config.uid);
-    if (created === undefined)
+    const createdPod = this.#pods.get(config.uid);
+    if (createdPod === undefined)
       throw new RuntimeError('the runtime does not list the sandbox that it created');
-    for (const [name, text] of Object.entries(await podFiles(world, created.sandbox)))
+    for (const [name, text] of Object.entries(await podFiles(world, createdPod.sandbox)))
       await writeScratch(world, `${directory}/${name}`, text, 0o644);
-    return created.sandbox;
+    return createdPod.sandbox;
   }
 
   /**

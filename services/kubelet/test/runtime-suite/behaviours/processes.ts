@@ -14,7 +14,7 @@ export const processes: readonly Behaviour[] = [
     not: { process: 'it must exist on the host' },
     run: async (node) => {
       const unusualPath = "/a\"b 'c' `id` $(id -u)";
-      const created = createPod(node, 'odd-folder', {
+      const unusualPathPod = createPod(node, 'odd-folder', {
         ...neverRestart,
         containers: [scriptContainer('pwd', { workingDir: unusualPath })],
       });
@@ -22,7 +22,7 @@ export const processes: readonly Behaviour[] = [
         ...neverRestart,
         containers: [scriptContainer('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
       });
-      assert.equal(await created.output(), `${unusualPath}\n`);
+      assert.equal(await unusualPathPod.output(), `${unusualPath}\n`);
       const { reason, message = '' } = await invalidPathPod.terminated();
       assert.equal(reason, 'StartError');
       assert.doesNotMatch(message, /no0/);

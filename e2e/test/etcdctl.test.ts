@@ -208,8 +208,8 @@ t.test('member list, transfer of leadership, add and remove of a member that nev
   const followerLine = (await etcdctl('member', 'list'))
     .split('\n')
     .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));
-  const target = followerLine?.split(',')[0] ?? '';
-  t.match(await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', target), /Leadership transferred from/);
+  const followerId = followerLine?.split(',')[0] ?? '';
+  t.match(await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', followerId), /Leadership transferred from/);
   const added = await etcdctl('member', 'add', 'newcomer', '--learner', '--peer-urls=https://127.0.0.1:9');
   const id = /Member\s+([0-9a-f]+) added/.exec(added)?.[1] ?? '';
   t.match(

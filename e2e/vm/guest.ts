@@ -42,23 +42,23 @@ async function fetchGuest(): Promise<string> {
 
 /** Writes the files that the guest gets besides Debian: Node.js, kubelab with its image, and a pod image. */
 async function writeFiles(overlayFolder: string, image: string): Promise<void> {
-  const target = join(overlayFolder, checkout);
-  mkdirSync(target, { recursive: true });
+  const checkoutCopy = join(overlayFolder, checkout);
+  mkdirSync(checkoutCopy, { recursive: true });
   cpSync(process.execPath, join(overlayFolder, 'usr/local/bin/node'));
   const containerId = (await mustRun('docker', ['create', '--pull=never', image], waitOptions)).trim();
-  await mustRun('docker', ['cp', `${containerId}:/kubelab/.`, target], waitOptions).finally(() =>
+  await mustRun('docker', ['cp', `${containerId}:/kubelab/.`, checkoutCopy], waitOptions).finally(() =>
     mustRun('docker', ['rm', containerId]),
   );
   for (const path of ['kubelab', 'docker-compose.yml', 'deploy/compose/rights.yml']) {
-    cpSync(join(root, path), join(target, path));
+    cpSync(join(root, path), join(checkoutCopy, path));
   }
-  await mustRun('docker', ['save', '--output', join(target, 'image.tar'), image], waitOptions);
-  writeFileSync(join(target, '.env'), `KUBELAB_IMAGE=${image}\nKUBELAB_TIMINGS=kubernetes\n`);
-  writeFileSync(join(target, 'small.yaml'), smallCluster);
+  await mustRun('docker', ['save', '--output', join(checkoutCopy, 'image.tar'), image], waitOptions);
+  writeFileSync(join(checkoutCopy, '.env'), `KUBELAB_IMAGE=${image}\nKUBELAB_TIMINGS=kubernetes\n`);
+  writeFileSync(join(checkoutCopy, 'small.yaml'), smallCluster);
   const applets = ['sh', 'cat', 'cp', 'httpd', 'mkdir', 'sleep', 'tail'];
   const links = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
   const page = { 'www/index.html': 'hello\n' };
-  writeLayout(join(target, 'pod-image'), {
+  writeLayout(join(checkoutCopy, 'pod-image'), {
     'tools:1': { programs: ['/bin/busybox'], links, files: page, config: {} },
   });
 }

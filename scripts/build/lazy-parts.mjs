@@ -60,6 +60,6 @@ function proxyOf(path) {
       const { name } = declaration.id;
       return `export function ${name}(...args) { return part().${name}(...args); }`;
     });
-  const target = JSON.stringify(path + original);
-  return [`function part() { return loadPart(import(${target})).value; }`, ...stubs].join('\n');
+  const importSpecifier = JSON.stringify(path + original);
+  return [`function part() { return loadPart(import(${importSpecifier})).value; }`, ...stubs].join('\n');
 }

@@ -42,7 +42,7 @@ export class ComponentQueries {
     work: QueryWork<T>,
     options?: QueryOptions,
   ): Promise<QueryValue<T> | MissingComponent> {
-    return queryComponent(this.#context.world, this.target(component), work, {
+    return queryComponent(this.#context.world, this.getTarget(component), work, {
       ...this.#defaults,
       ...options,
     });
@@ -53,12 +53,12 @@ export class ComponentQueries {
     work: QueryWork<T>,
     options?: QueryOptions,
   ): Promise<PartialResult<T>> {
-    const targets = components.map((component) => this.target(component));
+    const targets = components.map((component) => this.getTarget(component));
     return queryComponents(this.#context.world, targets, work, { ...this.#defaults, ...options });
   }
 
   /** Returns the connection to a component, and opens it on first use. */
-  target({ name, listen }: Component): QueryTarget {
+  getTarget({ name, listen }: Component): QueryTarget {
     const target = this.#targets.get(name) ?? {
       name,
       client: dialComponent(this.#context, { name, listen }, this.#cluster.tls),
@@ -72,7 +72,7 @@ export class ComponentQueries {
   }
 
   async #isDown(name: string): Promise<boolean> {
-    const result = await queryComponent(this.#context.world, this.target(this.supervisor), (client, callOptions) =>
+    const result = await queryComponent(this.#context.world, this.getTarget(this.supervisor), (client, callOptions) =>
       client.request(supervisorMethods.isDown, { head: { name }, payload: noBytes }, callOptions),
     );
     return 'value' in result && result.value.head === true;

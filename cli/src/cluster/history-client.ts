@@ -49,7 +49,7 @@ export async function withHistory<T>(
       if ('value' in result) return result.value.payload;
       const { error } = result;
       const failure =
-        error !== undefined && queries.target(spec).client.connected
+        error !== undefined && queries.getTarget(spec).client.connected
           ? new UsageError(error.message)
           : new NoHistoryError(await explainNoResponse(host, knownCluster, result));
       throw Object.assign(failure, { cause: error });

@@ -42,7 +42,7 @@ export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readon
 export function crdScript(pick: RandomChoice): ScriptMaker {
   const schemaFields = (name: string) =>
     `${name}: {type: string}, size: {type: integer}, tags: {type: array, items: {type: string}}`;
-  const target = () => `$NS.io/${pick('v1', 'v2')}/things/${pick('a', 'b')}`;
+  const pickTarget = () => `$NS.io/${pick('v1', 'v2')}/things/${pick('a', 'b')}`;
   const patch = () =>
     pick(
       '{}',
@@ -51,7 +51,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       `{spec: {size: ${pick('1', '7', 'null')}}}`,
       `{spec: {tags: [b, ${pick('a', 'b')}]}}`,
     );
-  const pickWriteStep = () => `MERGE ${target()} ${patch()}`;
+  const pickWriteStep = () => `MERGE ${pickTarget()} ${patch()}`;
   const property = () =>
     pick(
       `size, value: {type: integer, ${pick('', 'maximum: 3', 'default: 2', 'default: 9', 'x-kubernetes-validations: [{rule: self < 3}]')}}`,

@@ -37,7 +37,7 @@ async function checkDescribe(lab: Lab, args: readonly string[], patterns: readon
 async function checkProxy(
   lab: Lab,
   args: readonly string[],
-  target: (line: string) => object,
+  parseAddress: (line: string) => object,
 ): Promise<void> {
   const child = startKubectl(lab, ['proxy', ...args]);
   const line = await new Promise<string>((resolve, reject) => {
@@ -45,7 +45,7 @@ async function checkProxy(
     child.on('close', (code) => reject(new Error(`kubectl proxy ended with ${code}`)));
   });
   const text = await new Promise<string>((resolve, reject) => {
-    const sent = request({ path: '/api/', agent: false, ...target(line) }, (response) => {
+    const sent = request({ path: '/api/', agent: false, ...parseAddress(line) }, (response) => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (chunk) => {

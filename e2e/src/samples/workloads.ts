@@ -104,14 +104,14 @@ export const batchSamples: readonly Sample[] = [
   ),
 ];
 
-const target =
+const scaleTargetFields =
   'scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}, minReplicas: 1, maxReplicas: 2';
 const average = 'target: {type: AverageValue, averageValue: 1}';
 
 export const scalingSamples: readonly Sample[] = [
   {
     kind: 'autoscaling/v2 HorizontalPodAutoscaler',
-    body: `{spec: {${target}, metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 50}}},
+    body: `{spec: {${scaleTargetFields}, metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 50}}},
         {type: ContainerResource, containerResource: {name: cpu, container: c, ${average}}},
         {type: Pods, pods: {metric: {name: a, selector: {matchLabels: {a: b}}}, ${average}}},
         {type: Object, object: {describedObject: {kind: Service, name: a}, metric: {name: a}, target: {type: Value, value: 1}}},
@@ -123,7 +123,7 @@ export const scalingSamples: readonly Sample[] = [
   },
   {
     kind: 'autoscaling/v1 HorizontalPodAutoscaler',
-    body: `{spec: {${target}, targetCPUUtilizationPercentage: 50}}`,
+    body: `{spec: {${scaleTargetFields}, targetCPUUtilizationPercentage: 50}}`,
   },
   {
     kind: 'policy/v1 PodDisruptionBudget',

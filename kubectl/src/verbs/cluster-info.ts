@@ -18,9 +18,9 @@ export const clusterInfo: Verb = {
       metadata: { name, labels },
       spec,
     } of items) {
-      const target = [name, spec?.ports?.[0]?.name].filter(Boolean).join(':');
+      const serviceAndPort = [name, spec?.ports?.[0]?.name].filter(Boolean).join(':');
       session.print(
-        `${labels?.['kubernetes.io/name'] ?? name} is running at ${server}/api/v1/namespaces/${namespace}/services/${target}/proxy`,
+        `${labels?.['kubernetes.io/name'] ?? name} is running at ${server}/api/v1/namespaces/${namespace}/services/${serviceAndPort}/proxy`,
       );
     }
   },

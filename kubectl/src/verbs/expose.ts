@@ -73,7 +73,7 @@ function portsOf({ args }: Session, source: ObjectWithKind) {
   const ports = flagPort === undefined ? [...new Set(declared.map(({ port }) => port))] : [flagPort];
   if (ports.length === 0 && args.text('cluster-ip') !== 'None')
     throw new KubectlError("couldn't find port via --port flag or introspection");
-  const target = args.text('target-port');
+  const targetPortFlag = args.text('target-port');
   return ports.flatMap((port, index) => {
     const declaredProtocols = declared
       .filter((candidate) => candidate.port === port)
@@ -87,7 +87,7 @@ function portsOf({ args }: Session, source: ObjectWithKind) {
       name: protocols.length > 1 ? `port-${index + 1}-${protocol.toLowerCase()}` : name,
       port,
       protocol,
-      targetPort: target === undefined || /^\d+$/.test(target) ? Number(target ?? port) : target,
+      targetPort: targetPortFlag === undefined || /^\d+$/.test(targetPortFlag) ? Number(targetPortFlag ?? port) : targetPortFlag,
     }));
   });
 }

@@ -117,7 +117,7 @@ export class FieldReader {
     throw new FaultError(this.pathOf(field), `must be true or false, not ${show(value)}`);
   }
 
-  target(field: string): string {
+  readTarget(field: string): string {
     return requireTarget(this.take(field), this.pathOf(field));
   }
 

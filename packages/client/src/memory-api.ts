@@ -12,7 +12,7 @@ import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from './transpo
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-interface Target {
+interface RequestTarget {
   readonly kind: KindInfo;
   /** `default/web`, or undefined for the collection. */
   readonly key: string | undefined;
@@ -170,7 +170,7 @@ export class MemoryApi implements ApiTransport {
     for (const watcher of this.#watchers) watcher(change);
   }
 
-  #read({ kind, key }: Target): ApiResponse {
+  #read({ kind, key }: RequestTarget): ApiResponse {
     if (key === undefined)
       return respond(200, {
         metadata: { resourceVersion: String(this.#revision) },
@@ -182,7 +182,7 @@ export class MemoryApi implements ApiTransport {
       : respond(200, storedObject);
   }
 
-  #write(request: ApiRequest, target: Target, body: Record<string, unknown>): ApiResponse {
+  #write(request: ApiRequest, target: RequestTarget, body: Record<string, unknown>): ApiResponse {
     const { kind, key = '', subresource } = target;
     const { resource } = kind;
     const { method, trace } = request;
@@ -219,7 +219,7 @@ export class MemoryApi implements ApiTransport {
   }
 }
 
-function resourceNameOf(target: Target | undefined): string | undefined {
+function resourceNameOf(target: RequestTarget | undefined): string | undefined {
   if (target === undefined) return undefined;
   const { kind, subresource } = target;
   return subresource === '' ? kind.resource : `${kind.resource}/${subresource}`;
@@ -230,7 +230,7 @@ function objectKey({ metadata }: KubeObject): string {
 }
 
 /** Parses paths such as `/api/v1/namespaces/default/pods/web/binding`. */
-function parsePath(path: string): Target | undefined {
+function parsePath(path: string): RequestTarget | undefined {
   const parts = path
     .split('/')
     .filter((part) => part !== '')

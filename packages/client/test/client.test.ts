@@ -38,14 +38,14 @@ t.test("each verb has the method, path, query and body of Kubernetes' API", asyn
     [() => pods.post(web, 'eviction', {}), 'POST pods/web/eviction', {}, {}],
     [() => pods.put(web, 'resize', pod), 'PUT pods/web/resize', {}, pod],
   ];
-  for (const [call, target, query, body] of cases) {
+  for (const [call, methodAndPath, query, body] of cases) {
     await call();
     const sent = transport.requests.pop();
     t.strictSame(
       [`${sent?.method} ${sent?.path}`, JSON.stringify(sent?.query), textOf(sent?.body)].map(
         (text) => text ?? '{}',
       ),
-      [target.replace(' ', ' /api/v1/namespaces/shop/'), JSON.stringify(query), JSON.stringify(body) ?? ''],
+      [methodAndPath.replace(' ', ' /api/v1/namespaces/shop/'), JSON.stringify(query), JSON.stringify(body) ?? ''],
     );
   }
 });

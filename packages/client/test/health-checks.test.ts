@@ -3,7 +3,7 @@ import t from 'tap';
 import { HealthChecks, wireProbes } from '../src/health-checks.js';
 import { simulatedHost } from './support.js';
 
-const target = (name: string, host = name, port = 1) => ({ name, address: { host, port } });
+const makeTarget = (name: string, host = name, port = 1) => ({ name, address: { host, port } });
 
 t.test('a paused component is slow, then down, and healthy again when it responds', async (t) => {
   const host = simulatedHost();
@@ -11,12 +11,12 @@ t.test('a paused component is slow, then down, and healthy again when it respond
   for (const name of ['ready', 'starting']) {
     const services = [{ unary: { 'debug.ready': () => ({ head: name === 'ready', payload: noBytes }) } }];
     await finish(
-      serveWire(simulatedHost(name, simulation), { address: target(name).address, tls, services }),
+      serveWire(simulatedHost(name, simulation), { address: makeTarget(name).address, tls, services }),
     );
   }
   const checks = new HealthChecks(world, wireProbes(host, tls));
   const componentNames = ['ready', 'starting', 'absent'];
-  checks.follow(componentNames.map((name) => target(name)));
+  checks.follow(componentNames.map((name) => makeTarget(name)));
   // Advances time, then returns the health of the three components in the order of `componentNames`. "well" means
   // healthy.
   const healthAfter = async (durationMs: number) => {
@@ -44,7 +44,7 @@ t.test(
       return true;
     };
     const checks = new HealthChecks(world, () => ({ check, close: () => undefined }));
-    checks.follow([target('a')]);
+    checks.follow([makeTarget('a')]);
     for (const [pauseMs, expected] of [
       [0, 'check result well'],
       [400, 'well'],
@@ -66,8 +66,8 @@ t.test('a probe is replaced only if the address changes', async (t) => {
     probes.push(`+${name}`);
     return { check: async () => true, close: () => probes.push(`-${name}`) };
   });
-  checks.follow([target('a'), target('b'), target('c')]);
-  checks.follow([target('a'), target('b', 'other'), target('c', 'c', 2)]);
+  checks.follow([makeTarget('a'), makeTarget('b'), makeTarget('c')]);
+  checks.follow([makeTarget('a'), makeTarget('b', 'other'), makeTarget('c', 'c', 2)]);
   checks.stop();
   t.equal(probes.join(' '), '+a +b +c -b -c +b +c -a -b -c');
 });

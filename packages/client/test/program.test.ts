@@ -259,7 +259,7 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
   });
   // Each row has a resource, the trace ID digit of a watch event, the path of the next write, and the digit
   // of the trace that the write must continue.
-  for (const [resource, eventDigit, target, cause] of [
+  for (const [resource, eventDigit, writePath, cause] of [
     ['leases', 'a', 'x', undefined],
     ['nodes', 'b', 'x', 'b'],
     ['nodes', 'c', 'x/status', 'c'],
@@ -268,6 +268,6 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
   ] as const) {
     traces.received(`/api/v1/${resource}`, event, `00-${eventDigit.repeat(32)}-${'1'.repeat(16)}-01`);
     await advanceTime(1);
-    t.equal(traces.traceFor({ method: 'PUT', path: `/api/v1/${resource}/${target}` })?.[3], cause);
+    t.equal(traces.traceFor({ method: 'PUT', path: `/api/v1/${resource}/${writePath}` })?.[3], cause);
   }
 });

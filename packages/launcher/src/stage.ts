@@ -133,8 +133,8 @@ function bind(
   for (const name of subPath.split('/').filter((part) => part !== '')) {
     const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
     const childDescriptor = plan.call(`open ${sourcePath}`, 'openat', sourceDescriptor, name, flags);
-    const target = plan.attempt('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
-    plan.when(target, 'succeeded', () => plan.fail(`open ${sourcePath}: a part of the subPath has become a link`));
+    const readlinkResult = plan.attempt('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
+    plan.when(readlinkResult, 'succeeded', () => plan.fail(`open ${sourcePath}: a part of the subPath has become a link`));
     plan.attempt('close', sourceDescriptor);
     sourceDescriptor = childDescriptor;
   }

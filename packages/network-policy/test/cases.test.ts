@@ -258,10 +258,10 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
     metadata: { ...namespace.metadata, labels: { ns: 'other' } },
   }));
   t.equal(isAllowed({ pods, namespaces: renamed }, 'y/c -> x/b:80'), false, 'the namespace of the source');
-  const [source, target] = [relabelled('y/b', 'c'), relabelled('x/b', 'a')];
+  const [source, withTargetRelabelled] = [relabelled('y/b', 'c'), relabelled('x/b', 'a')];
   const withPods = (changed: readonly Pod[]) => ({ pods: changed, namespaces });
   t.equal(isAllowed(withPods(source), 'y/b -> x/b:80'), true, 'the source');
-  t.equal(isAllowed(withPods(target), 'y/a -> x/b:80'), true, 'the target');
+  t.equal(isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'), true, 'the target');
 });
 
 t.test('pods with hostNetwork count as their node', async (t) => {

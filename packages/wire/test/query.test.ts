@@ -20,22 +20,22 @@ function setUp(runnable = 0) {
     const respond = () => host.world.timers.sleep(delayMs).then(() => ({ ...empty, head: name }));
     return hosts.serve(host, [{ unary: { read: respond } }]);
   };
-  const target = (name: string) => ({ name, client: hosts.dial(caller, [name]) });
+  const dialTarget = (name: string) => ({ name, client: hosts.dial(caller, [name]) });
   const timed = async <T>(work: Promise<T>) => {
     const startMs = world.clock.monotonicMs();
     return { result: await work, tookMs: world.clock.monotonicMs() - startMs };
   };
-  return { hosts, caller, world, serve, target, timed };
+  return { hosts, caller, world, serve, dialTarget, timed };
 }
 
 t.test('a query returns the responses that arrived, and a reason for each missing component', async (t) => {
-  const { hosts, world, serve, target, timed } = setUp();
+  const { hosts, world, serve, dialTarget, timed } = setUp();
   await hosts.run(async () => {
     await serve('quick', 5);
     await serve('slow', 2_000);
     hosts.host('dead');
     const { result, tookMs } = await timed(
-      queryComponents(world, ['quick', 'slow', 'dead'].map(target), sendRead),
+      queryComponents(world, ['quick', 'slow', 'dead'].map(dialTarget), sendRead),
     );
     t.strictSame(result, {
       values: [{ name: 'quick', value: 'quick' }],
@@ -49,10 +49,10 @@ t.test('a query returns the responses that arrived, and a reason for each missin
 });
 
 t.test('a dead component is reported as down immediately, and responds right after a restart', async (t) => {
-  const { hosts, world, serve, target, timed } = setUp();
+  const { hosts, world, serve, dialTarget, timed } = setUp();
   await hosts.run(async () => {
     hosts.host('a');
-    const a = target('a');
+    const a = dialTarget('a');
     await world.timers.sleep(60_000);
     const { result, tookMs } = await timed(queryComponent(world, a, sendRead));
     t.strictSame([result, tookMs <= 100], [{ name: 'a', reason: 'down' }, true]);
@@ -62,15 +62,15 @@ t.test('a dead component is reported as down immediately, and responds right aft
 });
 
 t.test('load extends the timeout, and a component that still times out is reported as busy', async (t) => {
-  const { hosts, world, serve, target } = setUp(12);
+  const { hosts, world, serve, dialTarget } = setUp(12);
   await hosts.run(async () => {
     await serve('slow', 2_000);
     await serve('slower', 30_000);
-    t.strictSame(await queryComponents(world, ['slow', 'slower'].map(target), sendRead), {
+    t.strictSame(await queryComponents(world, ['slow', 'slower'].map(dialTarget), sendRead), {
       values: [{ name: 'slow', value: 'slow' }],
       missing: [{ name: 'slower', reason: 'busy' }],
     });
-    t.strictSame(await queryComponent(world, target('slower'), sendRead, { busyTimeoutMs: 40_000 }), {
+    t.strictSame(await queryComponent(world, dialTarget('slower'), sendRead, { busyTimeoutMs: 40_000 }), {
       name: 'slower',
       value: 'slower',
     });

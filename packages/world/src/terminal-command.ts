@@ -31,9 +31,9 @@ export function terminalCommand(
 ): readonly string[] {
   const shell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoted(options.shell)}`;
   const onDescriptor = typeof options.report === 'number';
-  const target = onDescriptor ? `&${options.report}` : quoted(options.report);
+  const reportTarget = onDescriptor ? `&${options.report}` : quoted(options.report);
   const close = onDescriptor ? `exec ${options.report}>&-; ` : '';
-  const shellLine = `echo "$$ $(command -p tty)" >${target}; ${close}${shell}; exec ${argv.map(quoted).join(' ')}`;
+  const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${close}${shell}; exec ${argv.map(quoted).join(' ')}`;
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.
   const { script = 'script' } = options;

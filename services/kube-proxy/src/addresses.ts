@@ -60,10 +60,10 @@ export class LocalAddresses {
 
   async #changeAddress(action: 'replace' | 'del', address: string, device: string): Promise<boolean> {
     // Skip duplicate address detection, during which a new IPv6 address would be unusable.
-    const target = address.includes(':')
+    const addressArgs = address.includes(':')
       ? [`${address}/128`, 'dev', device, 'nodad']
       : [`${address}/32`, 'dev', device];
-    return (await this.#ip(['addr', action, ...target])) !== undefined;
+    return (await this.#ip(['addr', action, ...addressArgs])) !== undefined;
   }
 
   /** Returns the output, or undefined after an error. */

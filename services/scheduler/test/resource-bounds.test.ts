@@ -21,9 +21,9 @@ function filterResult(used: Record<string, string>, incomingRequests: Record<str
     pods: [requesting(used, 'a')],
   });
   const prepared = resourcesFit().preFilter?.(createPodInfo(requesting(incomingRequests)), snapshot);
-  const target = cache.node('a');
-  if (target === undefined || prepared === undefined || 'refused' in prepared) throw new Error('no filter');
-  const status = prepared.filter?.filter(target);
+  const nodeInfo = cache.node('a');
+  if (nodeInfo === undefined || prepared === undefined || 'refused' in prepared) throw new Error('no filter');
+  const status = prepared.filter?.filter(nodeInfo);
   return status === undefined ? 'fits' : `${status.code}: ${status.reasons.join(', ')}`;
 }
 

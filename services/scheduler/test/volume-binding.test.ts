@@ -52,8 +52,8 @@ function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume
   const plugin = volumeBinding({ bindTimeoutSeconds: 2 }, { ...handle, sleep, now: () => state.nowMs });
   const info = createPodInfo(incomingPod);
   const reserve = (name: string) => {
-    const target = cache.node(name);
-    return target !== undefined && plugin.reserve?.(info, target) === undefined;
+    const nodeInfo = cache.node(name);
+    return nodeInfo !== undefined && plugin.reserve?.(info, nodeInfo) === undefined;
   };
   reserve('a');
   return {

@@ -173,13 +173,13 @@ function furtherCommands(incident: Incident): string[] {
   );
   const namespace =
     pod === undefined || pod.namespace === 'default' ? '' : ` -n ${shellQuote(pod.namespace)}`;
-  const target = pod && `${shellQuote(`pod/${pod.pod}`)}${namespace}`;
+  const podArgs = pod && `${shellQuote(`pod/${pod.pod}`)}${namespace}`;
   return [
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
     ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
     `logs ${period}`,
-    ...(target === undefined ? [] : [`logs ${target} --since ${timestamp(sinceMs - podLogMs)}`]),
-    ...(target === undefined ? [] : [`trace ${target}`]),
+    ...(podArgs === undefined ? [] : [`logs ${podArgs} --since ${timestamp(sinceMs - podLogMs)}`]),
+    ...(podArgs === undefined ? [] : [`trace ${podArgs}`]),
     `incidents ${id} --save incident-${id}.html`,
   ];
 }

@@ -56,10 +56,10 @@ function urlsOfIngress(
   const address = ingressService?.status?.loadBalancer?.ingress?.[0]?.ip;
   const isServed = address !== undefined && status?.loadBalancer?.ingress?.[0]?.ip === address;
   if (ingressService === undefined || !isServed) return [];
-  const targets = (spec?.rules ?? []).flatMap(({ host, http }) =>
+  const routes = (spec?.rules ?? []).flatMap(({ host, http }) =>
     (http?.paths ?? []).map(({ path = '/' }) => ({ host, path })),
   );
-  if (spec?.defaultBackend !== undefined) targets.push({ host: undefined, path: '/' });
+  if (spec?.defaultBackend !== undefined) routes.push({ host: undefined, path: '/' });
   const schemes = (spec?.tls ?? []).length === 0 ? ['http'] : ['http', 'https'];
   const { namespace = '', name } = metadata;
   return schemes.flatMap((scheme) => {
@@ -69,7 +69,7 @@ function urlsOfIngress(
     if (port === undefined) return [];
     const [hostPort] = addressesOf(ingressService, port, inContainers);
     const row = { namespace, name, type: 'Ingress', port: `${port.port}/TCP` };
-    return targets.map(({ host, path }) => ({
+    return routes.map(({ host, path }) => ({
       ...row,
       url: hostPort && `${scheme}://${hostPort}${path}`,
       host,

@@ -20,23 +20,23 @@ export async function changeKubeconfig(
   path: string,
   { change, backup }: { readonly change: (text: string) => string | undefined; readonly backup: boolean },
 ): Promise<{ readonly isPublic: boolean }> {
-  const target = await realpath(path).catch(() => path);
+  const targetPath = await realpath(path).catch(() => path);
   // If `path` is a symbolic link, the lock file goes next to the link rather than its target, as in kubectl.
   const lock = `${path}.lock`;
   return uninterrupted(async () => {
     await takeLock(lock, timers);
     try {
-      const oldText = await readText(disk, target);
+      const oldText = await readText(disk, targetPath);
       const newText = applyChange(path, oldText ?? '', change);
-      const oldStats = oldText === undefined ? undefined : await stat(target);
+      const oldStats = oldText === undefined ? undefined : await stat(targetPath);
       const mode = oldStats === undefined ? privateMode : oldStats.mode & 0o777;
       const isPublic = (mode & readableByOthers) !== 0;
       if (newText === undefined || newText === oldText) return { isPublic };
       if (backup && oldText !== undefined)
-        await disk.writeFileAtomic(`${target}.before-kubelab`, oldText, { mode: privateMode });
-      await disk.writeFileAtomic(target, newText, { mode });
+        await disk.writeFileAtomic(`${targetPath}.before-kubelab`, oldText, { mode: privateMode });
+      await disk.writeFileAtomic(targetPath, newText, { mode });
       // Keeps the owner. Under sudo the file would otherwise belong to root, and be unreadable to the user.
-      if (oldStats !== undefined && process.getuid?.() === 0) await chown(target, oldStats.uid, oldStats.gid);
+      if (oldStats !== undefined && process.getuid?.() === 0) await chown(targetPath, oldStats.uid, oldStats.gid);
       return { isPublic };
     } finally {
       // The user may have removed the lock already, as the error message below advises.

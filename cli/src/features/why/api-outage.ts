@@ -71,7 +71,7 @@ export async function probeApi(
     ]);
     const [cache] = caches.values.toSorted((a, b) => b.value - a.value);
     const etcdIssue = etcdProblem(roles);
-    const isConnected = apiservers.some((spec) => queries.target(spec).client.connected);
+    const isConnected = apiservers.some((spec) => queries.getTarget(spec).client.connected);
     const isLagging = cache !== undefined && world.clock.nowMs() - cache.value > cacheAgeMaxMs;
     // Without any sign of a failure, the read is probably just slow, and gets more time.
     if (etcdIssue === undefined) await (roles.missing.length > 0 || isLagging ? queryTimeout : consistentRead);

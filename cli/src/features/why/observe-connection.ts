@@ -44,11 +44,11 @@ export async function observeConnection(
       : undefined;
     answers.push(problem === undefined ? result : { ...result, open: false, problem });
   }
-  const target = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === service);
-  const clusterIp = target?.spec?.clusterIP;
+  const targetService = (await evidence.list('Service')).find((candidate) => keyOf(candidate) === service);
+  const clusterIp = targetService?.spec?.clusterIP;
   const lacksProxy =
     clusterIp && clusterIp !== 'None' && !evidence.isProxyInKernel && kindFailure(evidence, 'kube-proxy');
-  const lookup = from && target && (await lookupFailure(evidence, from, target));
+  const lookup = from && targetService && (await lookupFailure(evidence, from, targetService));
   const reasons = (lookup?.links ?? []).map((link) => `${nameOf(link)} ${link.text}`);
   const isDnsBroken = lookup?.state === 'broken';
   const problems = [

@@ -109,16 +109,16 @@ class Document {
     if (describe === undefined) throw new NotApplicable(`Unexpected kind: ${op}`);
     if (typeof path !== 'string')
       throw new NotApplicable(`${op} operation failed to decode path: missing value`);
-    const target = () => this.#find(op, path, describe(path));
-    if (op === 'add') insert(target(), deepClone(value));
-    else if (op === 'remove') removeAt(target());
+    const locateTarget = () => this.#find(op, path, describe(path));
+    if (op === 'add') insert(locateTarget(), deepClone(value));
+    else if (op === 'remove') removeAt(locateTarget());
     else if (op === 'test') {
-      if (!deepEqual(path === '' ? this.root : read(target()), value))
+      if (!deepEqual(path === '' ? this.root : read(locateTarget()), value))
         throw new NotApplicable(`testing value ${path} failed: test failed`);
     } else if (op !== 'replace') {
       const moved = this.#source(op, from);
-      insert(target(), moved);
-    } else if (path !== '') replace(target(), path, deepClone(value));
+      insert(locateTarget(), moved);
+    } else if (path !== '') replace(locateTarget(), path, deepClone(value));
     else if (typeof value === 'object' && value !== null) this.root = deepClone(value);
   }
 

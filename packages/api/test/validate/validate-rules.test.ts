@@ -8,7 +8,7 @@ import { findings } from '../support.js';
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const jobPod = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
-const target = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
+const scaleTarget = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
 const storage = { resources: { requests: { storage: '1Gi' } } };
 const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }];
 const hook = {
@@ -194,7 +194,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     },
     [`metadata.name: Invalid value: "${'a'.repeat(53)}": must be no more than 52 characters`],
   ],
-  ['hpa', { spec: { scaleTargetRef: target, maxReplicas: 2 } }, []],
+  ['hpa', { spec: { scaleTargetRef: scaleTarget, maxReplicas: 2 } }, []],
   [
     'hpa',
     { spec: { maxReplicas: 0 } },
@@ -208,14 +208,14 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
   [
     'hpa',
-    { spec: { scaleTargetRef: target, maxReplicas: 2, metrics: [{ type: 'Pods' }] } },
+    { spec: { scaleTargetRef: scaleTarget, maxReplicas: 2, metrics: [{ type: 'Pods' }] } },
     ['spec.metrics[0].pods: Required value: must populate information for the given metric source'],
   ],
   [
     'hpa',
     {
       spec: {
-        scaleTargetRef: target,
+        scaleTargetRef: scaleTarget,
         maxReplicas: 2,
         behavior: { scaleDown: { policies: [{ type: 'X', value: 0, periodSeconds: 1801 }] } },
       },

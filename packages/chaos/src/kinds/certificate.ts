@@ -13,7 +13,7 @@ export interface CertificateFault extends WithDuration {
 
 export const certificate: FaultType<CertificateFault> = {
   kind: 'certificate',
-  parse: (fields) => ({ kind: 'certificate', target: fields.target('target') }),
+  parse: (fields) => ({ kind: 'certificate', target: fields.readTarget('target') }),
   describe: ({ target }) => `certificate of ${target}: expired`,
   effects: ({ kind, target }, cluster) => cluster.healable(target).map((instance) => ({ kind, at: instance })),
   command: {

@@ -18,7 +18,7 @@ export interface ClockFault extends WithDuration {
 export const clock: FaultType<ClockFault> = {
   kind: 'clock',
   parse(fields) {
-    const target = fields.target('target');
+    const target = fields.readTarget('target');
     const { skewMs } = fields.duration('skew', {
       least: -faultLimits.skewMsMax,
       most: faultLimits.skewMsMax,

@@ -15,7 +15,7 @@ export interface DiskFault extends WithDuration, DiskDisturbance {
 export const disk: FaultType<DiskFault> = {
   kind: 'disk',
   parse(fields) {
-    const target = fields.target('target');
+    const target = fields.readTarget('target');
     const full = fields.flag('full');
     const slow = fields.duration('fsyncDelay', { most: faultLimits.delayMsMax });
     if (!full && slow.fsyncDelayMs === undefined)

@@ -24,7 +24,7 @@ const dnsTexts: Readonly<Record<NonNullable<DnsFault['answer']>, string>> = {
 export const dns: FaultType<DnsFault> = {
   kind: 'dns',
   parse(fields) {
-    const target = fields.target('target');
+    const target = fields.readTarget('target');
     if (target !== 'dns' && kindOf(target) !== 'dns')
       throw new FaultError(
         fields.pathOf('target'),

@@ -72,7 +72,7 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
     const takesPods = kind === 'kill' || kind === 'pause';
     const target =
       kind === 'restart'
-        ? fields.target('target')
+        ? fields.readTarget('target')
         : requireTargetOf(
             fields.take('target'),
             fields.pathOf('target'),

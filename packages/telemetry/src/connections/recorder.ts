@@ -37,7 +37,7 @@ export interface HopRecorderOptions {
   readonly isAlwaysWatched?: boolean;
 }
 
-interface Target {
+interface BackendTarget {
   readonly host: string;
   readonly port: number;
   readonly name?: string | undefined;
@@ -163,7 +163,7 @@ export class HopTrace {
     this.upstream = socket;
   }
 
-  tried({ host, port, name = host, nodeName: node }: Target, result: AttemptResult): void {
+  tried({ host, port, name = host, nodeName: node }: BackendTarget, result: AttemptResult): void {
     const address = socketText({ address: host, port });
     const attempt = { name, address, node, result, afterMs: this.#elapsedMs(), policy: this.policy };
     this.#attempts = [...this.#attempts, attempt];

@@ -22,7 +22,7 @@ import type { CustomResources } from '../crd/custom-resources.js';
 import { compareVersions } from '../crd/version-order.js';
 import type { ClusterDialer } from '../endpoints/cluster-dialer.js';
 import type { RemoteVersion } from '../endpoints/discovery.js';
-import { serviceTarget } from '../endpoints/subresources/proxy.js';
+import { connectToService } from '../endpoints/subresources/proxy.js';
 import type { ApiObjects } from '../objects/api-objects.js';
 import type { CustomDocuments } from '../openapi/documents.js';
 import type { GroupVersion } from '../request/group-version.js';
@@ -244,7 +244,7 @@ export class ApiServices {
     if (spec?.type === 'ExternalName') return dial({ host: spec.externalName ?? '', port });
     // Uses a signal that never aborts, because the connection outlives the request for which it is opened.
     const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
-    const target = await serviceTarget(
+    const target = await connectToService(
       { apiObjects, namespace, world, call },
       { name, port: String(port) },
       context,

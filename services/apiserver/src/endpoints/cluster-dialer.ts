@@ -5,7 +5,7 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import type { ApiObjects } from '../objects/api-objects.js';
 import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
 import { type OpenConnection, openDirectly } from '../webhook/webhook-caller.adapter.js';
-import { serviceTarget, type Target, throughKubelet } from './subresources/proxy.js';
+import { connectToService, type Target, throughKubelet } from './subresources/proxy.js';
 
 /** Resolves an address to a connection target. Rejects for a cluster address that no pod or Service has. */
 export type ClusterDialer = (address: Address) => Promise<Target>;
@@ -55,7 +55,7 @@ export function clusterDialer({
       .find(({ spec }) => spec?.clusterIP === address.host);
     if (service === undefined) return toEndpoint(address);
     const reference = { name: service.metadata.name, port: String(address.port) };
-    const target = await serviceTarget(dialContext(service), reference, context, tls);
+    const target = await connectToService(dialContext(service), reference, context, tls);
     return target.stream === undefined ? toEndpoint(target) : target;
   };
 }

@@ -14,7 +14,7 @@ const label = (key: string, value: string) =>
 const appendToSeen = (letter: string) =>
   `Object{data: {"seen": (has(object.data) && has(object.data.seen) ? object.data.seen : "") + "${letter}"}}`;
 const scaleTargetRef = { kind: 'Deployment', name: 'web', apiVersion: 'apps/v1' };
-const target = { type: 'Utilization', averageUtilization: 50 };
+const cpuTarget = { type: 'Utilization', averageUtilization: 50 };
 const denied = (binding: string) => `403 policy '${binding}' with binding '${binding}' denied request:`;
 
 interface PolicyCase {
@@ -132,7 +132,7 @@ const policyCases: readonly PolicyCase[] = [
       spec: {
         scaleTargetRef,
         maxReplicas: 3,
-        metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }],
+        metrics: [{ type: 'Resource', resource: { name: 'cpu', target: cpuTarget } }],
       },
     },
     resultPath: 'spec.metrics.0.resource.target.averageUtilization',

@@ -50,7 +50,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   const caPem = readPem(directory, 'ca.crt');
-  const target = (path: string, overrides: object = {}) => ({
+  const makeTarget = (path: string, overrides: object = {}) => ({
     url: `https://hook.default.svc:443${path}`,
     connectTo: { host: '127.0.0.1', port },
     caPem,
@@ -62,19 +62,19 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   const callWebhook = connections.call;
   let opened = 0;
   server.on('connection', () => (opened += 1));
-  t.match(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
+  t.match(await callWebhook(makeTarget('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
   t.strictSame(receivedRequests, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
-  for (const path of ['/a', '/b']) await callWebhook(target(path), '{}');
+  for (const path of ['/a', '/b']) await callWebhook(makeTarget(path), '{}');
   t.equal(opened, 1, 'the connection is reused');
-  await callWebhook(target('/', { endpointsVersion: '2' }), '{}');
+  await callWebhook(makeTarget('/', { endpointsVersion: '2' }), '{}');
   t.equal(opened, 2, 'a new connection is opened after the endpoints have changed');
   server.closeAllConnections();
   t.match(
-    await callWebhook(target('/'), '{}'),
+    await callWebhook(makeTarget('/'), '{}'),
     { code: 200 },
     'a connection that was just closed is replaced',
   );
-  await callWebhook(target('//check', { caPem: readPem(directory, 'hook.crt') }), '{}');
+  await callWebhook(makeTarget('//check', { caPem: readPem(directory, 'hook.crt') }), '{}');
   t.equal(
     receivedRequests.at(-1)?.path,
     '/check',
@@ -84,32 +84,32 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     message: /^tls: failed to verify certificate: x509: certificate signed by unknown authority/,
   };
   await t.rejects(
-    callWebhook(target('/', { caPem: readPem(otherCaDirectory, 'hook.crt') }), '{}'),
+    callWebhook(makeTarget('/', { caPem: readPem(otherCaDirectory, 'hook.crt') }), '{}'),
     untrusted,
     'the certificate of another server is not accepted as the CA',
   );
-  t.equal((await callWebhook(target('/moved'), '{}')).code, 302, 'redirects are not followed');
+  t.equal((await callWebhook(makeTarget('/moved'), '{}')).code, 302, 'redirects are not followed');
   await t.rejects(
-    callWebhook(target('/', { caPem: readPem(otherCaDirectory, 'ca.crt') }), '{}'),
+    callWebhook(makeTarget('/', { caPem: readPem(otherCaDirectory, 'ca.crt') }), '{}'),
     untrusted,
     'verification fails with an unrelated CA',
   );
   await t.rejects(
-    callWebhook(target('/', { caPem: undefined }), '{}'),
+    callWebhook(makeTarget('/', { caPem: undefined }), '{}'),
     untrusted,
     'verification fails with the system CAs',
   );
   await t.rejects(
-    callWebhook(target('/', { url: 'https://else.default.svc:443/' }), '{}'),
+    callWebhook(makeTarget('/', { url: 'https://else.default.svc:443/' }), '{}'),
     { message: 'x509: certificate is valid for hook.default.svc, not else.default.svc' },
     'the certificate is for another host name',
   );
-  await t.rejects(callWebhook(target('/slow', { timeoutMs: 200 }), '{}'), {
+  await t.rejects(callWebhook(makeTarget('/slow', { timeoutMs: 200 }), '{}'), {
     message: 'context deadline exceeded',
   });
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
-  await t.rejects(callWebhook(target('/'), '{}'), {
+  await t.rejects(callWebhook(makeTarget('/'), '{}'), {
     message: `dial tcp 127.0.0.1:${port}: connect: connection refused`,
   });
 });

@@ -145,13 +145,13 @@ t.test('objects', async (t) => {
     await call('DELETE', `${podsPath}/unbound`);
     t.equal((await call('GET', `${podsPath}/unbound`)).code, 404);
     await call('POST', podsPath, { body: makePod('bound') });
-    const target = {
+    const binding = {
       metadata: { annotations: { why: 'it fits' } },
       target: { kind: 'Node', name: 'node-1' },
     };
-    t.equal((await call('POST', `${podsPath}/bound/binding`, { body: target })).code, 201);
+    t.equal((await call('POST', `${podsPath}/bound/binding`, { body: binding })).code, 201);
     t.match((await call('GET', `${podsPath}/bound`)).at('metadata.annotations'), { why: 'it fits' });
-    t.equal((await call('POST', `${podsPath}/bound/binding`, { body: target })).code, 409);
+    t.equal((await call('POST', `${podsPath}/bound/binding`, { body: binding })).code, 409);
     const deleted = await call('DELETE', `${podsPath}/bound`);
     t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 30);
     await call('DELETE', `${podsPath}/bound`, { body: { gracePeriodSeconds: 0 } });

@@ -35,8 +35,8 @@ async function frameTypes(socket: Socket, path: string, etag: string): Promise<n
     Buffer.concat([Buffer.from([0, 0, body.length, type, flags, 0, 0, 0, stream]), body]);
   const encodeString = (value: string) => Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
   // GET, https, path, host, and If-None-Match, by their numbers in the static table (RFC 7541, appendix A).
-  const target = [Buffer.from([0x82, 0x87, 0x04]), encodeString(path), Buffer.from([0x01]), encodeString('server')];
-  const headers = [...target, Buffer.from([0x0f, 0x1a]), encodeString(etag)];
+  const pseudoHeaders = [Buffer.from([0x82, 0x87, 0x04]), encodeString(path), Buffer.from([0x01]), encodeString('server')];
+  const headers = [...pseudoHeaders, Buffer.from([0x0f, 0x1a]), encodeString(etag)];
   const chunks: Buffer[] = [];
   socket.on('data', (chunk: Buffer) => chunks.push(chunk));
   socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');

@@ -184,13 +184,13 @@ export class ServiceVerdict {
 
   /** Returns the error of one request. A request without a Ready node counts as failed. */
   async #probeOnce(): Promise<string | undefined> {
-    const target = this.#target();
+    const target = this.#nextTarget();
     if (target === undefined) return 'no node is Ready';
     if (this.#inFlight > inFlightMax) return `${inFlightMax} requests are already waiting`;
     return this.#dependencies.request(target, timeoutMs);
   }
 
-  #target(): { host: string; port: number; path: string } | undefined {
+  #nextTarget(): { host: string; port: number; path: string } | undefined {
     const { nodeAddresses, getService: find, namespace } = this.#dependencies;
     const hosts = nodeAddresses();
     this.#nodeIndex += 1;

@@ -245,11 +245,11 @@ async function ownerStateOf(
   }
   if (ownerKind.namespaced && !kind.namespaced) return 'unknown';
   // Ask the apiserver before anything is deleted, because the watch may be behind.
-  const target = ownerKind.namespaced ? namespace : undefined;
+  const ownerNamespace = ownerKind.namespaced ? namespace : undefined;
   const found =
     ownerNode?.kind === ownerKind && ownerNode.object.metadata.name === owner.name
       ? ownerNode.object
-      : await ignoringNotFound(context.client.for(ownerKind).get(target, owner.name, callContext));
+      : await ignoringNotFound(context.client.for(ownerKind).get(ownerNamespace, owner.name, callContext));
   if (found === undefined || found.metadata.uid !== owner.uid) return 'absent';
   return waitsForDependents(found) ? 'waiting' : 'solid';
 }

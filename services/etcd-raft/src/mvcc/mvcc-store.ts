@@ -66,7 +66,7 @@ export class MvccStore {
   readonly #leases: Leases;
   readonly #readers: Readers;
   /** The state that transactions read and write. */
-  readonly #target: TxnTarget;
+  readonly #txnTarget: TxnTarget;
   readonly #txnReader: TxnReader;
   readonly #index = new KeyIndex();
   readonly #log = new VersionLog();
@@ -89,7 +89,7 @@ export class MvccStore {
       readers: this.#readers,
       isPaused: () => this.#closed || this.#restoring,
     });
-    this.#target = {
+    this.#txnTarget = {
       currentVersion: (name) => this.#index.versionAt(name, now),
       visit: (range, visitor) => this.#index.visit(range, now, visitor),
       toKv: this.#toKv,
@@ -167,7 +167,7 @@ export class MvccStore {
    * refused equally on all members.
    */
   txn(request: TxnRequest, trace: Traceparent | undefined): TxnResult | StoreError {
-    const transaction = new Transaction(this.#revision, trace, this.#target);
+    const transaction = new Transaction(this.#revision, trace, this.#txnTarget);
     const result = runTxn(request, transaction, this.#txnReader);
     this.#revision = transaction.revision;
     return result;
@@ -186,7 +186,7 @@ export class MvccStore {
    * stays the same. Returns the store's revision.
    */
   deleteKeys(keys: readonly Key[], trace: Traceparent | undefined): number {
-    const transaction = new Transaction(this.#revision, trace, this.#target);
+    const transaction = new Transaction(this.#revision, trace, this.#txnTarget);
     transaction.deleteKeys(keys);
     this.#revision = transaction.revision;
     return this.#revision;

@@ -51,15 +51,15 @@ export function portEndpoints(
   const candidates = slices
     .filter((slice) => slice.addressType === addressType)
     .flatMap((slice): Candidate[] => {
-      const target = slice.ports?.find(
+      const targetPort = slice.ports?.find(
         (slicePort) =>
           (slicePort.name ?? '') === (port.name ?? '') &&
           (slicePort.protocol ?? 'TCP') === (port.protocol ?? 'TCP'),
       )?.port;
       // Skip invalid ports, because the API accepts any number in a slice.
-      return target === undefined || target < 1 || target > 65_535
+      return targetPort === undefined || targetPort < 1 || targetPort > 65_535
         ? []
-        : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, port: target }));
+        : (slice.endpoints ?? []).map((endpoint) => ({ endpoint, port: targetPort }));
     });
   const selectBackends = (
     subset: readonly Candidate[],

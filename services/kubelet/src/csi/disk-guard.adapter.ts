@@ -17,16 +17,16 @@ const releaseWaitMs = 5_000;
  * Returns the pod UID and the guard's pipe for a CSI target path, or undefined if the path is not a pod's
  * link to a disk.
  */
-async function guardOf(target: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
-  const [, uid, volume] = /\/pods\/([^/]+)\/([^/]+)\/mount$/.exec(target) ?? [];
-  const device = await readlink(target).catch(ignoring('ENOENT', 'EINVAL'));
+async function guardOf(targetPath: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
+  const [, uid, volume] = /\/pods\/([^/]+)\/([^/]+)\/mount$/.exec(targetPath) ?? [];
+  const device = await readlink(targetPath).catch(ignoring('ENOENT', 'EINVAL'));
   if (uid === undefined || device === undefined) return undefined;
   return { uid, pipe: `${dirname(device)}/${diskGuardPrefix}${uid}-${volume}` };
 }
 
 /** Starts the guard (assets/disk-guard.sh) of the pod with this target path, unless it is already running. */
-export async function ensureGuard(world: World, dataDirectory: string, target: string): Promise<void> {
-  const guard = await guardOf(target);
+export async function ensureGuard(world: World, dataDirectory: string, targetPath: string): Promise<void> {
+  const guard = await guardOf(targetPath);
   if (guard === undefined || (await writeToPipe(guard.pipe, ''))) return;
   await new Promise<void>((resolve, reject) => {
     const started = world.processes.spawn({
@@ -34,7 +34,7 @@ export async function ensureGuard(world: World, dataDirectory: string, target: s
       args: [guardScript, guard.pipe, process.execPath, killPodScript, dataDirectory, guard.uid],
       env: { PATH: '/usr/local/bin:/usr/bin:/bin' },
       workingDirectory: '/',
-      outputPath: `${dirname(target)}/guard.err`,
+      outputPath: `${dirname(targetPath)}/guard.err`,
       detached: true,
       notice: () => {
         resolve();
@@ -42,14 +42,14 @@ export async function ensureGuard(world: World, dataDirectory: string, target: s
       },
     });
     const onExit = () =>
-      reject(new Error(`the guard of the disk did not start; see ${dirname(target)}/guard.err`));
+      reject(new Error(`the guard of the disk did not start; see ${dirname(targetPath)}/guard.err`));
     started.then(({ exited }) => exited).then(onExit, reject);
   });
 }
 
 /** Stops the guard of a pod that has terminated. Idempotent. */
-export async function releaseGuard({ clock, timers }: World, target: string): Promise<void> {
-  const guard = await guardOf(target);
+export async function releaseGuard({ clock, timers }: World, targetPath: string): Promise<void> {
+  const guard = await guardOf(targetPath);
   if (guard === undefined) return;
   const deadlineMs = clock.monotonicMs() + releaseWaitMs;
   while ((await writeToPipe(guard.pipe, 'release\n')) && clock.monotonicMs() < deadlineMs)

@@ -183,8 +183,8 @@ export class VolumeManager implements CsiVolumes {
   async #mount(operation: MountOperation): Promise<void> {
     const { request, source, settings, driver, record } = operation;
     const { world, client } = this.#options;
-    const target = this.#records.targetOf(record);
-    this.#published.delete(target);
+    const targetPath = this.#records.targetOf(record);
+    this.#published.delete(targetPath);
     if (record.isAttached) this.#assertAttached(request, this.#nodeInformer.get(this.#options.nodeName));
     await this.#records.add(record);
     const publishContext = record.isAttached ? await this.#claimAttachment(operation) : {};
@@ -205,9 +205,9 @@ export class VolumeManager implements CsiVolumes {
     const { gid } = effectiveOwner(volumeOwnerOf(request.pod));
     // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
     // afterwards.
-    if (gid !== undefined && needsFsGroup(request, driver, settings) && !(await request.isInUse?.(target)))
-      await applyFsGroup(target, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
-    this.#published.set(target, publishContext);
+    if (gid !== undefined && needsFsGroup(request, driver, settings) && !(await request.isInUse?.(targetPath)))
+      await applyFsGroup(targetPath, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
+    this.#published.set(targetPath, publishContext);
   }
 
   /** Reports the volume as in use, and returns the publish context of its attachment. */

@@ -245,13 +245,13 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     mkdirSync(outside);
     // The symlinks go through /proc to the file descriptors and working directory of the process that sets up
     // the mounts.
-    const targets = [
+    const linkTargets = [
       'cwd/../../..',
       '1/root',
       ...[5, 6, 7, 8, 9, 10, 11, 12].map((number) => `fd/${number}`),
     ];
     const dataMount = { name: 'data', mountPath: '/data' };
-    const links = targets.map((target, index) => `ln -s /proc/self/${target}${outside} /data/${index}`);
+    const links = linkTargets.map((target, index) => `ln -s /proc/self/${target}${outside} /data/${index}`);
     const pod = createPod(node, 'magic-links', {
       ...neverRestart,
       hostPID: true,
@@ -259,12 +259,12 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       initContainers: [
         { ...scriptContainer(links.join('; ').replace('self/1/', '1/'), { volumeMounts: [dataMount] }), name: 'first' },
       ],
-      containers: targets.map((_, index) => ({
+      containers: linkTargets.map((_, index) => ({
         ...scriptContainer('true', { volumeMounts: [dataMount, { name: 'more', mountPath: `/data/${index}/new` }] }),
         name: `link-${index}`,
       })),
     });
-    for (const index of targets.keys()) await pod.terminated(`link-${index}`);
+    for (const index of linkTargets.keys()) await pod.terminated(`link-${index}`);
     t.strictSame(readdirSync(outside), []);
     await node.dropPods();
   });

@@ -92,8 +92,8 @@ function isUnresolvableOn(refusals: readonly RejectedNode[], nodeName: string): 
 }
 
 function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
-  const target = pod.status?.conditions?.find(({ type }) => type === 'DisruptionTarget');
-  return terminating && target?.status === 'True' && target.reason === 'PreemptionByScheduler';
+  const disruptionCondition = pod.status?.conditions?.find(({ type }) => type === 'DisruptionTarget');
+  return terminating && disruptionCondition?.status === 'True' && disruptionCondition.reason === 'PreemptionByScheduler';
 }
 
 /**

@@ -18,17 +18,17 @@ export function serverOf(
   workload: WorkloadRecord,
 ): { container: Container; port?: number } {
   const { containers } = workload.spec;
-  const [target] = servicesOf(evidence, workload)
+  const [targetPort] = servicesOf(evidence, workload)
     .toSorted((a, b) => b.callers.length - a.callers.length)
     .flatMap(({ targetPorts }) => targetPorts);
-  for (const container of target === undefined ? [] : containers) {
+  for (const container of targetPort === undefined ? [] : containers) {
     const port = container.ports?.find(
-      ({ name, containerPort }) => name === target || containerPort === target,
+      ({ name, containerPort }) => name === targetPort || containerPort === targetPort,
     );
     if (port !== undefined) return { container, port: port.containerPort };
   }
   const container = containers.find(({ readinessProbe }) => readinessProbe) ?? containers[0] ?? { name: '' };
-  return { container, port: typeof target === 'number' ? target : undefined };
+  return { container, port: typeof targetPort === 'number' ? targetPort : undefined };
 }
 
 export function hasPersistentVolume({ mounts }: WorkloadRecord): boolean {

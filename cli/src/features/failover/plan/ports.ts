@@ -35,11 +35,11 @@ export function isAuxiliary({ name }: ServicePort): boolean {
  */
 export function protocolOf({ workloads }: Backend, port: ServicePort): Protocol | undefined {
   const containers = workloads.map(podTemplateOf).flatMap(containersOf);
-  const target = port.targetPort ?? port.port;
+  const targetPort = port.targetPort ?? port.port;
   const declared = containers
     .flatMap(({ ports }) => ports ?? [])
-    .find(({ name, containerPort }) => name === target || containerPort === target);
-  const aliases = [target, declared?.name, declared?.containerPort];
+    .find(({ name, containerPort }) => name === targetPort || containerPort === targetPort);
+  const aliases = [targetPort, declared?.name, declared?.containerPort];
   const probed = containers
     .flatMap(({ readinessProbe, livenessProbe }) => [readinessProbe, livenessProbe])
     .flatMap((probe) => {

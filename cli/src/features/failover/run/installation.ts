@@ -18,7 +18,7 @@ import { hookPodObstacle, SetupJobs } from './jobs.js';
 /** More pods than the largest cluster can run. */
 const replicasMax = 2_200;
 
-interface Target {
+interface ObjectRef {
   readonly kind: KindInfo;
   readonly namespace: string | undefined;
   readonly name: string;
@@ -32,9 +32,9 @@ interface Target {
 export class Installation {
   readonly images: TestImages;
   readonly #session: Session;
-  readonly #createdObjects: Target[] = [];
+  readonly #createdObjects: ObjectRef[] = [];
   /** The original manifests of the ResourceQuotas that were raised to make room for the probe pod. */
-  readonly #raisedQuotas = new Map<Target, KubeObject>();
+  readonly #raisedQuotas = new Map<ObjectRef, KubeObject>();
   readonly #skipped = new Set<string>();
 
   constructor(session: Session) {
@@ -112,7 +112,7 @@ export class Installation {
 
   async #runHooks(hooks: readonly KubeObject[], areWorkloadsReady: () => Promise<boolean>): Promise<void> {
     const session = this.#session;
-    const temporary: Target[] = [];
+    const temporary: ObjectRef[] = [];
     for (const hook of hooks) {
       const target = await this.#targetOf(hook);
       if (target === undefined) {
@@ -136,7 +136,7 @@ export class Installation {
     for (const target of temporary.toReversed()) await this.#delete(target);
   }
 
-  async #delete(target: Target): Promise<void> {
+  async #delete(target: ObjectRef): Promise<void> {
     const objects = this.#session.api.for(target.kind);
     await retryWhileUnavailable(this.#session, () =>
       objects.delete(target, { propagationPolicy: 'Background' }).catch(ignoreNotFound),
@@ -144,7 +144,7 @@ export class Installation {
     await this.#awaitDeletion(target);
   }
 
-  async #awaitDeletion(target: Target): Promise<void> {
+  async #awaitDeletion(target: ObjectRef): Promise<void> {
     const obstacle = await pollUntilClear(
       this.#session,
       async () =>
@@ -166,7 +166,7 @@ export class Installation {
   }
 
   /** Returns undefined if the object is skipped. */
-  async #targetOf(object: KubeObject): Promise<Target | undefined> {
+  async #targetOf(object: KubeObject): Promise<ObjectRef | undefined> {
     const { api, test } = this.#session;
     const { name, namespace } = object.metadata;
     const kind = await kindOf(api, object).catch(ignoreNotFound);
@@ -218,7 +218,7 @@ export class Installation {
     if (applyError !== undefined) throw new UsageError(applyError);
   }
 
-  #read({ kind, namespace, name }: Target): Promise<KubeObject | undefined> {
+  #read({ kind, namespace, name }: ObjectRef): Promise<KubeObject | undefined> {
     return this.#session.api.for(kind).get(namespace, name).catch(ignoreNotFound);
   }
 }
@@ -227,7 +227,7 @@ export class Installation {
  * Lists the PVCs of a StatefulSet for cleanup. They outlive the StatefulSet, and would otherwise pass their
  * data on to the next run.
  */
-function statefulSetPvcs({ kind: owner, metadata, spec }: KubeObject): Target[] {
+function statefulSetPvcs({ kind: owner, metadata, spec }: KubeObject): ObjectRef[] {
   const kind = findResourceByName('persistentvolumeclaims');
   if (owner !== 'StatefulSet' || kind === undefined) return [];
   const firstOrdinal = Number(valueAt(spec, 'ordinals', 'start') ?? 0);

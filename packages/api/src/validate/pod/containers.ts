@@ -68,16 +68,16 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
 function checkEphemeral(
   list: Cursor<EphemeralContainer[]>,
   pod: PodContext,
-  targets: ReadonlySet<string>,
+  targetableNames: ReadonlySet<string>,
 ): void {
   const forbiddenText = 'cannot be set for an Ephemeral Container';
-  const seenNames = new Set(targets);
+  const seenNames = new Set(targetableNames);
   for (const container of list.items()) {
     checkContainer(container, pod);
     container.at('image').format(trimmedImage);
     container.at('name').unique(seenNames);
     const target = container.ifSet('targetContainerName');
-    if (target !== undefined && !targets.has(target.text)) target.notFound();
+    if (target !== undefined && !targetableNames.has(target.text)) target.notFound();
     for (const name of forbiddenInEphemeral)
       if (name !== 'resources' || Object.keys(container.at(name).fields).length > 0)
         container.ifSet(name)?.forbidden(forbiddenText);

@@ -52,9 +52,9 @@ export async function proxy(request: ObjectCall, context: WireContext, tls: TlsM
   const reference = proxyReference(name);
   const urlParts = { path: `${rest || '/'}${search}`, prefix, scheme: reference.scheme };
   const resolveTarget = async (): Promise<Omit<ProxyTarget, keyof typeof urlParts> | ApiReply> => {
-    if (kind === podKind) return podTarget(request, reference, context, tls);
-    if (kind === serviceKind) return serviceTarget(request, { ...reference, podsOnly: true }, context, tls);
-    return nodeTarget(request, reference, urlParts.path, context, tls);
+    if (kind === podKind) return connectToPod(request, reference, context, tls);
+    if (kind === serviceKind) return connectToService(request, { ...reference, podsOnly: true }, context, tls);
+    return proxyToNode(request, reference, urlParts.path, context, tls);
   };
   const target = await resolveTarget();
   return 'code' in target ? target : proxyHttp(request.world, call, { ...urlParts, ...target });
@@ -62,7 +62,7 @@ export async function proxy(request: ObjectCall, context: WireContext, tls: TlsM
 
 export type Target = Omit<ProxyTarget, 'path' | 'prefix' | 'scheme'>;
 
-async function podTarget(
+async function connectToPod(
   request: ObjectCall,
   { scheme, name, port }: Reference,
   context: WireContext,
@@ -108,7 +108,7 @@ export async function throughKubelet(
  * namespace are left out, like in Kubernetes: otherwise, whoever writes EndpointSlices could reach every
  * address that the apiserver reaches.
  */
-export async function serviceTarget(
+export async function connectToService(
   request: DialContext,
   { name, port, podsOnly = false }: Pick<Reference, 'name' | 'port'> & { readonly podsOnly?: boolean },
   context: WireContext,
@@ -163,7 +163,7 @@ function isPodIn(namespace: string, reference: ObjectReference | undefined): boo
  * Proxies to the kubelet's HTTP endpoints. If the request names another port, forwards to that port on the
  * node.
  */
-async function nodeTarget(
+async function proxyToNode(
   request: ObjectCall,
   { name, port }: Reference,
   path: string,

@@ -25,7 +25,7 @@ export function Catalog(props: {
 }
 
 export interface Entry {
-  readonly target: string;
+  readonly href: string;
   readonly title: string;
   readonly text: ComponentChildren;
   readonly isDone: boolean;
@@ -57,9 +57,9 @@ export function Entries(props: {
         )}
       </p>
       <ol class="entries">
-        {entries.map(({ target, title, text, isDone, badges }, index) => (
-          <li key={target}>
-            <a class={`card entry ${isDone ? 'entry-done' : ''}`} href={target}>
+        {entries.map(({ href, title, text, isDone, badges }, index) => (
+          <li key={href}>
+            <a class={`card entry ${isDone ? 'entry-done' : ''}`} href={href}>
               <span class="entry-number number" aria-hidden="true">
                 {isDone ? '✓' : index + 1}
               </span>

@@ -23,9 +23,9 @@ export default function ChapterGuide() {
   const chapterIndex = chapters.indexOf(chapter);
   const [previous, following] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
   const show =
-    (target: string | undefined, pageNumber = 1) =>
+    (chapterName: string | undefined, pageNumber = 1) =>
     () =>
-      target === undefined ? go('#/course') : turnTo(link('/course', target, String(pageNumber)));
+      chapterName === undefined ? go('#/course') : turnTo(link('/course', chapterName, String(pageNumber)));
   const foot = (
     <Pager
       back={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}

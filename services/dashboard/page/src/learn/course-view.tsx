@@ -21,5 +21,5 @@ export default function CourseView() {
 
 function entryOf({ name, title, sections }: Chapter): Entry {
   const text = plainText(sections[0]?.blocks.filter(({ type }) => type === 'paragraph').slice(0, 1) ?? []);
-  return { target: link('/course', name), title, text, isDone: isCompleted('chapter', name) };
+  return { href: link('/course', name), title, text, isDone: isCompleted('chapter', name) };
 }

@@ -39,7 +39,7 @@ function entryOf(exercise: ExerciseSummary): Entry {
   const { name, title, symptom } = exercise;
   const obstacle = whyUnavailable(exercise);
   return {
-    target: link('/exercises', name),
+    href: link('/exercises', name),
     title,
     text: <WithCode text={symptom} />,
     isDone: isCompleted('exercise', name),

@@ -23,7 +23,7 @@ export default function LabsView() {
 
 function entryOf({ name, title, goal }: LabSummary): Entry {
   return {
-    target: link('/labs', name),
+    href: link('/labs', name),
     title,
     text: <WithCode text={goal} />,
     isDone: isCompleted('lab', name),

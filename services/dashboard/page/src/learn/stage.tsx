@@ -22,8 +22,8 @@ export function useStage({ show, highlight, view }: Illustration, page: string):
   const hasTurned = useRef(false);
   useLayoutEffect(() => {
     // After a reload, the view that the reader has chosen stays open.
-    const target = view ?? (controlsDiagram ? undefined : guidePath.peek());
-    if (target !== undefined && (controlsDiagram || hasTurned.current)) go(`#${target}`, { replace: true });
+    const targetPath = view ?? (controlsDiagram ? undefined : guidePath.peek());
+    if (targetPath !== undefined && (controlsDiagram || hasTurned.current)) go(`#${targetPath}`, { replace: true });
     hasTurned.current = true;
   }, [page]);
 }

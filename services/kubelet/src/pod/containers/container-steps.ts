@@ -13,7 +13,7 @@ const reasons: Readonly<Record<string, string>> = {
   StartError: ', because its command could not be started',
 };
 
-interface Target {
+interface ContainerContext {
   readonly pod: Pod;
   readonly podState: PodSyncState;
   readonly container: Container;
@@ -35,7 +35,7 @@ export class ContainerSteps {
   }
 
   /** Records that `run` is about to be stopped because this probe failed. */
-  unhealthy({ pod, container, containerState }: Target, run: ContainerStatus, kind: string, probe: Probe): void {
+  unhealthy({ pod, container, containerState }: ContainerContext, run: ContainerStatus, kind: string, probe: Probe): void {
     const { failureThreshold = 3, periodSeconds = 10 } = probe;
     containerState.unhealthyRun = run.id;
     const subject = podSubject(pod);
@@ -59,8 +59,8 @@ export class ContainerSteps {
   /**
    * Records a container exit, at most once per run. `isFinal` means that the container will not be restarted.
    */
-  ended(target: Target, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
-    const { pod, container, containerState, podState } = target;
+  ended(context: ContainerContext, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
+    const { pod, container, containerState, podState } = context;
     const tracer = this.#tracer;
     const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);
     if (tracer === undefined || isExpected || containerState.crashedRun === run.id) return;
@@ -79,7 +79,7 @@ export class ContainerSteps {
       container: container.name,
       subject,
       text: `finds that container ${container.name} of pod ${keyOf(pod)} exited with code ${run.exitCode}${reason}`,
-      causes: exitCauses(target, run, isFinal),
+      causes: exitCauses(context, run, isFinal),
       timeMs: Math.max(tracer.nowMs() - agoMs, containerState.startMs ?? 0),
       group: incidentGroupOf(pod),
       isJobAttempt: isJobPod(pod) || undefined,
@@ -89,8 +89,8 @@ export class ContainerSteps {
   }
 
   /** Records a container start. `previousRun` is the container's previous run. */
-  started(target: Target, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
-    const { pod, container, containerState, podState } = target;
+  started(context: ContainerContext, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
+    const { pod, container, containerState, podState } = context;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
     const { backOffMs } = containerState;
     containerState.backOffMs = undefined;
@@ -117,7 +117,7 @@ export class ContainerSteps {
 /** Records a change of the condition Ready that the kubelet has written at `timeMs`. */
 export function recordReadiness(
   { tracer, clock }: { readonly tracer: Tracer | undefined; readonly clock: Clock },
-  { pod, podState }: Pick<Target, 'pod' | 'podState'>,
+  { pod, podState }: Pick<ContainerContext, 'pod' | 'podState'>,
   status: PodStatus,
   timeMs: number | undefined,
 ): void {
@@ -157,7 +157,7 @@ function probeLastPassedAtMs(
     : Math.round(tracer.nowMs() - clock.monotonicMs() + Math.min(...passTimesMs));
 }
 
-function exitCauses({ pod, containerState }: Target, run: ContainerStatus, isFinal: boolean): StepCause[] {
+function exitCauses({ pod, containerState }: ContainerContext, run: ContainerStatus, isFinal: boolean): StepCause[] {
   const subject = podSubject(pod);
   if (containerState.unhealthyRun === run.id) return [{ kind: 'container.unhealthy', subject }];
   if (containerState.hasCrashLoop === true)

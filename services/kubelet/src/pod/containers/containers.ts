@@ -67,7 +67,7 @@ export interface PreparedPod {
   readonly volumes: ReadonlyMap<string, string>;
 }
 
-interface Target extends PreparedPod {
+interface ContainerContext extends PreparedPod {
   readonly container: Container;
   /** The kubelet's in-memory state for this container. */
   readonly containerState: ContainerSyncState;
@@ -91,7 +91,7 @@ export class ContainerManager {
     const { podState } = prepared;
     const containerState = podState.containers.get(container.name) ?? {};
     podState.containers.set(container.name, containerState);
-    const target = { ...prepared, container, containerState };
+    const context = { ...prepared, container, containerState };
     switch (action.do) {
       case 'remove':
         await this.#dependencies.pendingOperations.run(() => this.#dependencies.runtime.RemoveContainer(action.run.id));
@@ -99,24 +99,24 @@ export class ContainerManager {
         return Number.POSITIVE_INFINITY;
       case 'finish':
         if (prepared.pod.spec?.containers.includes(container))
-          this.#steps.ended(target, action.run, { isFinal: true });
+          this.#steps.ended(context, action.run, { isFinal: true });
         containerState.waiting = undefined;
         return Number.POSITIVE_INFINITY;
       case 'check':
-        return this.#check(target, action.run);
+        return this.#check(context, action.run);
       case 'start': {
-        if (action.after !== undefined) this.#steps.ended(target, action.after, { isFinal: false });
-        const waitMs = action.after === undefined ? 0 : this.#backOff(target, action.after);
-        return waitMs > 0 ? waitMs : this.#startContainer(target, action.attempt, action.after);
+        if (action.after !== undefined) this.#steps.ended(context, action.after, { isFinal: false });
+        const waitMs = action.after === undefined ? 0 : this.#backOff(context, action.after);
+        return waitMs > 0 ? waitMs : this.#startContainer(context, action.attempt, action.after);
       }
     }
   }
 
-  async #check(target: Target, run: ContainerStatus): Promise<number> {
-    const { containerState } = target;
+  async #check(context: ContainerContext, run: ContainerStatus): Promise<number> {
+    const { containerState } = context;
     containerState.waiting = undefined;
-    if (!(await this.#applyResize(target, run))) return this.#startContainer(target, run.attempt + 1, run);
-    const waitMs = await this.#probe(target, run);
+    if (!(await this.#applyResize(context, run))) return this.#startContainer(context, run.attempt + 1, run);
+    const waitMs = await this.#probe(context, run);
     return containerState.resizeError === undefined ? waitMs : Math.min(waitMs, failureRetryMs);
   }
 
@@ -124,9 +124,9 @@ export class ContainerManager {
    * Returns the time until the container may be restarted. If the back-off has expired, returns 0 and
    * increases the next back-off.
    */
-  #backOff(target: Target, run: ContainerStatus): number {
+  #backOff(context: ContainerContext, run: ContainerStatus): number {
     const { backoff, world } = this.#dependencies;
-    const { pod, container, containerState, sandbox } = target;
+    const { pod, container, containerState, sandbox } = context;
     const key = `${sandbox.uid}/${container.name}`;
     const savedBackoffMs = run.annotations?.[backoffAnnotation];
     backoff.restore(key, savedBackoffMs === undefined ? undefined : Number(savedBackoffMs), run.createdAtMs);
@@ -142,7 +142,7 @@ export class ContainerManager {
     const podName = `${pod.metadata.name}_${pod.metadata.namespace}(${sandbox.uid})`;
     if (containerState.waiting?.reason !== 'CrashLoopBackOff') {
       const message = `Back-off restarting failed container ${container.name} in pod ${podName}`;
-      this.#event(target, 'Warning', 'BackOff', message);
+      this.#event(context, 'Warning', 'BackOff', message);
     }
     containerState.backOffMs = backoff.delayMs(key);
     const delay = goDuration(containerState.backOffMs);
@@ -157,16 +157,16 @@ export class ContainerManager {
    * Applies the allocated resources to the running container (KEP-1287). Returns false if the container was
    * stopped in order to restart with the new resources.
    */
-  async #applyResize(target: Target, run: ContainerStatus): Promise<boolean> {
+  async #applyResize(context: ContainerContext, run: ContainerStatus): Promise<boolean> {
     const { runtime, reporter, stopper } = this.#dependencies;
-    const { pod, container, containerState, podState, sandbox } = target;
+    const { pod, container, containerState, podState, sandbox } = context;
     containerState.actuated ??= actuatedFromStatus(pod, container);
     containerState.actuatedOfPod ??= pod.status?.resources ?? pod.spec?.resources ?? {};
     const step = resizeStepInPod(pod, container, { container: containerState.actuated, pod: containerState.actuatedOfPod });
     containerState.resizeError = undefined;
     if (step === 'none') return true;
     if (step === 'restart') {
-      this.#event(target, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
+      this.#event(context, 'Normal', 'Killing', `Container ${container.name} resize requires restart`);
       await reporter.report(pod, podState, sandbox);
       await stopper.stop(pod, run, sandbox, graceMsOf(pod));
       return false;
@@ -184,13 +184,13 @@ export class ContainerManager {
   }
 
   /** Pulls the image, then creates and starts the container. Returns the delay until the next check. */
-  async #startContainer(target: Target, attempt: number, previousRun: ContainerStatus | undefined): Promise<number> {
+  async #startContainer(context: ContainerContext, attempt: number, previousRun: ContainerStatus | undefined): Promise<number> {
     const { runtime, pendingOperations } = this.#dependencies;
-    const { pod, container, containerState, sandbox } = target;
+    const { pod, container, containerState, sandbox } = context;
     const event = (...args: [type: 'Normal' | 'Warning', reason: string, message: string]) =>
-      this.#event(target, ...args);
+      this.#event(context, ...args);
     const imageKey = `${sandbox.uid}/${container.name}/image`;
-    const secret = (name: string) => this.#dependencies.sources(pod, target.podState, sandbox).secret(name);
+    const secret = (name: string) => this.#dependencies.sources(pod, context.podState, sandbox).secret(name);
     const pullRetryMs = await ensureImages(
       { ...this.#dependencies, event, pod, secret, runtimeHandler: sandbox.runtimeHandler },
       container,
@@ -198,11 +198,11 @@ export class ContainerManager {
       imageKey,
     );
     if (pullRetryMs !== undefined) return pullRetryMs;
-    const span = this.#span('container start', target);
+    const span = this.#span('container start', context);
     containerState.startMs = undefined;
     containerState.run = undefined;
     try {
-      const config = await this.#config(target, attempt);
+      const config = await this.#config(context, attempt);
       const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
       event('Normal', 'Created', `Created container: ${container.name}`);
       const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
@@ -221,15 +221,15 @@ export class ContainerManager {
       containerState.actuated = container.resources ?? {};
       containerState.actuatedOfPod = pod.spec?.resources ?? {};
       span?.end();
-      this.#steps.started(target, previousRun, 'starts');
+      this.#steps.started(context, previousRun, 'starts');
       event('Normal', 'Started', `Started container ${container.name}`);
       containerState.waiting = undefined;
-      return (await this.#postStart(target, id)) ?? (await this.#startProbes(target, id));
+      return (await this.#postStart(context, id)) ?? (await this.#startProbes(context, id));
     } catch (error) {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
-      if (reason === 'RunContainerError') this.#steps.started(target, previousRun, 'tries to start');
+      if (reason === 'RunContainerError') this.#steps.started(context, previousRun, 'tries to start');
       const isFinalFailure =
         reason === 'RunContainerError' && !restarts(pod, container, { exitCode: startErrorExitCode });
       containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
@@ -238,8 +238,8 @@ export class ContainerManager {
     }
   }
 
-  async #config(target: Target, attempt: number): Promise<ContainerConfig> {
-    const { pod, container, podState, sandbox } = target;
+  async #config(context: ContainerContext, attempt: number): Promise<ContainerConfig> {
+    const { pod, container, podState, sandbox } = context;
     const envs = await containerEnv(pod, container, this.#dependencies.sources(pod, podState, sandbox));
     const expand = (texts: readonly string[] | undefined) =>
       (texts ?? []).map((text) => expandVariables(text, envs));
@@ -252,7 +252,7 @@ export class ContainerManager {
       args: expand(container.args),
       workingDir: container.workingDir,
       envs: { POD_NAME: pod.metadata.name, NODE_NAME: pod.spec?.nodeName ?? '', ...envs },
-      mounts: await this.#mounts(target, envs, attempt),
+      mounts: await this.#mounts(context, envs, attempt),
       annotations: {
         [terminationPathAnnotation]: container.terminationMessagePath ?? terminationPathDefault,
         [sandboxAttemptAnnotation]: String(sandbox.attempt ?? 0),
@@ -262,14 +262,14 @@ export class ContainerManager {
       stdin: container.stdin === true,
       stdinOnce: container.stdinOnce === true,
       tty: container.tty === true,
-      linux: linuxContainer(pod, container, await this.#pidTarget(target)),
+      linux: linuxContainer(pod, container, await this.#pidTarget(context)),
     };
   }
 
   /**
    * Returns the id of the container whose PID namespace an ephemeral container joins (`targetContainerName`).
    */
-  async #pidTarget({ pod, container, sandbox }: Target): Promise<string | undefined> {
+  async #pidTarget({ pod, container, sandbox }: ContainerContext): Promise<string | undefined> {
     const ephemeral = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
     const { targetContainerName: targetName = '' } = ephemeral ?? {};
     if (targetName === '' || sandbox.linux?.namespaceOptions.pid !== 'CONTAINER') return undefined;
@@ -282,7 +282,7 @@ export class ContainerManager {
 
   /** Returns the mounts of the volumes and of the run's termination log. */
   async #mounts(
-    { pod, container, sandbox, volumes }: Target,
+    { pod, container, sandbox, volumes }: ContainerContext,
     envs: Readonly<Record<string, string>>,
     attempt: number,
   ): Promise<readonly Mount[]> {
@@ -304,15 +304,15 @@ export class ContainerManager {
    * Runs the postStart hook. Returns undefined if there is none or if it succeeded. Otherwise stops the
    * container and returns the delay until the next attempt.
    */
-  async #postStart(target: Target, containerId: string): Promise<number | undefined> {
-    const { pod, container, containerState, sandbox } = target;
+  async #postStart(context: ContainerContext, containerId: string): Promise<number | undefined> {
+    const { pod, container, containerState, sandbox } = context;
     const hook = container.lifecycle?.postStart;
     if (hook === undefined) return undefined;
     const hookTarget = { container, containerId, podIp: sandbox.ip };
     const hookError = await runHook(this.#dependencies, hook, hookTarget, postStartMsMax);
     if (hookError === undefined) return undefined;
-    this.#event(target, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
-    this.#event(target, 'Normal', 'Killing', 'FailedPostStartHook');
+    this.#event(context, 'Warning', 'FailedPostStartHook', 'PostStartHook failed');
+    this.#event(context, 'Normal', 'Killing', 'FailedPostStartHook');
     containerState.waiting = { reason: 'PostStartHookError', message: hookError };
     await this.#dependencies.runtime.StopContainer(containerId, graceMsOf(pod));
     return unmetRetryMs;
@@ -321,11 +321,11 @@ export class ContainerManager {
   /**
    * Starts the probes without waiting for the next reconciliation. Returns the delay until the next check.
    */
-  async #startProbes(target: Target, containerId: string): Promise<number> {
-    if (probesOf(target.container).length === 0) return Number.POSITIVE_INFINITY;
+  async #startProbes(context: ContainerContext, containerId: string): Promise<number> {
+    if (probesOf(context.container).length === 0) return Number.POSITIVE_INFINITY;
     try {
       const run = await this.#dependencies.runtime.ContainerStatus(containerId);
-      return run?.state === 'CONTAINER_RUNNING' ? this.#probe(target, run) : Number.POSITIVE_INFINITY;
+      return run?.state === 'CONTAINER_RUNNING' ? this.#probe(context, run) : Number.POSITIVE_INFINITY;
     } catch (error) {
       // A failed status query must not fail the start, which has succeeded. The next check repeats the query.
       if (!(error instanceof RuntimeError)) throw error;
@@ -337,23 +337,23 @@ export class ContainerManager {
    * Evaluates the probes of a running container, and stops the container if a liveness or startup probe has
    * failed. Returns the delay until the next check.
    */
-  async #probe(target: Target, run: ContainerStatus): Promise<number> {
+  async #probe(context: ContainerContext, run: ContainerStatus): Promise<number> {
     const { queue, stopper } = this.#dependencies;
-    const { pod, container, containerState, sandbox } = target;
+    const { pod, container, containerState, sandbox } = context;
     if (containerState.run?.id !== run.id) containerState.run = { id: run.id, counters: new Map() };
     containerState.probeTicksMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,
       ticksMs: containerState.probeTicksMs,
-      unhealthy: (message: string) => this.#event(target, 'Warning', 'Unhealthy', message),
-      span: () => this.#span('probe', target),
+      unhealthy: (message: string) => this.#event(context, 'Warning', 'Unhealthy', message),
+      span: () => this.#span('probe', context),
       changed: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
     };
     const outcome = runProbes(dependencies, { container, containerId: run.id, podIp: sandbox.ip }, containerState.run);
     if (outcome.failed === undefined) return outcome.waitMs;
     const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
-    this.#event(target, 'Normal', 'Killing', why);
-    this.#steps.unhealthy(target, run, outcome.failed, outcome.probe);
+    this.#event(context, 'Normal', 'Killing', why);
+    this.#steps.unhealthy(context, run, outcome.failed, outcome.probe);
     // A probe may have its own grace period (KEP-2238), which applies when the pod is not being deleted.
     const probeGraceSeconds = outcome.probe.terminationGracePeriodSeconds;
     const graceMs = probeGraceSeconds === undefined ? graceMsOf(pod) : probeGraceSeconds * 1000;
@@ -361,11 +361,11 @@ export class ContainerManager {
     return 0;
   }
 
-  #span(name: string, { pod, container, podState }: Target): Span | undefined {
+  #span(name: string, { pod, container, podState }: ContainerContext): Span | undefined {
     return podSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
   }
 
-  #event({ pod, container }: Target, type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #event({ pod, container }: ContainerContext, type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#dependencies.event(pod, type, reason, message, container);
   }
 }

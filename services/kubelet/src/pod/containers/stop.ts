@@ -62,8 +62,8 @@ export class PodStopper {
     const hook = container?.lifecycle?.preStop;
     const startedMs = world.clock.monotonicMs();
     if (container !== undefined && hook !== undefined && graceMs > 0) {
-      const target = { container, containerId: containerRun.id, podIp: sandbox.ip };
-      const hookError = await runHook(this.#dependencies, hook, target, graceMs);
+      const hookTarget = { container, containerId: containerRun.id, podIp: sandbox.ip };
+      const hookError = await runHook(this.#dependencies, hook, hookTarget, graceMs);
       if (hookError !== undefined) {
         event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', container);
         log.warn(

@@ -33,9 +33,9 @@ export async function writePayload(
 ): Promise<void> {
   await makeFolder(directory);
   const dataLink = join(directory, '..data');
-  const target = await readlink(dataLink).catch(ignoreMissing);
+  const linkTarget = await readlink(dataLink).catch(ignoreMissing);
   // Accept only a target that this writer could have created, because it is deleted below.
-  const oldFolder = target !== undefined && /^\.\.\d[^/]*$/.test(target) ? target : undefined;
+  const oldFolder = linkTarget !== undefined && /^\.\.\d[^/]*$/.test(linkTarget) ? linkTarget : undefined;
   if (oldFolder !== undefined && (await hasSameFiles(join(directory, oldFolder), files, gid))) return;
   const folderMode = gid === undefined ? 0o755 : 0o2755;
   // Change the group first: everything below a folder with the setgid bit inherits its group.

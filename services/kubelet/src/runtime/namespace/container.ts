@@ -46,7 +46,7 @@ export interface NodeContext extends MonitorDependencies {
   readonly profilesDirectory: string;
 }
 
-interface Target {
+interface ContainerTarget {
   readonly config: ContainerConfig;
   readonly directory: string;
   readonly sandbox: SandboxFile;
@@ -72,7 +72,7 @@ export const cgroupNameOf = ({ name, attempt }: ContainerConfig) => `${name}_${a
  */
 export async function prepareContainer(
   node: NodeContext,
-  target: Target,
+  target: ContainerTarget,
 ): Promise<{ readonly command: string[]; readonly imageRef: string | undefined }> {
   const { world, host } = node;
   const { config, directory, sandbox, pause } = target;
@@ -137,7 +137,7 @@ async function withImageFolder({ images }: NodeContext, mount: Mount, directory:
 }
 
 async function volumesOf(
-  { config, directory, sandbox, pause }: Target,
+  { config, directory, sandbox, pause }: ContainerTarget,
   { rootfs = '', volumes = [] }: Image,
 ) {
   const table = await mountTable();
@@ -174,7 +174,7 @@ async function volumesOf(
 
 async function bundleOf(
   node: NodeContext,
-  { config, directory, sandbox, pause, targetPid }: Target,
+  { config, directory, sandbox, pause, targetPid }: ContainerTarget,
   filesystem: Pick<Parameters<typeof ociSpec>[0], 'image' | 'volumes' | 'layered'>,
 ): Promise<Bundle> {
   const { world, cgroups } = node;

@@ -344,12 +344,12 @@ export class NamespaceRuntime implements ContainerRuntime {
   async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
     const { pidTarget } = linux?.securityContext ?? {};
     if (pidTarget === undefined) return undefined;
-    const target = await readInitProcess(this.#options.world, this.#inventory.directory(pidTarget));
-    if (target === undefined)
+    const initProcess = await readInitProcess(this.#options.world, this.#inventory.directory(pidTarget));
+    if (initProcess === undefined)
       throw new RuntimeError(`target container "${pidTarget}" is not running`, {
         reason: 'CreateContainerError',
       });
-    return target.pid;
+    return initProcess.pid;
   }
 
   StopContainer(containerId: string, timeoutMs: number): Promise<void> {

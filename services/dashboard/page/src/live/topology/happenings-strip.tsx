@@ -74,7 +74,7 @@ function ActivityLine(props: { readonly happening: ActivityEntry; readonly incid
   const { atMs, name, text, tone, scheduler, count } = props.happening;
   // Link to the incident report only if the entry has no link of its own.
   const incident = props.happening.target === undefined ? props.incident : undefined;
-  const target = incident === undefined ? props.happening.target : incidentLink(incident);
+  const href = incident === undefined ? props.happening.target : incidentLink(incident);
   const sentence = (
     <>
       <strong>{name}</strong> {text}
@@ -86,14 +86,14 @@ function ActivityLine(props: { readonly happening: ActivityEntry; readonly incid
         {clockText(atMs).slice(0, 10)}
       </time>
       <span class={`dot dot-${tone}`} aria-hidden="true" />
-      {target === undefined ? (
+      {href === undefined ? (
         <span class="happening-text" title={`${name} ${text}`}>
           {sentence}
         </span>
       ) : (
         <a
           class="happening-text"
-          href={target}
+          href={href}
           title={incident ? `Incident report: ${incident.title}` : `${name} ${text}`}
         >
           {sentence}

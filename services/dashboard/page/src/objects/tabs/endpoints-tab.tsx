@@ -54,9 +54,9 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
       <ul aria-label="Endpoints">
         {[...notReadyRows, ...readyRows]
           .slice(0, rowsMax)
-          .map(({ address, name: target = address, isPod, node, state }) => (
-            <li key={`${target} ${address}`}>
-              {isPod ? <a href={podLink(namespace, target)}>{target}</a> : <span>{target}</span>}
+          .map(({ address, name: endpointName = address, isPod, node, state }) => (
+            <li key={`${endpointName} ${address}`}>
+              {isPod ? <a href={podLink(namespace, endpointName)}>{endpointName}</a> : <span>{endpointName}</span>}
               <span class={`badge badge-${tones[state]}`}>{state}</span>
               <span class="muted">
                 {address}
@@ -64,7 +64,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
               </span>
               {reached.length === 0 ? null : (
                 <span class="muted number" title="This endpoint's share of recent connections">
-                  got {reached.filter((candidate) => candidate === target).length} of {reached.length}
+                  got {reached.filter((candidate) => candidate === endpointName).length} of {reached.length}
                 </span>
               )}
             </li>

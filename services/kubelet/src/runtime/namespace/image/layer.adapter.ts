@@ -79,7 +79,7 @@ export async function applyLayer(
 }
 
 type Entries = AsyncIterable<TarEntry | Buffer>;
-type Target = Readonly<Record<'root' | 'digest' | 'toolsDirectory', string>>;
+type ExtractTarget = Readonly<Record<'root' | 'digest' | 'toolsDirectory', string>>;
 
 /** Reads a whole layer once, and checks names, sizes and digests. */
 async function* checkedEntries(layer: Layer, budget: UnpackBudget): Entries {
@@ -100,7 +100,7 @@ async function* checkedEntries(layer: Layer, budget: UnpackBudget): Entries {
  * paths are resolved for removal. In between, the archive is buffered in a temporary file, which is much
  * faster than decompressing it twice.
  */
-async function extractOverLowerLayers(target: Target, entries: Entries): Promise<void> {
+async function extractOverLowerLayers(target: ExtractTarget, entries: Entries): Promise<void> {
   const lower = new LowerLayers(target.root);
   async function* removingReplaced(): Entries {
     for await (const entry of entries) {
@@ -213,7 +213,7 @@ async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
 
 /** Runs `tar` in a chroot at `root`. `archive` is a stream or a file descriptor. */
 async function extract(
-  { root, digest, toolsDirectory }: Target,
+  { root, digest, toolsDirectory }: ExtractTarget,
   archive: AsyncIterable<Buffer> | number,
 ): Promise<void> {
   const owners = hasSingleId() ? ['--no-same-owner'] : [];

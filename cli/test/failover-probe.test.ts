@@ -11,7 +11,7 @@ import t from 'tap';
 
 const program = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs', import.meta.url));
 const requestCount = 10;
-const web = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
+const webServer = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
 const echo = () => createServer((socket) => socket.pipe(socket));
 /** Responds with status 409 and echoes the request's method, host, token header and body. */
 const mirror = () =>
@@ -25,12 +25,12 @@ const order = { via: 'localhost', method: 'DELETE', headers: { token: 't' }, bod
 
 /** Each case has the protocol, the server, the probe's options, and the line that the probe must print. */
 const cases: readonly (readonly [string, Server, object, string])[] = [
-  ['http', web(200), {}, 'ok'],
-  ['http', web(200), { keepAlive: true, response: 'ell' }, 'ok'],
-  ['http', web(503), {}, 'fail status 503'],
-  ['http', web(200), { response: 'bye' }, 'fail unexpected response'],
+  ['http', webServer(200), {}, 'ok'],
+  ['http', webServer(200), { keepAlive: true, response: 'ell' }, 'ok'],
+  ['http', webServer(503), {}, 'fail status 503'],
+  ['http', webServer(200), { response: 'bye' }, 'fail unexpected response'],
   ['http', mirror(), { ...order, statuses: [409], response: 'DELETE shop.invalid t é' }, 'ok'],
-  ['http', web(200), { statuses: [201] }, 'fail status 200'],
+  ['http', webServer(200), { statuses: [201] }, 'fail status 200'],
   ['tcp', echo(), {}, 'ok'],
   ['tcp', echo(), { keepAlive: true, send: 'ping', response: 'ping' }, 'ok'],
   // This server never responds, like a frozen pod whose kernel still completes handshakes.

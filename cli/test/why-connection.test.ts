@@ -145,8 +145,8 @@ t.test('the class of an Ingress may be an annotation', async (t) => {
 });
 
 t.test('a pod of a namespace called ingress is not mistaken for an Ingress', async (t) => {
-  const web = makePod('shop', 1);
-  const pods = [...defaultObjects.pods, { ...web, metadata: { ...web.metadata, namespace: 'ingress' } }];
+  const shopPod = makePod('shop', 1);
+  const pods = [...defaultObjects.pods, { ...shopPod, metadata: { ...shopPod.metadata, namespace: 'ingress' } }];
   t.match(explain('10.244.2.7:8080', { pods }, 'ingress/shop')[0], /^ingress\/shop cannot connect to /);
 });
 

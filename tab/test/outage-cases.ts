@@ -28,7 +28,7 @@ const wrongSelector = patch('service web', { selector: { app: 'wbe' } });
 const wrongImage = 'K set image deployment/web web=missing:2';
 const selectorDiff = 'spec.selector: {"app":"web"} -> {"app":"wbe"}';
 const imageDiff = 'image: "kubelab/echo" -> "missing:2"';
-const web = {
+const webContainer = {
   name: 'web',
   image: 'kubelab/echo',
   imagePullPolicy: 'Never',
@@ -48,7 +48,7 @@ export const application = [
         metadata: { labels },
         spec: {
           terminationGracePeriodSeconds: 1,
-          containers: [web],
+          containers: [webContainer],
           volumes: [{ name: 'settings', configMap: { name: 'settings' } }],
         },
       },
@@ -72,7 +72,7 @@ const workload = (kind: string, name: string, spec: object = {}) =>
       selector: { matchLabels: { app: name } },
       template: {
         metadata: { labels: { app: name } },
-        spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'web', image: web.image }] },
+        spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'web', image: webContainer.image }] },
       },
       ...spec,
     },
@@ -96,7 +96,7 @@ export const otherKinds = [
   'K set image sts/undone sts/canary sts/manual ds/agent cronjob/report "*=missing:2"',
   'K create job now --from=cronjob/report',
   'sleep 4',
-  `K set image sts/undone web=${web.image}`,
+  `K set image sts/undone web=${webContainer.image}`,
   'sleep 1',
 ].join('; ');
 

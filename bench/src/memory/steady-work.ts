@@ -14,7 +14,7 @@ import { measurePodTimes } from '../workloads/pod-times.js';
 export const roundMs = 9_000;
 
 const jobKind = knownKind('batch', 'v1', 'Job');
-const web = { namespace: 'default', name: 'web' };
+const webDeployment = { namespace: 'default', name: 'web' };
 const logger = { namespace: 'default', name: 'logger' };
 const replicas = 3;
 const roundsPerKill = 10;
@@ -40,7 +40,7 @@ export class SteadyWorkload {
     const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] }];
     const spec = { containers, terminationGracePeriodSeconds: 1 };
     await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: logger, spec });
-    await measurePodTimes(this.#client, { name: web.name, pods: replicas, probed: false });
+    await measurePodTimes(this.#client, { name: webDeployment.name, pods: replicas, probed: false });
   }
 
   /** Restarts the Deployment and runs a Job. Every tenth round ends by killing the etcd leader. */
@@ -55,15 +55,15 @@ export class SteadyWorkload {
 
   async remove(): Promise<void> {
     await this.#client.for(podKind).delete(logger);
-    await this.#client.for(deploymentKind).delete(web);
+    await this.#client.for(deploymentKind).delete(webDeployment);
   }
 
   async #restart(): Promise<void> {
     const deployments = this.#client.for<Deployment>(deploymentKind);
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
-    await deployments.patch(web, 'merge', { spec: { template: { metadata: { annotations } } } });
+    await deployments.patch(webDeployment, 'merge', { spec: { template: { metadata: { annotations } } } });
     const isRolledOut = async () => {
-      const { metadata, status } = await deployments.get(web.namespace, web.name);
+      const { metadata, status } = await deployments.get(webDeployment.namespace, webDeployment.name);
       const replicaCounts = [status?.replicas, status?.updatedReplicas, status?.availableReplicas];
       return (
         status?.observedGeneration === metadata.generation && replicaCounts.every((count) => count === replicas)

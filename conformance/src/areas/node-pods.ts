@@ -211,15 +211,15 @@ function startUntilRestarted(lab: Lab, container: object, count = 1): Promise<Ap
   );
 }
 
-const web = (probe: object, script: string) => ({
+const probedServer = (probe: object, script: string) => ({
   image: 'node:22-alpine',
   command: undefined,
   args: ['-e', `${script};process.on('SIGTERM', () => process.exit(0))`],
   livenessProbe: { ...fastProbe, initialDelaySeconds: 1, ...probe },
 });
 /** Adds a startup probe, so that the liveness probe begins only when the server is up. */
-const webWithStartupProbe = (probe: object, script: string) => ({
-  ...web(probe, script),
+const serverWithStartupProbe = (probe: object, script: string) => ({
+  ...probedServer(probe, script),
   startupProbe: { ...probe, periodSeconds: 1, failureThreshold: 60 },
 });
 const respondsWith = (code: number) =>
@@ -234,24 +234,24 @@ const grpcServer = `require('http2').createServer().on('stream', (stream) => {
 
 const probes: readonly Behaviour[] = [
   checkOnNodes('a good HTTP probe restarts nothing', async (lab) => {
-    await startPod(lab, { container: webWithStartupProbe({ httpGet: { port: 8_080 } }, respondsWith(200)) });
+    await startPod(lab, { container: serverWithStartupProbe({ httpGet: { port: 8_080 } }, respondsWith(200)) });
     await expectNoRestart(lab);
   }),
   checkOnNodes('a bad HTTP probe restarts the container', async (lab) => {
-    await startUntilRestarted(lab, web({ httpGet: { port: 8_080 } }, respondsWith(500)));
+    await startUntilRestarted(lab, probedServer({ httpGet: { port: 8_080 } }, respondsWith(500)));
   }),
   checkOnNodes('a good TCP probe restarts nothing, whatever HTTP says', async (lab) => {
     await startPod(lab, {
-      container: webWithStartupProbe({ tcpSocket: { port: 8_080 } }, respondsWith(500)),
+      container: serverWithStartupProbe({ tcpSocket: { port: 8_080 } }, respondsWith(500)),
     });
     await expectNoRestart(lab);
   }),
   checkOnNodes('a good gRPC probe restarts nothing', async (lab) => {
-    await startPod(lab, { container: webWithStartupProbe({ grpc: { port: 8_080 } }, grpcServer) });
+    await startPod(lab, { container: serverWithStartupProbe({ grpc: { port: 8_080 } }, grpcServer) });
     await expectNoRestart(lab);
   }),
   checkOnNodes('a gRPC probe without a server restarts the container', async (lab) => {
-    await startUntilRestarted(lab, web({ grpc: { port: 2_333 } }, respondsWith(200)));
+    await startUntilRestarted(lab, probedServer({ grpc: { port: 2_333 } }, respondsWith(200)));
   }),
   checkOnNodes('a good command as a probe restarts nothing', async (lab) => {
     const livenessProbe = { ...fastProbe, exec: { command: ['true'] } };

@@ -6,8 +6,8 @@ import { renewNodeLease } from '../src/node-lease.js';
 import type { ApiStream } from '../src/transport.js';
 import { jsonLine, reply, ScriptedTransport, streamOf, textOf } from './support.js';
 
-const web = { namespace: 'shop', name: 'web' };
-const pod = { apiVersion: 'v1', kind: 'Pod', metadata: web };
+const podRef = { namespace: 'shop', name: 'web' };
+const pod = { apiVersion: 'v1', kind: 'Pod', metadata: podRef };
 
 function respondingWith(value: unknown, code = 200) {
   const transport = new ScriptedTransport();
@@ -32,11 +32,11 @@ t.test("each verb has the method, path, query and body of Kubernetes' API", asyn
     [() => pods.create(pod), 'POST pods', {}, pod],
     [() => pods.update(pod), 'PUT pods/web', {}, pod],
     [() => pods.updateStatus(pod), 'PUT pods/web/status', {}, pod],
-    [() => pods.patch({ subresource: 'status', ...web }, 'json', []), 'PATCH pods/web/status', {}, []],
-    [() => pods.patch(web, 'apply', pod, { force: true }), 'PATCH pods/web', { force: 'true' }, pod],
-    [() => pods.delete(web, { gracePeriodSeconds: 0 }), 'DELETE pods/web', {}, { gracePeriodSeconds: 0 }],
-    [() => pods.post(web, 'eviction', {}), 'POST pods/web/eviction', {}, {}],
-    [() => pods.put(web, 'resize', pod), 'PUT pods/web/resize', {}, pod],
+    [() => pods.patch({ subresource: 'status', ...podRef }, 'json', []), 'PATCH pods/web/status', {}, []],
+    [() => pods.patch(podRef, 'apply', pod, { force: true }), 'PATCH pods/web', { force: 'true' }, pod],
+    [() => pods.delete(podRef, { gracePeriodSeconds: 0 }), 'DELETE pods/web', {}, { gracePeriodSeconds: 0 }],
+    [() => pods.post(podRef, 'eviction', {}), 'POST pods/web/eviction', {}, {}],
+    [() => pods.put(podRef, 'resize', pod), 'PUT pods/web/resize', {}, pod],
   ];
   for (const [call, methodAndPath, query, body] of cases) {
     await call();

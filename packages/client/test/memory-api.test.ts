@@ -3,11 +3,11 @@ import t from 'tap';
 import { Client } from '../src/client.js';
 import { MemoryApi } from '../src/memory-api.js';
 
-const web = { namespace: 'shop', name: 'web' };
+const podRef = { namespace: 'shop', name: 'web' };
 const pod = {
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: web,
+  metadata: podRef,
   spec: { containers: [{ name: 'a' }], nodeName: '' },
   status: { phase: 'Pending' },
 };
@@ -18,15 +18,15 @@ t.test('objects are created, patched, bound and deleted as by an apiserver', asy
   const pods = client.for(podKind);
   await pods.create(pod);
   await t.rejects(pods.create(pod), { code: 409 });
-  await pods.patch(web, 'merge', { spec: { containers: [{ name: 'b' }] } });
-  await pods.patch(web, 'strategic', { spec: { containers: [{ name: 'c' }] } });
-  const bind = () => pods.post(web, 'binding', { target: { name: 'node-1' } });
+  await pods.patch(podRef, 'merge', { spec: { containers: [{ name: 'b' }] } });
+  await pods.patch(podRef, 'strategic', { spec: { containers: [{ name: 'c' }] } });
+  const bind = () => pods.post(podRef, 'binding', { target: { name: 'node-1' } });
   await bind();
   await t.rejects(bind, { code: 409 });
   const { spec, status } = await pods.get('shop', 'web');
   t.strictSame(spec, { containers: [{ name: 'c' }, { name: 'b' }], nodeName: 'node-1' });
   t.strictSame(status, { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'True' }] });
-  await pods.delete(web);
+  await pods.delete(podRef);
   for (const call of [bind, () => pods.get('shop', 'web'), () => client.read('/api/v1/others', {})])
     await t.rejects(call, { code: 404 });
   t.strictSame([api.writes.length, api.writeCount('POST pods'), api.writeCount('POST pods/binding')], [8, 2, 3]);

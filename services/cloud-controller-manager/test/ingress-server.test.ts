@@ -41,14 +41,14 @@ async function startIngress(
     isStrict,
     badCertificate: () => {},
     route: (_host, rule) => {
-      const web = { host, port, name: 'web-1' };
+      const liveBackend = { host, port, name: 'web-1' };
       const cases: Record<string, Partial<Route>> = {
-        '/retry': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, web] },
-        '/two': { backends: [web, web] },
+        '/retry': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, liveBackend] },
+        '/two': { backends: [liveBackend, liveBackend] },
         '/empty': { backends: [] },
-        '/denied': { backends: [], forbidden: web },
+        '/denied': { backends: [], forbidden: liveBackend },
       };
-      return { service: 'default/web', ingress: 'default/shop', rule, backends: [web], ...cases[rule] };
+      return { service: 'default/web', ingress: 'default/shop', rule, backends: [liveBackend], ...cases[rule] };
     },
   });
   t.teardown(() => {

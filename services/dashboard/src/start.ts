@@ -48,7 +48,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     isTestCluster === true
       ? undefined
       : connectStore(context, { addresses: derived(config.components, etcdAddresses), tls });
-  const web = await serveWeb({
+  const webServer = await serveWeb({
     secure: config.secureListen,
     plain: plainAddress(config.plainListen),
     tls,
@@ -85,13 +85,13 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
   });
   return {
     address: server.address,
-    plainPort: web.plainPort,
+    plainPort: webServer.plainPort,
     mintToken: sessions.mint,
     role: () => 'serving',
     ready: () => true,
     stop: async () => {
       live.stop();
-      web.close();
+      webServer.close();
       proxy.close();
       await server.close();
       await calls.close();

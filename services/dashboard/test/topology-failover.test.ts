@@ -156,14 +156,14 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
   const lost = buildPod('web-a', 'node-1', { deleted: true });
   t.strictSame(movesAt(0, buildPod('web-a', 'node-1'), buildPod('db-0', 'node-1')), []);
   t.strictSame(movesAt(1, lost, buildPod('db-0', 'node-1'), buildPod('web-b', ''), buildPod('api-a', 'node-2')), []);
-  const web = [lost, buildPod('web-b', 'node-2'), buildPod('web-c', 'node-2')];
+  const webPods = [lost, buildPod('web-b', 'node-2'), buildPod('web-c', 'node-2')];
   t.strictSame(
-    movesAt(60_000, ...web, buildPod('db-0', 'node-1')),
+    movesAt(60_000, ...webPods, buildPod('db-0', 'node-1')),
     ['web-a > web-b'],
     'web-c is an additional pod',
   );
   const db = buildPod('db-0', 'node-2', { uid: 'second' });
-  t.strictSame(movesAt(60_001, ...web, db), ['db-0 > second']);
+  t.strictSame(movesAt(60_001, ...webPods, db), ['db-0 > second']);
   t.strictSame(movesAt(60_002, db), []);
   t.strictSame(movesAt(120_000, db, buildPod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
 });

@@ -37,7 +37,7 @@ async function startWebServer() {
     bytes: { identity: Buffer.from('<title>kubelab</title>') },
   };
   const [secure, plain] = [await freePort(), await freePort()];
-  const web = await serveWeb({
+  const webServer = await serveWeb({
     secure: { host, port: secure },
     plain: { host, port: plain },
     tls: { ...issued, caPem: authority.certPem, identity: subject },
@@ -64,7 +64,7 @@ async function startWebServer() {
     },
     log: silentTelemetry(world, 'dashboard', 'dashboard-0').log,
   });
-  t.teardown(() => web.close());
+  t.teardown(() => webServer.close());
   return { origin: `http://${host}:${plain}`, port: plain, mint: () => sessions.mint(admin) };
 }
 

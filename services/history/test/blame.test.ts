@@ -5,7 +5,7 @@ import { toEdits } from '../src/diagnosis/edits.js';
 import { formatFieldChanges } from '../src/diagnosis/words.js';
 import { evidenceOf } from './diagnosis-evidence.js';
 
-const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
+const webDeployment = { kind: 'Deployment', namespace: 'shop', name: 'web' };
 
 /**
  * Returns a spec edit of the Deployment or, if `readyReplicas` is given, a status update with that many ready
@@ -14,13 +14,13 @@ const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
 function createChange(revision: number, args: string, readyReplicas?: number): ChangeRecord {
   const object = {
     apiVersion: 'apps/v1',
-    kind: web.kind,
-    metadata: web,
+    kind: webDeployment.kind,
+    metadata: webDeployment,
     spec: { args },
     status: { readyReplicas: readyReplicas, updatedReplicas: 1 },
   };
   return {
-    ...web,
+    ...webDeployment,
     group: 'apps',
     resource: 'deployments',
     uid: '1',
@@ -40,7 +40,7 @@ function createChange(revision: number, args: string, readyReplicas?: number): C
 async function blamed(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
   const evidence = evidenceOf([], { nowMs, edits: async () => toEdits(records, nowMs) });
-  return (await blame(evidence, { ...web, fields: /args/ })).flatMap(formatFieldChanges);
+  return (await blame(evidence, { ...webDeployment, fields: /args/ })).flatMap(formatFieldChanges);
 }
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {

@@ -19,7 +19,7 @@ import type { HistoryConfig } from '../src/index.js';
 import type { Permission, Reader } from '../src/reader.js';
 import { simulatedHistory, tlsOf } from './simulated.js';
 
-const web = { group: '', resource: 'pods', namespace: 'default', name: 'web' };
+const webPod = { group: '', resource: 'pods', namespace: 'default', name: 'web' };
 const revisionsOf = (changes: readonly { readonly revision: number }[]) =>
   changes.map(({ revision }) => revision);
 
@@ -52,7 +52,7 @@ async function startFixture(history: ReturnType<typeof simulatedHistory>) {
     revision: number,
     { object = {}, ...fields }: Partial<ChangeRecord> = {},
   ) => {
-    const record = { ...web, kind: 'Pod', type: 'updated', revision, previous: revision - 1, ...fields };
+    const record = { ...webPod, kind: 'Pod', type: 'updated', revision, previous: revision - 1, ...fields };
     const body = fields.heartbeats === undefined ? object : undefined;
     source.journal.add('changes', JSON.stringify({ timeMs: clock.nowMs(), ...record, object: body }));
   };
@@ -90,20 +90,20 @@ scenario('an object keeps its history after deletion, recreation and a restart',
   await fixture.restart();
   recordChange(b, 5, { type: 'created', uid: 'second', previous: 0 });
   await settle();
-  const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', web);
+  const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
   t.strictSame([revisionsOf(records), hasOlder], [[1, 2, 4, 5], false]);
-  t.has(await queryHistory('revisions', { ...web, limit: 1 }), {
+  t.has(await queryHistory('revisions', { ...webPod, limit: 1 }), {
     records: [{ uid: 'second' }],
     hasOlder: true,
   });
-  const getObjectAt = (revision: number) => queryHistory<ObjectAtRevision>('object', { ...web, revision });
+  const getObjectAt = (revision: number) => queryHistory<ObjectAtRevision>('object', { ...webPod, revision });
   t.strictSame((await getObjectAt(3)).object, { phase: 'Running', metadata: { resourceVersion: '2' } });
   t.equal((await getObjectAt(4)).object, undefined);
   const between = async (from: number, to: number) =>
     (await queryHistory<DifferenceList>('differences', { from, to })).differences.map(({ type }) => type);
   t.strictSame(await between(1, 4), ['deleted', 'created']);
   t.strictSame(await between(4, 1), ['created', 'deleted']);
-  await t.rejects(queryHistory('object', web), { code: 'invalidArgument' });
+  await t.rejects(queryHistory('object', webPod), { code: 'invalidArgument' });
 });
 
 scenario('a search finds its changes in blocks of their own, and in shared ones', async (fixture) => {
@@ -131,12 +131,12 @@ scenario(
     recordChange(a, 1, { type: 'created' });
     for (const revision of [2, 3, 5]) recordChange(a, revision, { heartbeats: 1 });
     await settle();
-    t.has((await queryHistory<ObjectRevisions>('revisions', web)).records, [
+    t.has((await queryHistory<ObjectRevisions>('revisions', webPod)).records, [
       { revision: 1 },
       { revision: 3, previous: 1, heartbeats: 2 },
       { revision: 5, previous: 4, heartbeats: 1 },
     ]);
-    t.has(await queryHistory('object', { ...web, revision: 3 }), { change: { revision: 1 }, modRevision: 3 });
+    t.has(await queryHistory('object', { ...webPod, revision: 3 }), { change: { revision: 1 }, modRevision: 3 });
     t.strictSame(revisionsOf((await queryHistory<ChangeList>('changes')).changes), [1]);
   },
 );
@@ -182,7 +182,7 @@ scenario('an answer with large objects is cut', async ({ t, a, recordChange, set
     recordChange(a, revision, { object: { text: 'x'.repeat(2 ** 20) } });
     await settle();
   }
-  const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', web);
+  const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
   t.strictSame([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
 });
 
@@ -252,10 +252,10 @@ scenario(
       changes: {},
       rollouts: {},
       events: {},
-      revisions: web,
+      revisions: webPod,
       differences: { from: 1, to: 2 },
     };
-    for (const [method, head] of Object.entries({ ...queries, object: { ...web, revision: 1 } }))
+    for (const [method, head] of Object.entries({ ...queries, object: { ...webPod, revision: 1 } }))
       await t.rejects(
         queryHistory(method, head, tlsOf('ada')),
         { message: /can check your permissions/ },
@@ -277,9 +277,9 @@ t.test('a reader sees the collections that it may list, and named objects that i
       if (!(await may(permission))) throw new WireError('permissionDenied', 'refused');
     },
   };
-  const secret = { ...web, resource: 'secrets' };
+  const secret = { ...webPod, resource: 'secrets' };
   const isListed = await createAccessCheck(reader, {});
-  t.strictSame(await Promise.all([web, { ...web, namespace: 'other' }, secret].map(isListed)), [
+  t.strictSame(await Promise.all([webPod, { ...webPod, namespace: 'other' }, secret].map(isListed)), [
     true,
     false,
     false,

@@ -131,17 +131,17 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
     ...outage('node-1', 50),
   ];
   const booted = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
-  const web = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
-  t.equal(firstReport(restart, web(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
-  t.equal(firstReport(booted, web()).recoveredMs, atSecond(70));
-  t.equal(firstReport(booted, web(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
+  const webService = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
+  t.equal(firstReport(restart, webService(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
+  t.equal(firstReport(booted, webService()).recoveredMs, atSecond(70));
+  t.equal(firstReport(booted, webService(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
   t.equal(
-    firstReport(booted, web({ connections: traffic(60, 80) })).recoveredMs,
+    firstReport(booted, webService({ connections: traffic(60, 80) })).recoveredMs,
     atSecond(60),
     'the pod listens earlier',
   );
   const balanced = { components: [...components, 'load-balancer-0'] };
-  t.match(firstReport([...booted, ...outage('load-balancer-0', 76)], web(), balanced), {
+  t.match(firstReport([...booted, ...outage('load-balancer-0', 76)], webService(), balanced), {
     recoveredMs: atSecond(76),
     impact: ['Published Services were unreachable for 1 min 16 s.', 'Service web was down for 1 min 10 s'],
   });

@@ -10,7 +10,7 @@ import { OutageWatch } from '../src/services/outage-watch.js';
 import { RecentTraffic } from '../src/services/traffic.js';
 import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
 
-const web = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
+const webService = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
 const noEvidence = evidenceOf([]);
 
 /**
@@ -28,7 +28,7 @@ async function pausesAfter(delaysMs: number[]): Promise<number[]> {
     if (respondedMs !== undefined) pausesMs.push(Math.round(simulation.nowMs - respondedMs));
     await world.timers.sleep(delaysMs.shift() ?? 0);
     respondedMs = simulation.nowMs;
-    watch.doubt(web, telemetry.tracer.nowMs());
+    watch.doubt(webService, telemetry.tracer.nowMs());
     return [];
   };
   const watch = new OutageWatch({
@@ -40,7 +40,7 @@ async function pausesAfter(delaysMs: number[]): Promise<number[]> {
     gather: () => ({ ...noEvidence, nowMs: telemetry.tracer.nowMs(), list }),
     store: () => undefined,
   });
-  watch.doubt(web, telemetry.tracer.nowMs());
+  watch.doubt(webService, telemetry.tracer.nowMs());
   await simulation.run({ untilMs: 30_000 });
   return pausesMs;
 }
@@ -51,7 +51,7 @@ t.test('the watch backs off if the API stays slow, but not after one failover', 
 });
 
 function serviceTo(targetPort: number): Service {
-  return { apiVersion: 'v1', kind: 'Service', metadata: web, spec: { ports: [{ port: 80, targetPort }] } };
+  return { apiVersion: 'v1', kind: 'Service', metadata: webService, spec: { ports: [{ port: 80, targetPort }] } };
 }
 
 /**
@@ -62,13 +62,13 @@ async function blamed(oldPort: number, delayMs: number) {
   const pod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: web,
+    metadata: webService,
     spec: { containers: [{ name: 'main', ports: [{ containerPort: 8_080 }] }] },
   };
   const changedMs = 600_000;
   const records = [oldPort, 81].map(
     (port, index): ChangeRecord => ({
-      ...web,
+      ...webService,
       group: '',
       resource: 'services',
       subresource: '',
@@ -130,7 +130,7 @@ async function reportedImmediately({
     gather: () => evidenceOf([unselected], { nowMs: telemetry.tracer.nowMs(), edits }),
     store: () => outageCount++,
   });
-  watch.doubt(web, lostMs).dueMs -= lateMs;
+  watch.doubt(webService, lostMs).dueMs -= lateMs;
   await simulation.run({ untilMs: 750 });
   return outageCount;
 }

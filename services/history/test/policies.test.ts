@@ -25,7 +25,7 @@ function podOf(name: string, podIP: string): Pod {
   };
 }
 
-const web = podOf('web', '10.0.0.2');
+const webPod = podOf('web', '10.0.0.2');
 const client = podOf('client', '10.0.0.3');
 const service: Service = {
   apiVersion: 'v1',
@@ -66,7 +66,7 @@ function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number
       object: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
     }),
   );
-  const evidence = evidenceOf([namespaceWith(labelVersions[1]), web, client, service, policy], {
+  const evidence = evidenceOf([namespaceWith(labelVersions[1]), webPod, client, service, policy], {
     nowMs,
     edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
     failedConnections: async () => [
@@ -80,7 +80,7 @@ function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number
     ],
   });
   const failures = { count: 80, denied: 80, fromMs: 120_500, toMs: nowMs };
-  return diagnosePolicies(evidence, service, [web], { succeededMs, failures });
+  return diagnosePolicies(evidence, service, [webPod], { succeededMs, failures });
 }
 
 t.test('the removal of a namespace label that a policy selects is the cause', async (t) => {

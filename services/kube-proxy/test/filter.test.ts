@@ -24,10 +24,10 @@ const policy = (name: string, spec: NetworkPolicySpec): NetworkPolicy => ({
   metadata: { name, namespace: 'default' },
   spec,
 });
-const web = { matchLabels: { app: 'web' } };
+const webSelector = { matchLabels: { app: 'web' } };
 const allowWebToDb = policy('db', {
   podSelector: { matchLabels: { app: 'db' } },
-  ingress: [{ from: [{ podSelector: web }], ports: [{ port: 5432 }] }],
+  ingress: [{ from: [{ podSelector: webSelector }], ports: [{ port: 5432 }] }],
 });
 
 function rules(
@@ -101,7 +101,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
     };
   });
   const ipBlockPolicy = policy('blocks', {
-    podSelector: web,
+    podSelector: webSelector,
     ingress: [
       { from: [{ ipBlock: { cidr: '10.244.1.0/24' } }, { ipBlock: { cidr: 'fd00::/64' } }] },
       { ports: [{ port: 'http' }] },
@@ -136,7 +136,7 @@ t.test('a table whose contents are unknown is deleted and recreated in one trans
 
 t.test('policies for DNS use port 53, whichever port the servers listen on', async (t) => {
   const allowDns = policy('dns', {
-    podSelector: web,
+    podSelector: webSelector,
     policyTypes: ['Egress'],
     egress: [
       {

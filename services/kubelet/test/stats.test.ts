@@ -30,7 +30,7 @@ t.test('the usage of a container includes its process sessions and their descend
   t.strictSame(processUsageOf(table, [99]), { cpuNanoSeconds: 0, rssBytes: 0, processes: 0 });
 });
 
-const web = { id: 'u_web_0', name: 'web', image: 'web', startedAtMs: 60_000, processes: 2 };
+const webContainer = { id: 'u_web_0', name: 'web', image: 'web', startedAtMs: 60_000, processes: 2 };
 const snapshot: StatsSnapshot = {
   nodeName: 'node-1',
   timeMs: Date.UTC(2026, 0, 1),
@@ -43,8 +43,8 @@ const snapshot: StatsSnapshot = {
       uid: 'u',
       startedAtMs: 0,
       containers: [
-        { ...web, cpuNanoSeconds: 2e9, cpuNanoCores: 50, memoryBytes: 300 },
-        { ...web, id: 'u_new_0', name: 'new', cpuNanoSeconds: 1e9, cpuNanoCores: undefined, memoryBytes: 7 },
+        { ...webContainer, cpuNanoSeconds: 2e9, cpuNanoCores: 50, memoryBytes: 300 },
+        { ...webContainer, id: 'u_new_0', name: 'new', cpuNanoSeconds: 1e9, cpuNanoCores: undefined, memoryBytes: 7 },
       ],
     },
   ],

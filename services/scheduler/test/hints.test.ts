@@ -49,7 +49,7 @@ const pvcChanged = (name: string): ClusterEvent => ({
   object: makePvc(name),
 });
 
-const web = { labels: { app: 'web' } };
+const webLabels = { labels: { app: 'web' } };
 const east = { labels: { [zone]: 'east' } };
 const cordon = { unschedulable: true };
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
@@ -116,20 +116,20 @@ const cases: [
     'InterPodAffinity',
     'a pod to be near',
     near(termFor('web')),
-    [podAdded(web), podLabelsChanged({}, web), nodeLabelsChanged({}, east)],
-    [podAdded({}), podLabelsChanged(web, web), nodeLabelsChanged({}, web)],
+    [podAdded(webLabels), podLabelsChanged({}, webLabels), nodeLabelsChanged({}, east)],
+    [podAdded({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
   ],
   [
     'InterPodAffinity',
     'the end of a pod that it avoids',
     withAntiAffinity(termFor('web'), termFor('db')),
-    [podDeleted(web), podLabelsChanged(web, {})],
-    [podAdded(web), podDeleted({}), podLabelsChanged(web, web), nodeLabelsChanged({}, web)],
+    [podDeleted(webLabels), podLabelsChanged(webLabels, {})],
+    [podAdded(webLabels), podDeleted({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
   ],
   [
     'InterPodAffinity',
     'the end of a pod that avoids it',
-    web,
+    webLabels,
     [podDeleted(withAntiAffinity(termFor('web'))), nodeLabelsChanged({}, east)],
     [
       podDeleted(withAntiAffinity(termFor('db'))),
@@ -141,8 +141,8 @@ const cases: [
     'a change of the counts or domains',
     withZoneSpread(),
     [
-      podAdded(web),
-      podDeleted(web),
+      podAdded(webLabels),
+      podDeleted(webLabels),
       nodeAdded(east),
       nodeEvent('Node/Delete', east),
       nodeLabelsChanged({}, east),
@@ -150,8 +150,8 @@ const cases: [
     ],
     [
       podAdded({}),
-      podAdded({ namespace: 'other', ...web }),
-      podLabelsChanged(web, web),
+      podAdded({ namespace: 'other', ...webLabels }),
+      podLabelsChanged(webLabels, webLabels),
       nodeAdded({}),
       nodeLabelsChanged(east, east),
     ],
@@ -159,9 +159,9 @@ const cases: [
   [
     'PodTopologySpread',
     'a change of the nodes that it selects',
-    { nodeSelector: web.labels, ...withZoneSpread() },
-    [nodeLabelsChanged(east, { labels: { ...east.labels, ...web.labels } })],
-    [nodeAdded(web)],
+    { nodeSelector: webLabels.labels, ...withZoneSpread() },
+    [nodeLabelsChanged(east, { labels: { ...east.labels, ...webLabels.labels } })],
+    [nodeAdded(webLabels)],
   ],
   [
     'VolumeRestrictions',

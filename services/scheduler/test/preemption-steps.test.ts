@@ -19,7 +19,7 @@ import {
 } from './support.js';
 import { boundPvc, nodes, podWithPvcs, user, volume } from './volume-objects.js';
 
-const web = { labels: { app: 'web' } };
+const webLabels = { labels: { app: 'web' } };
 const fillsNode = withRequests('4');
 const highPriorityPod = (shape: PodOptions = fillsNode) => makePod('high', { priority: 100, ...shape });
 const onlyASchedulable = [
@@ -39,16 +39,16 @@ async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string>
 }
 
 t.test('only the pods that block the preemptor are preempted', async (t) => {
-  const bystanders = [makePod('idle', { on: 'a' }), makePod('foreign', { on: 'a', namespace: 'other', ...web })];
+  const bystanders = [makePod('idle', { on: 'a' }), makePod('foreign', { on: 'a', namespace: 'other', ...webLabels })];
   const cases: [string, placed: PodOptions, wanted: PodOptions, victims: string][] = [
-    ['anti-affinity', web, withAntiAffinity(termFor('web')), 'x'],
-    ["the victim's anti-affinity", withAntiAffinity(termFor('web'), termFor('db')), web, 'x'],
-    ['spreading', web, withZoneSpread(), 'x'],
-    ['affinity to the victim', { ...web, ...fillsNode }, { ...fillsNode, ...near(termFor('web')) }, ''],
+    ['anti-affinity', webLabels, withAntiAffinity(termFor('web')), 'x'],
+    ["the victim's anti-affinity", withAntiAffinity(termFor('web'), termFor('db')), webLabels, 'x'],
+    ['spreading', webLabels, withZoneSpread(), 'x'],
+    ['affinity to the victim', { ...webLabels, ...fillsNode }, { ...fillsNode, ...near(termFor('web')) }, ''],
     [
       'affinity to its own group',
-      { ...web, ...fillsNode },
-      { ...web, ...fillsNode, ...near(termFor('web')) },
+      { ...webLabels, ...fillsNode },
+      { ...webLabels, ...fillsNode, ...near(termFor('web')) },
       'x',
     ],
   ];

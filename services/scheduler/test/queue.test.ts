@@ -211,7 +211,7 @@ const spreadWeb = {
     },
   ],
 };
-const web = (namespace = 'default') => makePod('w', { on: 'a', labels: { app: 'web' }, namespace });
+const webPod = (namespace = 'default') => makePod('w', { on: 'a', labels: { app: 'web' }, namespace });
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 
 const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; title: string; helps: boolean }[] =
@@ -304,21 +304,21 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     {
       plugin: 'InterPodAffinity',
       pendingPod: makePod('p', nearWeb),
-      event: { kind: 'AssignedPod/Add', pod: { after: web() } },
+      event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
       title: 'a pod that matches the affinity is added',
       helps: true,
     },
     {
       plugin: 'InterPodAffinity',
       pendingPod: makePod('p', nearWeb),
-      event: { kind: 'AssignedPod/Add', pod: { after: web('other') } },
+      event: { kind: 'AssignedPod/Add', pod: { after: webPod('other') } },
       title: 'a pod of another namespace is added',
       helps: false,
     },
     {
       plugin: 'InterPodAffinity',
       pendingPod: makePod('p', antiWeb),
-      event: { kind: 'AssignedPod/Delete', pod: { before: web() } },
+      event: { kind: 'AssignedPod/Delete', pod: { before: webPod() } },
       title: 'a pod that matches the anti-affinity is deleted',
       helps: true,
     },
@@ -331,7 +331,7 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: web(),
+      pendingPod: webPod(),
       event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...antiWeb }) } },
       title: 'a pod with anti-affinity to the waiting pod is deleted',
       helps: true,
@@ -339,7 +339,7 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     {
       plugin: 'PodTopologySpread',
       pendingPod: makePod('p', spreadWeb),
-      event: { kind: 'AssignedPod/Add', pod: { after: web() } },
+      event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
       title: 'a pod it counts comes',
       helps: true,
     },

@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { header, listYaml, podTemplate, selector, web } from './parts.js';
+import { header, listYaml, podTemplate, selector, webHeader } from './parts.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
@@ -16,7 +16,7 @@ const scaffold = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, 
       )}}}`;
 const serviceYaml = (spec: string) => `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
 const emptyService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
-const scaledToZero = (spec: string) => `{${web}, spec: {replicas: 0, ${selector}, ${spec}}}`;
+const scaledToZero = (spec: string) => `{${webHeader}, spec: {replicas: 0, ${selector}, ${spec}}}`;
 const database = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
       ${selector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
@@ -140,15 +140,15 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-replicas-handover',
     `
-    ${applyWeb}=helm quiet {${web}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
+    ${applyWeb}=helm quiet {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
     ready
     PUT apps/v1/deployments/web/scale?fieldManager=scaler {${header('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
     ready
-    ${applyWeb}=helm {${web}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
-    ${applyWeb}=helm {${web}, spec: {${selector}, ${podTemplate()}}}
+    ${applyWeb}=helm {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
+    ${applyWeb}=helm {${webHeader}, spec: {${selector}, ${podTemplate()}}}
     JSON apps/v1/deployments/web [{op: replace, path: /metadata/managedFields, value: [{}]}]
-    ${applyWeb}=flux {${web}, spec: {replicas: 1}}
-    ${applyWeb}=flux {${web}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
+    ${applyWeb}=flux {${webHeader}, spec: {replicas: 1}}
+    ${applyWeb}=flux {${webHeader}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
     snapshot end`,
   ),
   scripted(

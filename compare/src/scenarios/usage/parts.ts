@@ -14,4 +14,4 @@ export const selector = 'selector: {matchLabels: {app: web}}';
 export const podTemplate = (containerFields = '', spec = '') =>
   `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${containerFields}}], ${spec}}}`;
 
-export const web = header('apps/v1', 'Deployment', 'web');
+export const webHeader = header('apps/v1', 'Deployment', 'web');

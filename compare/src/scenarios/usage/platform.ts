@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { header, podTemplate, selector, web } from './parts.js';
+import { header, podTemplate, selector, webHeader } from './parts.js';
 
 const rbac = 'rbac.authorization.k8s.io/v1';
 const network = 'networking.k8s.io/v1';
@@ -93,7 +93,7 @@ export const platformScenarios: readonly Scenario[] = [
     ready
     PUT apps/v1/deployments/web {${header('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${podTemplate()}}}
     APPLY apps/v1/deployments/web?fieldManager=a {${header('apps/v1', 'Deployment', 'web', 'uid: a')}}
-    PUT apps/v1/deployments/web {${web}, spec: {${selector}, ${podTemplate()}}}
+    PUT apps/v1/deployments/web {${webHeader}, spec: {${selector}, ${podTemplate()}}}
     create {${header('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
       spec: {volumeName: $NS, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data Lost

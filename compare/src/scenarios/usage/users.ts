@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { header, listYaml, podTemplate, selector, web } from './parts.js';
+import { header, listYaml, podTemplate, selector, webHeader } from './parts.js';
 
 const labelledConfigMap = (name: string) => `{${header('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
@@ -27,7 +27,7 @@ export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-set-and-restart',
     `
-    create {${web}, spec: {${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {${selector}, ${podTemplate()}}}
     ready
     kubectl create configmap settings --from-literal=log-level=debug
     kubectl set env deployment/web --from=configmap/settings
@@ -58,14 +58,14 @@ export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-mistakes',
     `
-    kubectl apply -f - < {${web}, spec: {replica: 2, ${selector}, ${podTemplate('port: 80')}}}
-    kubectl apply -f - < {${web}, spec: {${selector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
-    kubectl apply -f - < {${web}, spec: {${selector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
-    kubectl apply -f - < {${web}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
+    kubectl apply -f - < {${webHeader}, spec: {replica: 2, ${selector}, ${podTemplate('port: 80')}}}
+    kubectl apply -f - < {${webHeader}, spec: {${selector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
+    kubectl apply -f - < {${webHeader}, spec: {${selector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
+    kubectl apply -f - < {${webHeader}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
     kubectl apply -f - < {${header('extensions/v1beta1', 'Ingress', 'web')}}
     kubectl apply -f - < {${header('v1', 'Secret', 'a')}, data: {password: not base64}}
-    kubectl apply --server-side -f - < {${web}, spec: {replicas: two, ${selector}, ${podTemplate()}}}
-    kubectl apply --server-side -f - < {${web}, spec: {${selector}, ${podTemplate('command: sleep')}}}
+    kubectl apply --server-side -f - < {${webHeader}, spec: {replicas: two, ${selector}, ${podTemplate()}}}
+    kubectl apply --server-side -f - < {${webHeader}, spec: {${selector}, ${podTemplate('command: sleep')}}}
     kubectl create configmap My_Map
     kubectl create configmap a -n absent
     kubectl get pods --field-selector=spec.image=a`,
@@ -122,7 +122,7 @@ export const userScenarios: readonly Scenario[] = [
     create {${header('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
     kubectl create quota team --hard=limits.cpu=500m,requests.memory=1G,count/deployments.apps=1
     settle
-    create {${web}, spec: {${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {${selector}, ${podTemplate()}}}
     ready
     kubectl create deployment second --image=web
     kubectl set image deployment/web main=unready:2

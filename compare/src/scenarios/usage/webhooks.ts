@@ -7,7 +7,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
 import { runScript } from '../api/script.js';
 import { certificateFor, createCa } from '../authority.js';
-import { header, podTemplate, selector, web } from './parts.js';
+import { header, podTemplate, selector, webHeader } from './parts.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
 interface Review {
@@ -67,7 +67,7 @@ export const webhookScenarios: readonly Scenario[] = [
     ${register('Mutating', 'operations: [CREATE], resources: [pods]')}
     POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: main, image: web}]}}
     POST v1/pods {metadata: {name: a}, spec: {containers: [{name: proxy, image: web}]}}
-    create {${web}, spec: {${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {${selector}, ${podTemplate()}}}
     ready
     snapshot injected`,
   ),
@@ -86,7 +86,7 @@ export const webhookScenarios: readonly Scenario[] = [
     MERGE v1/secrets/a?dryRun=All {stringData: {a: b}}
     DELETE v1/secrets/a?dryRun=All
     DELETE v1/secrets {propagationPolicy: Background}
-    create {${web}, spec: {replicas: 0, ${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {replicas: 0, ${selector}, ${podTemplate()}}}
     settle
     MERGE apps/v1/deployments/web/scale?dryRun=All {spec: {replicas: 1}}
     POST v1/pods/a/eviction {${header('policy/v1', 'Eviction', 'a')}}`,

@@ -7,7 +7,7 @@ import { autoscaler, labels, replicaSet, template } from './manifests.js';
 import { withMetrics } from './metrics-adapter.js';
 import { condition, untilCount, reach } from './steps.js';
 
-const web = 'horizontalpodautoscalers/web';
+const webHpa = 'horizontalpodautoscalers/web';
 const average = { type: 'AverageValue', averageValue: '1' };
 const external = {
   type: 'External',
@@ -102,7 +102,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
       for (const [name, target] of Object.entries(targets))
         await session.create(autoscaler({ scaleTargetRef: { ...target, name } }, { name }));
       await session.create(replicaSet({ replicas: 0 }), autoscaler());
-      await condition(session, web, 'ScalingDisabled');
+      await condition(session, webHpa, 'ScalingDisabled');
       await session.snapshot('disabled');
     },
   },
@@ -118,7 +118,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
         external,
       ];
       await session.create(replicaSet(), autoscaler({ metrics }));
-      await condition(session, web, 'ScalingActive');
+      await condition(session, webHpa, 'ScalingActive');
       await session.snapshot('no adapter');
       await session.kubectl('get hpa');
     },
@@ -133,7 +133,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
       await session.create(autoscaler({ metrics: [external] }, { name: 'first' }));
       await condition(session, 'horizontalpodautoscalers/first', 'ScalingActive');
       await session.create(autoscaler({ metrics: [external] }));
-      await condition(session, web, 'AmbiguousSelector');
+      await condition(session, webHpa, 'AmbiguousSelector');
       // Records only the reasons, because the message lists both autoscalers in random order.
       await session.kubectl('get hpa web -o jsonpath={.status.conditions[*].reason}');
     },

@@ -5,7 +5,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { budget, deployment, job, makePod, statefulSet, template } from './manifests.js';
 import { condition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
-const web = 'poddisruptionbudgets/web';
+const webBudget = 'poddisruptionbudgets/web';
 
 async function evict(session: Session, name: string, deleteOptions: object = {}): Promise<void> {
   await session.settle();
@@ -24,7 +24,7 @@ export const budgetScenarios: readonly Scenario[] = [
       await session.create(makePod('a'), makePod('b'));
       await session.settle();
       await session.create(budget({ minAvailable: 1 }));
-      await reach(session, web, { disruptionsAllowed: 1 });
+      await reach(session, webBudget, { disruptionsAllowed: 1 });
       await session.kubelet.holdTermination(true);
       await evict(session, 'a', { dryRun: ['All'] });
       await session.snapshot('allowed');
@@ -49,7 +49,7 @@ export const budgetScenarios: readonly Scenario[] = [
       await session.create(budget({ minAvailable: 1 }));
       await session.kubelet.holdTermination(true);
       for (const name of ['a', 'b', 'c']) await evict(session, name);
-      await setSpec(session, web, { unhealthyPodEvictionPolicy: 'AlwaysAllow' });
+      await setSpec(session, webBudget, { unhealthyPodEvictionPolicy: 'AlwaysAllow' });
       await evict(session, 'a', { preconditions: { uid: 'other' } });
       await evict(session, 'a');
       await session.snapshot('evicted');
@@ -64,9 +64,9 @@ export const budgetScenarios: readonly Scenario[] = [
       await session.create(budget({ maxUnavailable: '34%' }));
       await session.snapshot('two owners');
       await setImage(session, 'deployments/web', 'pending');
-      await setSpec(session, web, { maxUnavailable: null, minAvailable: '50%' });
+      await setSpec(session, webBudget, { maxUnavailable: null, minAvailable: '50%' });
       await session.snapshot('during a rollout');
-      await setSpec(session, web, { minAvailable: null });
+      await setSpec(session, webBudget, { minAvailable: null });
       await session.snapshot('without a limit');
     },
   },
@@ -93,7 +93,7 @@ export const budgetScenarios: readonly Scenario[] = [
       await session.create(job());
       await reach(session, 'jobs/web', { ready: 1 });
       await session.create(budget({ maxUnavailable: 1 }));
-      await condition(session, web, 'SyncFailed');
+      await condition(session, webBudget, 'SyncFailed');
       await evict(session, await runningPod(session));
       await session.snapshot('a Job has no scale');
     },

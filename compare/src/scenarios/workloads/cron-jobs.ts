@@ -5,15 +5,15 @@ import type { Scenario, Session } from '../../contract.js';
 import { cronJob } from './manifests.js';
 import { condition, untilCount, exitPod, reach, setSpec } from './steps.js';
 
-const web = 'cronjobs/web';
+const webCronJob = 'cronjobs/web';
 
 /**
  * Schedules the CronJob for the first day of `month`, and backdates its last run so that a run is due now.
  */
 async function makeDue(session: Session, month: number, sinceYear = 2020): Promise<void> {
-  await setSpec(session, web, { suspend: true, schedule: `0 0 1 ${month} *` });
-  await session.patch(`${web}/status`, { status: { lastScheduleTime: `${sinceYear}-01-01T00:00:00Z` } });
-  await setSpec(session, web, { suspend: false });
+  await setSpec(session, webCronJob, { suspend: true, schedule: `0 0 1 ${month} *` });
+  await session.patch(`${webCronJob}/status`, { status: { lastScheduleTime: `${sinceYear}-01-01T00:00:00Z` } });
+  await setSpec(session, webCronJob, { suspend: false });
 }
 
 function untilJobsReady(session: Session): Promise<void> {
@@ -23,7 +23,7 @@ function untilJobsReady(session: Session): Promise<void> {
 }
 
 function untilNoActiveJob(session: Session): Promise<void> {
-  return reach(session, web, { active: 0 });
+  return reach(session, webCronJob, { active: 0 });
 }
 
 export const cronJobScenarios: readonly Scenario[] = [
@@ -39,7 +39,7 @@ export const cronJobScenarios: readonly Scenario[] = [
       await untilNoActiveJob(session);
       await session.snapshot('complete');
       await session.kubectl('get cronjobs -o wide');
-      await setSpec(session, web, { successfulJobsHistoryLimit: 0 });
+      await setSpec(session, webCronJob, { successfulJobsHistoryLimit: 0 });
       await session.snapshot('without history');
     },
   },
@@ -52,10 +52,10 @@ export const cronJobScenarios: readonly Scenario[] = [
       await untilJobsReady(session);
       await makeDue(session, 2);
       await session.snapshot('forbidden');
-      await setSpec(session, web, { concurrencyPolicy: 'Replace' });
+      await setSpec(session, webCronJob, { concurrencyPolicy: 'Replace' });
       await untilJobsReady(session);
       await session.snapshot('replaced');
-      await setSpec(session, web, { concurrencyPolicy: 'Allow' });
+      await setSpec(session, webCronJob, { concurrencyPolicy: 'Allow' });
       await makeDue(session, 3);
       await untilJobsReady(session);
       await session.snapshot('allowed');
@@ -69,7 +69,7 @@ export const cronJobScenarios: readonly Scenario[] = [
       await makeDue(session, 1);
       await exitPod(session, 1);
       await untilNoActiveJob(session);
-      await setSpec(session, web, { failedJobsHistoryLimit: 0 });
+      await setSpec(session, webCronJob, { failedJobsHistoryLimit: 0 });
       await untilCount(session, 'jobs', 0);
       await session.snapshot('a failed Job is removed');
       await makeDue(session, 2);
@@ -102,7 +102,7 @@ export const cronJobScenarios: readonly Scenario[] = [
       );
       await makeDue(session, 1, 1900);
       await session.snapshot('too late');
-      await setSpec(session, web, { startingDeadlineSeconds: null });
+      await setSpec(session, webCronJob, { startingDeadlineSeconds: null });
       await untilJobsReady(session);
       await session.snapshot('too many missed runs');
     },

@@ -5,11 +5,11 @@ import type { Scenario, Session } from '../../contract.js';
 import { daemonSet, labels, template } from './manifests.js';
 import { untilCount, exitPod, makeReady, reach, setImage, setSpec } from './steps.js';
 
-const web = 'daemonsets/web';
+const webDaemonSet = 'daemonsets/web';
 
 async function startDaemonSet(session: Session, spec: object = {}, nodeCount = 1): Promise<void> {
   await session.create(daemonSet(spec));
-  await reach(session, web, { numberAvailable: nodeCount });
+  await reach(session, webDaemonSet, { numberAvailable: nodeCount });
 }
 
 export const daemonSetScenarios: readonly Scenario[] = [
@@ -40,15 +40,15 @@ export const daemonSetScenarios: readonly Scenario[] = [
     covers: ['daemonset'],
     run: async (session) => {
       await session.kubectl('apply -f -', JSON.stringify(daemonSet({ revisionHistoryLimit: 1 })));
-      await reach(session, web, { numberAvailable: 1 });
+      await reach(session, webDaemonSet, { numberAvailable: 1 });
       await session.kubelet.holdTermination(true);
-      await setImage(session, web, 'web:2');
+      await setImage(session, webDaemonSet, 'web:2');
       await session.snapshot('the old pod terminates');
       await session.kubelet.holdTermination(false);
-      await setImage(session, web, 'unready');
+      await setImage(session, webDaemonSet, 'unready');
       await session.snapshot('stuck');
       await session.kubectl('rollout undo daemonset/web');
-      await reach(session, web, { numberAvailable: 1 });
+      await reach(session, webDaemonSet, { numberAvailable: 1 });
       await session.snapshot('undone');
       await session.kubectl('rollout history daemonset/web');
     },
@@ -58,9 +58,9 @@ export const daemonSetScenarios: readonly Scenario[] = [
     covers: ['daemonset'],
     run: async (session) => {
       await startDaemonSet(session, { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } });
-      await setImage(session, web, 'unready:2');
+      await setImage(session, webDaemonSet, 'unready:2');
       await session.snapshot('two pods');
-      await setImage(session, web, 'unready:3');
+      await setImage(session, webDaemonSet, 'unready:3');
       await session.snapshot('the new pod is replaced');
       await makeReady(session);
       await session.snapshot('complete');
@@ -71,10 +71,10 @@ export const daemonSetScenarios: readonly Scenario[] = [
     covers: ['daemonset'],
     run: async (session) => {
       await startDaemonSet(session, { updateStrategy: { type: 'OnDelete' } });
-      await setImage(session, web, 'web:2');
+      await setImage(session, webDaemonSet, 'web:2');
       await session.snapshot('waiting');
       await exitPod(session, 1);
-      await reach(session, web, { updatedNumberScheduled: 1, numberAvailable: 1 });
+      await reach(session, webDaemonSet, { updatedNumberScheduled: 1, numberAvailable: 1 });
       await session.snapshot('a failed pod is replaced');
       await exitPod(session, 0);
       await session.snapshot('a succeeded pod is replaced');
@@ -85,7 +85,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
     covers: ['daemonset'],
     run: async (session) => {
       await startDaemonSet(session);
-      await session.delete(web, { propagationPolicy: 'Orphan' });
+      await session.delete(webDaemonSet, { propagationPolicy: 'Orphan' });
       await untilCount(session, 'daemonsets', 0);
       await startDaemonSet(session);
       await session.snapshot('adopted without a rollout');
@@ -103,10 +103,10 @@ export const daemonSetScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('b');
       await startDaemonSet(session, { template: template('web:1', { nodeSelector: labels }) });
       await session.patch('nodes/b', { metadata: { labels }, spec: { unschedulable: true } });
-      await reach(session, web, { numberAvailable: 2 });
+      await reach(session, webDaemonSet, { numberAvailable: 2 });
       await session.patch('nodes/a', taint('NoSchedule'));
       await session.settle();
-      await setSpec(session, web, { revisionHistoryLimit: 5 });
+      await setSpec(session, webDaemonSet, { revisionHistoryLimit: 5 });
       await session.snapshot('misscheduled');
       await session.patch('nodes/a', { metadata: { labels: { app: null } } });
       await untilCount(session, 'pods', 1);
@@ -120,10 +120,10 @@ export const daemonSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
       await startDaemonSet(session, { updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } } }, 3);
-      await setImage(session, web, 'unready');
+      await setImage(session, webDaemonSet, 'unready');
       // Records only the status, because nodes are updated in random order.
       for (const step of [1, 2, 3]) {
-        session.record(`step ${step}`, (await session.get(web))?.status);
+        session.record(`step ${step}`, (await session.get(webDaemonSet))?.status);
         await makeReady(session);
       }
       await session.snapshot('complete');

@@ -5,7 +5,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { deployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
 import { condition, untilCount, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
-const web = 'deployments/web';
+const webDeployment = 'deployments/web';
 const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
   strategy: { rollingUpdate: { maxSurge, maxUnavailable } },
 });
@@ -13,7 +13,7 @@ const rolling = (maxSurge: number | string, maxUnavailable: number | string) => 
 async function startDeployment(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(deployment({ replicas, template: template('unready:1'), ...spec }));
   await makeReady(session, replicas);
-  await reach(session, web, { availableReplicas: replicas });
+  await reach(session, webDeployment, { availableReplicas: replicas });
 }
 
 export const deploymentScenarios: readonly Scenario[] = [
@@ -22,7 +22,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await session.create(deployment({ replicas: 2, template: template('unready') }));
-      await reach(session, web, { replicas: 2 });
+      await reach(session, webDeployment, { replicas: 2 });
       await session.snapshot('unready');
       await makeReady(session, 2);
       await session.snapshot('ready');
@@ -40,9 +40,9 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.snapshot('scaled up');
       await makeReady(session, 2);
       await session.snapshot('ready');
-      await setSpec(session, web, { replicas: 0 });
+      await setSpec(session, webDeployment, { replicas: 0 });
       await session.snapshot('empty');
-      await setImage(session, web, 'web:2');
+      await setImage(session, webDeployment, 'web:2');
       await session.snapshot('a new revision without pods');
     },
   },
@@ -51,7 +51,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 3);
-      await setImage(session, web, 'unready:2');
+      await setImage(session, webDeployment, 'unready:2');
       // Under load, Kubernetes sometimes keeps the reason NewReplicaSetCreated until the rollout progresses
       // further.
       await session.snapshot('begun', {
@@ -69,7 +69,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 2, rolling(0, 1));
-      await setImage(session, web, 'unready:2');
+      await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('begun');
       await makeReady(session, 2);
       await session.snapshot('complete');
@@ -80,9 +80,9 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 4, rolling('30%', '30%'));
-      await setImage(session, web, 'unready:2');
+      await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('begun');
-      await setSpec(session, web, rolling('100%', 0));
+      await setSpec(session, webDeployment, rolling('100%', 0));
       await session.snapshot('more surge');
       await makeReady(session, 4);
       await session.snapshot('complete');
@@ -93,8 +93,8 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 2);
-      await setImage(session, web, 'pending');
-      await setImage(session, web, 'unready:3');
+      await setImage(session, webDeployment, 'pending');
+      await setImage(session, webDeployment, 'unready:3');
       await session.snapshot('three sets');
       await makeReady(session, 2);
       await session.snapshot('complete');
@@ -106,7 +106,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startDeployment(session, 2, { strategy: { type: 'Recreate' } });
       await session.kubelet.holdTermination(true);
-      await setImage(session, web, 'unready:2');
+      await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('old pods terminate');
       await session.kubelet.holdTermination(false);
       await makeReady(session, 2);
@@ -122,9 +122,9 @@ export const deploymentScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startDeployment(session, 1);
       await session.kubectl('rollout pause deployment/web');
-      await setImage(session, web, 'unready:2');
+      await setImage(session, webDeployment, 'unready:2');
       await session.snapshot('paused');
-      await setSpec(session, web, { replicas: 2 });
+      await setSpec(session, webDeployment, { replicas: 2 });
       await makeReady(session);
       await session.snapshot('scaled');
       await session.kubectl('rollout resume deployment/web');
@@ -137,10 +137,10 @@ export const deploymentScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(deployment({ paused: true, template: template('unready') }));
       await session.snapshot('paused');
-      await setSpec(session, web, { paused: false });
+      await setSpec(session, webDeployment, { paused: false });
       await session.snapshot('resumed');
-      await setSpec(session, web, { paused: true });
-      await setSpec(session, web, { paused: false });
+      await setSpec(session, webDeployment, { paused: true });
+      await setSpec(session, webDeployment, { paused: false });
       await session.snapshot('resumed without progress');
     },
   },
@@ -151,7 +151,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await startDeployment(session, 2);
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=first');
       await session.snapshot('annotated');
-      await setImage(session, web, 'unready:2');
+      await setImage(session, webDeployment, 'unready:2');
       await makeReady(session, 2);
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=second');
       await session.settle();
@@ -171,11 +171,11 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 5, rolling(2, 1));
-      await setImage(session, web, 'pending');
+      await setImage(session, webDeployment, 'pending');
       await session.snapshot('stuck');
-      await setSpec(session, web, { replicas: 8 });
+      await setSpec(session, webDeployment, { replicas: 8 });
       await session.snapshot('scaled up');
-      await setSpec(session, web, { replicas: 3 });
+      await setSpec(session, webDeployment, { replicas: 3 });
       await session.snapshot('scaled down');
     },
   },
@@ -184,15 +184,15 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await session.create(deployment({ progressDeadlineSeconds: 3, template: template('unready') }));
-      await condition(session, web, 'ProgressDeadlineExceeded');
+      await condition(session, webDeployment, 'ProgressDeadlineExceeded');
       await session.snapshot('late');
       await session.kubectl('rollout status deployment/web');
-      await setSpec(session, web, { paused: true });
+      await setSpec(session, webDeployment, { paused: true });
       await session.snapshot('paused');
-      await setSpec(session, web, { paused: false });
+      await setSpec(session, webDeployment, { paused: false });
       await makeReady(session);
       await session.snapshot('complete');
-      await setSpec(session, web, { progressDeadlineSeconds: 2 ** 31 - 1 });
+      await setSpec(session, webDeployment, { progressDeadlineSeconds: 2 ** 31 - 1 });
       await session.snapshot('without a deadline');
     },
   },
@@ -201,9 +201,9 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 0, { revisionHistoryLimit: 1 });
-      for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, web, image);
+      for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, webDeployment, image);
       await session.snapshot('one old set');
-      await setSpec(session, web, { paused: true, revisionHistoryLimit: 0 });
+      await setSpec(session, webDeployment, { paused: true, revisionHistoryLimit: 0 });
       await session.snapshot('none');
     },
   },
@@ -212,10 +212,10 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await startDeployment(session, 1);
-      await setSpec(session, web, { minReadySeconds: 500 });
+      await setSpec(session, webDeployment, { minReadySeconds: 500 });
       await session.snapshot('ready, but not available');
-      await setSpec(session, web, { minReadySeconds: 2 });
-      await reach(session, web, { availableReplicas: 1 });
+      await setSpec(session, webDeployment, { minReadySeconds: 2 });
+      await reach(session, webDeployment, { availableReplicas: 1 });
       await session.snapshot('available');
     },
   },
@@ -224,7 +224,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await session.create(deployment({ template: template('unready', { serviceAccountName: 'late' }) }));
-      await condition(session, web, 'ReplicaFailure');
+      await condition(session, webDeployment, 'ReplicaFailure');
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));
       await makeReady(session);

@@ -4,7 +4,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { job, jobTemplate, labels, makePod } from './manifests.js';
 import { condition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
 
-const web = 'jobs/web';
+const webJob = 'jobs/web';
 const indexed = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
 const onExit = (code: number, action: string) => ({
   action,
@@ -13,7 +13,7 @@ const onExit = (code: number, action: string) => ({
 
 async function startJob(session: Session, readyCount: number, spec: object = {}): Promise<void> {
   await session.create(job(spec));
-  await reach(session, web, { ready: readyCount });
+  await reach(session, webJob, { ready: readyCount });
 }
 
 export const jobScenarios: readonly Scenario[] = [
@@ -24,11 +24,11 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 2, { completions: 3, parallelism: 2 });
       await session.snapshot('running');
       await exitPod(session, 0);
-      await reach(session, web, { succeeded: 1, ready: 2 });
+      await reach(session, webJob, { succeeded: 1, ready: 2 });
       await session.snapshot('one done');
       await exitPod(session, 0);
       await exitPod(session, 0);
-      await condition(session, web, 'Complete');
+      await condition(session, webJob, 'Complete');
       await session.snapshot('complete');
       await session.kubectl('get jobs -o wide');
     },
@@ -39,11 +39,11 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 2, { parallelism: 2 });
       await exitPod(session, 0);
-      await reach(session, web, { succeeded: 1 });
-      await setSpec(session, web, { parallelism: 0 });
+      await reach(session, webJob, { succeeded: 1 });
+      await setSpec(session, webJob, { parallelism: 0 });
       await session.snapshot('the other pod runs on');
       await exitPod(session, 1);
-      await condition(session, web, 'Complete');
+      await condition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
   },
@@ -53,10 +53,10 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1, { backoffLimit: 1 });
       await exitPod(session, 1);
-      await reach(session, web, { failed: 1 });
+      await reach(session, webJob, { failed: 1 });
       await session.snapshot('waiting');
       await exitPod(session, 1);
-      await condition(session, web, 'Failed');
+      await condition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -70,10 +70,10 @@ export const jobScenarios: readonly Scenario[] = [
       });
       await session.kubelet.holdTermination(true);
       await session.kubelet.setPod(await runningPod(session), 'unready', { restarts: 2 });
-      await reach(session, web, { failed: 1, terminating: 1 });
+      await reach(session, webJob, { failed: 1, terminating: 1 });
       await session.snapshot('failing');
       await session.kubelet.holdTermination(false);
-      await condition(session, web, 'Failed');
+      await condition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -83,11 +83,11 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 2, { parallelism: 2, podReplacementPolicy: 'Failed' });
       await session.kubelet.holdTermination(true);
-      await setSpec(session, web, { activeDeadlineSeconds: 1 });
-      await condition(session, web, 'FailureTarget');
+      await setSpec(session, webJob, { activeDeadlineSeconds: 1 });
+      await condition(session, webJob, 'FailureTarget');
       await session.snapshot('failing');
       await session.kubelet.holdTermination(false);
-      await condition(session, web, 'Failed');
+      await condition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -98,13 +98,13 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 4, indexed(4));
       await exitPod(session, 0, 0);
       await exitPod(session, 0, 3);
-      await reach(session, web, { succeeded: 2 });
+      await reach(session, webJob, { succeeded: 2 });
       await session.snapshot('two done');
-      await setSpec(session, web, indexed(2));
-      await reach(session, web, { active: 1, terminating: 0 });
+      await setSpec(session, webJob, indexed(2));
+      await reach(session, webJob, { active: 1, terminating: 0 });
       await session.snapshot('shrunk');
       await exitPod(session, 0, 1);
-      await condition(session, web, 'Complete');
+      await condition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
   },
@@ -119,13 +119,13 @@ export const jobScenarios: readonly Scenario[] = [
       });
       await exitPod(session, 1, 0);
       await exitPod(session, 7, 1);
-      await reach(session, web, { ready: 0 });
+      await reach(session, webJob, { ready: 0 });
       await session.snapshot('failed pods keep their finalizers');
-      await reach(session, web, { ready: 2, failed: 1 });
+      await reach(session, webJob, { ready: 2, failed: 1 });
       await session.snapshot('replaced');
       await exitPod(session, 1, 0);
       await exitPod(session, 0, 1);
-      await condition(session, web, 'Failed');
+      await condition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -140,10 +140,10 @@ export const jobScenarios: readonly Scenario[] = [
         podFailurePolicy: { rules: [onExit(3, 'FailIndex')] },
       });
       await exitPod(session, 3, 1);
-      await reach(session, web, { failed: 1 });
+      await reach(session, webJob, { failed: 1 });
       await session.snapshot('one index has failed');
       await exitPod(session, 3, 2);
-      await condition(session, web, 'Failed');
+      await condition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -156,10 +156,10 @@ export const jobScenarios: readonly Scenario[] = [
         podFailurePolicy: { rules: [onExit(7, 'Ignore'), onExit(42, 'FailJob')] },
       });
       await exitPod(session, 7);
-      await reach(session, web, { ready: 0 });
+      await reach(session, webJob, { ready: 0 });
       await session.snapshot('an ignored failure delays the next pod');
       await exitPod(session, 42);
-      await condition(session, web, 'Failed');
+      await condition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -173,10 +173,10 @@ export const jobScenarios: readonly Scenario[] = [
       });
       await session.kubelet.holdTermination(true);
       await exitPod(session, 0, 1);
-      await condition(session, web, 'SuccessCriteriaMet');
+      await condition(session, webJob, 'SuccessCriteriaMet');
       await session.snapshot('the others terminate');
       await session.kubelet.holdTermination(false);
-      await condition(session, web, 'Complete');
+      await condition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
   },
@@ -185,14 +185,14 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await session.create(job({ suspend: true, parallelism: 2 }));
-      await condition(session, web, 'Suspended');
+      await condition(session, webJob, 'Suspended');
       await session.snapshot('born suspended');
       await session.kubectl('describe job web');
-      await setSpec(session, web, { suspend: false });
-      await reach(session, web, { ready: 2 });
+      await setSpec(session, webJob, { suspend: false });
+      await reach(session, webJob, { ready: 2 });
       await session.snapshot('resumed');
-      await setSpec(session, web, { suspend: true });
-      await reach(session, web, { active: 0, terminating: 0 });
+      await setSpec(session, webJob, { suspend: true });
+      await reach(session, webJob, { active: 0, terminating: 0 });
       await session.snapshot('suspended');
     },
   },
@@ -203,9 +203,9 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 1);
       await session.kubelet.holdTermination(true);
       await session.delete(`pods/${await runningPod(session)}`);
-      await reach(session, web, { terminating: 1, failed: 1 });
+      await reach(session, webJob, { terminating: 1, failed: 1 });
       await session.snapshot('counted as failed');
-      await reach(session, web, { ready: 1 });
+      await reach(session, webJob, { ready: 1 });
       await session.snapshot('replaced while it terminates');
     },
   },
@@ -217,10 +217,10 @@ export const jobScenarios: readonly Scenario[] = [
       await session.kubelet.holdTermination(true);
       const name = await runningPod(session);
       await session.delete(`pods/${name}`);
-      await reach(session, web, { terminating: 1 });
+      await reach(session, webJob, { terminating: 1 });
       await session.snapshot('not counted yet');
       await session.kubelet.setPod(name, 'succeeded');
-      await condition(session, web, 'Complete');
+      await condition(session, webJob, 'Complete');
       await session.snapshot('it has succeeded after all');
     },
   },
@@ -233,8 +233,8 @@ export const jobScenarios: readonly Scenario[] = [
       await session.snapshot('an adopted pod is tracked');
       await session.patch('pods/stray', { metadata: { labels: null } });
       await untilCount(session, 'pods', 2);
-      await reach(session, web, { ready: 1 });
-      await session.delete(web);
+      await reach(session, webJob, { ready: 1 });
+      await session.delete(webJob);
       await untilCount(session, 'jobs', 0);
       await session.snapshot('released pods and orphans are not');
     },
@@ -248,7 +248,7 @@ export const jobScenarios: readonly Scenario[] = [
       await session.create(
         job({ template: jobTemplate('web:1', { serviceAccountName: 'none' }) }, { name: 'refused' }),
       );
-      await condition(session, web, 'Complete');
+      await condition(session, webJob, 'Complete');
       await session.snapshot('no pods');
     },
   },
@@ -258,8 +258,8 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1, { ttlSecondsAfterFinished: 500 });
       await exitPod(session, 0);
-      await condition(session, web, 'Complete');
-      await session.patch(web, {
+      await condition(session, webJob, 'Complete');
+      await session.patch(webJob, {
         metadata: { finalizers: ['example.com/keep'] },
         spec: { ttlSecondsAfterFinished: 1 },
       });
@@ -284,8 +284,8 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1);
       await session.kubelet.holdTermination(true);
-      await session.delete(web, { propagationPolicy: 'Foreground' });
-      await reach(session, web, { terminating: 1 });
+      await session.delete(webJob, { propagationPolicy: 'Foreground' });
+      await reach(session, webJob, { terminating: 1 });
       // Record only the finalizers. The Job status depends on a race: the pod counts as failed only if it is
       // deleted before its finalizer is removed.
       session.record(

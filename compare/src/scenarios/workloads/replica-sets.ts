@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { labels, makePod, replicaSet, replicationController, template } from './manifests.js';
 import { condition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
 
-const web = 'replicasets/web';
+const webReplicaSet = 'replicasets/web';
 
 export const replicaSetScenarios: readonly Scenario[] = [
   {
@@ -55,7 +55,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.kubelet.setPod('crashing', 'unready', { restarts: 3 });
       await session.create(replicaSet({ replicas: 6 }));
       for (const replicas of [5, 4, 3, 2, 1]) {
-        await setSpec(session, web, { replicas });
+        await setSpec(session, webReplicaSet, { replicas });
         await untilCount(session, 'pods', replicas);
         session.record(
           `${replicas} left`,
@@ -72,13 +72,13 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.create(
         replicaSet({ replicas: 28, template: template('web:1', { schedulerName: 'none' }) }),
       );
-      await reach(session, web, { replicas: 28 });
+      await reach(session, webReplicaSet, { replicas: 28 });
       await session.snapshot('combined and limited');
-      await setSpec(session, web, {
+      await setSpec(session, webReplicaSet, {
         replicas: 29,
         template: template('web:1', { serviceAccountName: 'none' }),
       });
-      await condition(session, web, 'ReplicaFailure');
+      await condition(session, webReplicaSet, 'ReplicaFailure');
       await session.snapshot('a warning after the limit');
     },
   },

@@ -5,7 +5,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { makePod, serviceAccount, statefulSet, template } from './manifests.js';
 import { untilCount, makeReady, reach, setImage, setSpec } from './steps.js';
 
-const web = 'statefulsets/web';
+const webStatefulSet = 'statefulsets/web';
 const parallel = { podManagementPolicy: 'Parallel' };
 /** The pods set nodeName to bypass the scheduler, so that they run although their PVCs stay unbound. */
 const specWithPvcs = {
@@ -26,7 +26,7 @@ const ignoreFailedBinding = { random: ['Event:FailedBinding'] };
 
 async function startStatefulSet(session: Session, replicas: number, spec: object = {}): Promise<void> {
   await session.create(statefulSet({ replicas, ...spec }));
-  await reach(session, web, { availableReplicas: replicas });
+  await reach(session, webStatefulSet, { availableReplicas: replicas });
 }
 
 export const statefulSetScenarios: readonly Scenario[] = [
@@ -41,7 +41,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       await session.kubectl('describe statefulset web');
       await session.kubelet.setPod('web-0', 'unready');
       await session.settle();
-      await setSpec(session, web, { replicas: 1 });
+      await setSpec(session, webStatefulSet, { replicas: 1 });
       await session.snapshot('an unready pod stops the scaling');
       await session.kubelet.holdTermination(true);
       await makeReady(session);
@@ -53,12 +53,12 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await startStatefulSet(session, 3, { ...parallel, ordinals: { start: 5 } });
-      await setSpec(session, web, { ordinals: { start: 6 } });
+      await setSpec(session, webStatefulSet, { ordinals: { start: 6 } });
       await session.snapshot('shifted');
-      await setImage(session, web, 'unready');
+      await setImage(session, webStatefulSet, 'unready');
       await session.snapshot('updates are still ordered');
-      await setImage(session, web, 'web:3');
-      await reach(session, web, { updatedReplicas: 3, readyReplicas: 3 });
+      await setImage(session, webStatefulSet, 'web:3');
+      await reach(session, webStatefulSet, { updatedReplicas: 3, readyReplicas: 3 });
       await session.snapshot('repaired');
     },
   },
@@ -67,12 +67,12 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await startStatefulSet(session, 3, { updateStrategy: { rollingUpdate: { partition: 2 } } });
-      await setImage(session, web, 'web:2');
+      await setImage(session, webStatefulSet, 'web:2');
       await session.delete('pods/web-0');
       await session.snapshot('a canary');
       await session.kubectl('rollout status statefulset/web');
-      await setSpec(session, web, { updateStrategy: { rollingUpdate: { partition: 0 } } });
-      await reach(session, web, { currentReplicas: 3 });
+      await setSpec(session, webStatefulSet, { updateStrategy: { rollingUpdate: { partition: 0 } } });
+      await reach(session, webStatefulSet, { currentReplicas: 3 });
       await session.snapshot('complete');
     },
   },
@@ -81,12 +81,12 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await startStatefulSet(session, 2, { updateStrategy: { type: 'RollingUpdate' } });
-      await setImage(session, web, 'unready');
+      await setImage(session, webStatefulSet, 'unready');
       await session.snapshot('stuck');
       await session.kubectl('rollout undo statefulset/web');
       await session.snapshot('an undo does not replace the pod');
       await session.delete('pods/web-1');
-      await reach(session, web, { readyReplicas: 2 });
+      await reach(session, webStatefulSet, { readyReplicas: 2 });
       await session.snapshot('repaired');
       await session.kubectl('rollout history statefulset/web');
     },
@@ -96,10 +96,10 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await startStatefulSet(session, 1, { updateStrategy: { type: 'OnDelete' } });
-      await setImage(session, web, 'web:2');
+      await setImage(session, webStatefulSet, 'web:2');
       await session.snapshot('waiting');
       await session.delete('pods/web-0');
-      await reach(session, web, { updatedReplicas: 1, readyReplicas: 1 });
+      await reach(session, webStatefulSet, { updatedReplicas: 1, readyReplicas: 1 });
       await session.snapshot('replaced');
     },
   },
@@ -111,7 +111,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
         'apply -f -',
         JSON.stringify(statefulSet({ replicas: 0, revisionHistoryLimit: 1 })),
       );
-      for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, web, image);
+      for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, webStatefulSet, image);
       await session.snapshot('two revisions');
       await session.kubectl('rollout history statefulset/web --revision=3');
     },
@@ -134,15 +134,15 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await startStatefulSet(session, 2);
-      await session.delete(web, { propagationPolicy: 'Orphan' });
+      await session.delete(webStatefulSet, { propagationPolicy: 'Orphan' });
       await untilCount(session, 'statefulsets', 0);
       await session.create(makePod('stranger'));
       await session.snapshot('orphans');
       await startStatefulSet(session, 2);
       await session.snapshot('adopted without a rollout');
       await session.kubelet.holdTermination(true);
-      await session.delete(web, { propagationPolicy: 'Foreground' });
-      await reach(session, web, { replicas: 2, updatedReplicas: 0 });
+      await session.delete(webStatefulSet, { propagationPolicy: 'Foreground' });
+      await reach(session, webStatefulSet, { replicas: 2, updatedReplicas: 0 });
     },
   },
   {
@@ -150,11 +150,11 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await startStatefulSet(session, 2, specWithPvcs);
-      await setSpec(session, web, { replicas: 1 });
+      await setSpec(session, webStatefulSet, { replicas: 1 });
       await session.snapshot('retained', ignoreFailedBinding);
-      await setSpec(session, web, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
+      await setSpec(session, webStatefulSet, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
       await session.snapshot('owned by the set', ignoreFailedBinding);
-      await session.delete(web);
+      await session.delete(webStatefulSet);
       await untilCount(session, 'persistentvolumeclaims', 1);
       await session.snapshot('deleted', ignoreFailedBinding);
     },
@@ -168,7 +168,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
         persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
       });
       await session.kubelet.holdTermination(true);
-      await setSpec(session, web, { replicas: 1 });
+      await setSpec(session, webStatefulSet, { replicas: 1 });
       await session.snapshot('owned by the pod', ignoreFailedBinding);
       await session.kubelet.holdTermination(false);
       await untilCount(session, 'persistentvolumeclaims', 1);
@@ -188,7 +188,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
       );
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));
-      await reach(session, web, { readyReplicas: 1 });
+      await reach(session, webStatefulSet, { readyReplicas: 1 });
       await session.snapshot('not available yet');
     },
   },

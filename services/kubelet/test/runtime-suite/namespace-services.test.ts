@@ -180,14 +180,14 @@ async function testSharedMachine(t: Test): Promise<void> {
 async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void> {
   const { machine, a, b, c, outside, apply } = lab;
   const { family, fromIpv4 } = addresses;
-  const web = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
+  const webService = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
   const serviceAddress = hostPort(addresses.clusterIp, 80);
   const [nodePort1, nodePort2] = ['10.94.1.1', '10.94.2.1'].map((address) =>
     hostPort(fromIpv4(address), 30_080),
   ) as [string, string];
 
   await t.test('all endpoints respond, and see the address of the client', async (t) => {
-    await apply([web], { web: [ipA, ipC] });
+    await apply([webService], { web: [ipA, ipC] });
     for (const options of [{}, udp]) {
       const both = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
       t.equal(await expectResponses({ from: b, to: serviceAddress }, both(fromIpv4(ipB)), options), 'all', 'a pod');
@@ -199,13 +199,13 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   });
 
   await t.test('a pod reaches itself through its Service, with the address of its node', async (t) => {
-    await apply([web], { web: [ipA] });
+    await apply([webService], { web: [ipA] });
     t.equal(await a.request(serviceAddress), `${ipA} ${fromIpv4('10.94.1.1')}`);
     t.equal(await a.request(serviceAddress, udp), `${ipA} ${fromIpv4('10.94.1.1')}`);
   });
 
   await t.test('an address without endpoints refuses connections immediately', async (t) => {
-    await apply([web], {});
+    await apply([webService], {});
     for (const from of [b, machine]) {
       t.equal(await from.request(serviceAddress), 'ECONNREFUSED');
       t.equal(await from.request(serviceAddress, udp), 'ECONNREFUSED');
@@ -215,7 +215,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
 
   await t.test('traffic policy Local: each node has its own rules', async (t) => {
     const local = makeService('web', {
-      ...web.spec,
+      ...webService.spec,
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
     });
@@ -228,7 +228,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   });
 
   await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
-    const sticky = makeService('web', { ...web.spec, sessionAffinity: 'ClientIP' });
+    const sticky = makeService('web', { ...webService.spec, sessionAffinity: 'ClientIP' });
     await apply([sticky], { web: [ipA, ipC] });
     const firstResponse = await b.request(serviceAddress);
     for (let attempt = 0; attempt < 12; attempt += 1) t.equal(await b.request(serviceAddress), firstResponse);
@@ -241,9 +241,9 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     const skip = missingPrograms('conntrack');
     if (skip !== undefined) return void t.pass(t.name, { skip });
     const fixedPort = { ...udp, localPort: 4_444 };
-    await apply([web], { web: [ipA] });
+    await apply([webService], { web: [ipA] });
     t.equal(await b.request(serviceAddress, fixedPort), `${ipA} ${fromIpv4(ipB)}`);
-    await apply([web], { web: [ipC] });
+    await apply([webService], { web: [ipC] });
     t.equal(await b.request(serviceAddress, fixedPort), `${ipC} ${fromIpv4(ipB)}`);
   });
 
@@ -265,7 +265,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   });
 
   await t.test('NetworkPolicies apply to the endpoint behind a Service', async (t) => {
-    await apply([web], { web: [ipA] });
+    await apply([webService], { web: [ipA] });
     const pods = [ipA, ipB, ipC].map(
       (podIP, index): Pod => ({
         apiVersion: 'v1',

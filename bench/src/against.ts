@@ -55,7 +55,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   },
 };
 
-function chooseParts(only: string | undefined): Benchmark[] {
+function selectBenchmarks(only: string | undefined): Benchmark[] {
   const benchmarkNames = Object.keys(benchmarks);
   if (only !== undefined && !benchmarkNames.includes(only))
     throw new Error(`--only must be one of ${benchmarkNames.join(', ')}`);
@@ -72,7 +72,7 @@ function chooseParts(only: string | undefined): Benchmark[] {
  */
 export async function benchAgainst(options: Options): Promise<void> {
   const { root, commit, rounds, json } = options;
-  const selectedBenchmarks = chooseParts(options.only);
+  const selectedBenchmarks = selectBenchmarks(options.only);
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-against-'));
   try {
     cloneCommit({ root, commit, folder });
@@ -91,8 +91,8 @@ export async function benchAgainst(options: Options): Promise<void> {
       }
     }
     const rows = [...(currentResults[0]?.keys() ?? [])].map((title) => {
-      const column = (results: Metrics[]) => results.map((metrics) => metrics.get(title) ?? Number.NaN);
-      return { title, ours: column(currentResults), theirs: column(baselineResults) };
+      const valuesByRound = (results: Metrics[]) => results.map((metrics) => metrics.get(title) ?? Number.NaN);
+      return { title, ours: valuesByRound(currentResults), theirs: valuesByRound(baselineResults) };
     });
     const result = { ...machine(root), against: machine(folder).commit, rows };
     process.stdout.write(`${json ? JSON.stringify(result) : formatTable(result)}\n`);

@@ -43,13 +43,13 @@ export async function measureFailoverMs(cluster: TestCluster, round: number): Pr
 }
 
 function printReport(root: string, name: string, measurements: readonly number[], json: boolean): void {
-  const about = machine(root);
+  const machineInfo = machine(root);
   const medianMs = Math.round(median(measurements));
   const rounds = measurements.map((value) => Math.round(value));
-  if (json) process.stdout.write(`${JSON.stringify({ name, ...about, medianMs, rounds })}\n`);
+  if (json) process.stdout.write(`${JSON.stringify({ name, ...machineInfo, medianMs, rounds })}\n`);
   else
     process.stdout.write(
-      `${name}: median ${medianMs} ms (rounds: ${rounds.join(', ')} ms)\n${about.machine}, commit ${about.commit}\n`,
+      `${name}: median ${medianMs} ms (rounds: ${rounds.join(', ')} ms)\n${machineInfo.machine}, commit ${machineInfo.commit}\n`,
     );
 }
 

@@ -164,7 +164,7 @@ else if (!values.help && benchmark === 'api') {
   const nodes = values.nodes === undefined ? 1_000 : Number(values.nodes);
   await benchPods({ root, nodes, pods: Number(values.pods), only, json });
 } else if (!values.help && benchmark === 'load') {
-  await benchLoad({ root, seconds, busy: Number(values.busy), only: values.only, json });
+  await benchLoad({ root, seconds, busyProcessCount: Number(values.busy), only: values.only, json });
 } else if (!values.help && benchmark === 'proxy') {
   await benchProxy({ root, rounds, seconds, only: values.only, json });
 } else if (!values.help && benchmark === 'memory') {

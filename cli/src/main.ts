@@ -6,7 +6,7 @@ import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
-import { collectWhenQuiet } from '@kubelab/component/idle-collection';
+import { collectGarbageWhenIdle } from '@kubelab/component/idle-collection';
 import { createTelemetry } from '@kubelab/telemetry';
 import { terminalLine, UsageError } from '@kubelab/terminal';
 import { createLinks } from '@kubelab/wire';
@@ -154,7 +154,7 @@ const host: CommandHost = {
     const identity = { component: 'cli', instance: name, world, keepsJournal: name === 'supervisor' };
     const output = logPath === undefined ? noLog : { logPath };
     const telemetry = createTelemetry({ ...identity, ...output });
-    if (name === 'supervisor') collectWhenQuiet(world, telemetry);
+    if (name === 'supervisor') collectGarbageWhenIdle(world, telemetry);
     return { world, telemetry, links: createLinks() };
   },
   readStdin,

@@ -8,7 +8,7 @@ import {
   namedDataDirectory,
   stateDirectory,
 } from './cluster/data-directory.js';
-import { addHelp } from './commands/help.js';
+import { addHelpCommand } from './commands/help.js';
 import { commandGroups, hiddenCommands } from './commands/index.js';
 import { pointToHelp, withPlainHelp } from './flags/help.js';
 import { refuseTestsInContainer } from './flags/not-in-container.js';
@@ -40,11 +40,11 @@ export function createProgram(baseHost: CommandHost, exit: (code: number) => voi
   const sections = commandGroups(exit).map(({ title, commands }) => {
     const previousCount = program.commands.length;
     for (const addCommand of commands) addCommand(program, host, dataDirectory, withCode);
-    const added = program.commands.slice(previousCount);
-    return { title, rows: added.map((command) => [command.name(), command.description()] as const) };
+    const addedCommands = program.commands.slice(previousCount);
+    return { title, rows: addedCommands.map((command) => [command.name(), command.description()] as const) };
   });
   for (const addCommand of hiddenCommands) addCommand(program, host, dataDirectory, withCode);
-  addHelp(program, host, sections);
+  addHelpCommand(program, host, sections);
   refuseTestsInContainer(program, host);
   pointToHelp(program, program.name());
   return {

@@ -4,19 +4,19 @@ import { type Address, DiskError, NetworkError, type TlsMaterial, UserFileError 
 import { Command, CommanderError } from 'commander';
 import type { ActionHost } from './actions/action-host.js';
 import * as actions from './actions/in-tab.js';
-import { addChaos } from './commands/chaos.js';
+import { addChaosCommand } from './commands/chaos.js';
 import { exerciseCommands } from './commands/exercise.js';
-import { addHistory } from './commands/history.js';
-import { addIncidents } from './commands/incidents.js';
-import { addKill, otherControlCommands } from './commands/kill.js';
-import { addLogs } from './commands/logs.js';
-import { addMetrics } from './commands/metrics.js';
+import { addHistoryCommand } from './commands/history.js';
+import { addIncidentsCommand } from './commands/incidents.js';
+import { addKillCommand, otherControlCommands } from './commands/kill.js';
+import { addLogsCommand } from './commands/logs.js';
+import { addMetricsCommand } from './commands/metrics.js';
 import { scenarioCommands } from './commands/scenario.js';
-import { addStatus } from './commands/status.js';
-import { addTrace } from './commands/trace.js';
-import { addVerdict } from './commands/verdict.js';
-import { addWhich } from './commands/which.js';
-import { addWhy } from './commands/why.js';
+import { addStatusCommand } from './commands/status.js';
+import { addTraceCommand } from './commands/trace.js';
+import { addVerdictCommand } from './commands/verdict.js';
+import { addWhichCommand } from './commands/which.js';
+import { addWhyCommand } from './commands/why.js';
 import { pointToHelp, withPlainHelp } from './flags/help.js';
 import type { CommandHost } from './host/command-host.js';
 
@@ -80,7 +80,7 @@ export function completionsAfter(host: TabHost, words: readonly string[]): strin
 }
 
 function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) => Promise<void>): Command {
-  const host = commandHost(tabHost);
+  const host = toCommandHost(tabHost);
   const program = withPlainHelp(new Command('kubelab'))
     .description("Shows what this cluster's components do, and injects faults on demand.")
     .version(host.version, '--version', 'print the version')
@@ -96,19 +96,19 @@ function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) =>
       getErrHasColors: () => false,
     });
   const commandAdders = [
-    addStatus,
-    addWhich,
-    addKill,
+    addStatusCommand,
+    addWhichCommand,
+    addKillCommand,
     ...otherControlCommands,
-    addIncidents,
-    addLogs,
-    addHistory,
-    addMetrics,
-    addTrace,
-    addWhy,
-    addVerdict,
+    addIncidentsCommand,
+    addLogsCommand,
+    addHistoryCommand,
+    addMetricsCommand,
+    addTraceCommand,
+    addWhyCommand,
+    addVerdictCommand,
     scenarioCommands(),
-    addChaos,
+    addChaosCommand,
     exerciseCommands(),
   ];
   for (const addCommand of commandAdders) addCommand(program, host, () => host.dataDirectory, withCode);
@@ -116,7 +116,7 @@ function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) =>
   return program;
 }
 
-function commandHost({ tls, namespace, addresses, ...tabHost }: TabHost): ActionHost {
+function toCommandHost({ tls, namespace, addresses, ...tabHost }: TabHost): ActionHost {
   const dataDirectory = '/';
   const cluster = {
     port: defaultPort,

@@ -7,7 +7,7 @@ import { pollUntil } from '../src/features/addons/api.js';
 import { readAddonObjects } from '../src/features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../src/features/addons/contract.js';
 import { downloadCrd, gatewayCrdNames, selectCrds } from '../src/features/addons/gateway-api.js';
-import { belongsTo, isWorkload, stateOf, explainNoImageSupport } from '../src/features/addons/state.js';
+import { belongsToAddon, isWorkload, stateOf, explainNoImageSupport } from '../src/features/addons/state.js';
 
 const world = createRealWorld({ host: 'test' });
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -18,7 +18,7 @@ t.test(
   async (t) => {
     for (const name of addonNames) {
       const addonObjects = await readObjects(name);
-      t.ok(addonObjects.every((object) => belongsTo(name, object)));
+      t.ok(addonObjects.every((object) => belongsToAddon(name, object)));
       for (const { spec } of addonObjects.filter(isWorkload)) {
         const { containers = [], volumes = [] } = spec?.template.spec ?? {};
         t.equal(spec?.template.metadata?.labels?.['kubelab.dev/addon'], name);
@@ -56,7 +56,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
     spec: { nodeName, containers: [] },
     status,
   });
-  const crashing = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
+  const crashLoopStatus = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
 
   t.equal(stateOf({ addonObjects, present: [], pods: [] }).state, 'disabled');
   t.strictSame(stateWith({}), { state: 'ready', reasons: [] });
@@ -65,7 +65,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
     'DaemonSet kube-system/log-collector is waiting for the controller-manager',
   ]);
   t.match(stateWith({ replicas: 2 }).reasons, ['0 of 1 pods ready'], 'only the old pod is ready');
-  t.match(stateWith({}, { numberReady: 1 }, [makePod('node-1', crashing)]).reasons, [
+  t.match(stateWith({}, { numberReady: 1 }, [makePod('node-1', crashLoopStatus)]).reasons, [
     '1 of 2 pods ready: a keeps crashing',
   ]);
   t.match(stateWith({}, { numberReady: 0 }, [makePod('', {})]).reasons, ['a is waiting for a scheduler']);

@@ -32,7 +32,7 @@ const entry = (path: string, type: 'directory' | 'file' | 'symlink') =>
     target: type === 'symlink' ? '/etc' : '',
   });
 
-function archiveOf(...entries: Buffer[]): Promise<Buffer> {
+function buildArchive(...entries: Buffer[]): Promise<Buffer> {
   const snapshot = { bytes: 8, chunks: Readable.from([Buffer.from('snapshot')]) };
   return buffer(writeArchive({ manifest, snapshot, volumes: Readable.from(entries), gaps: () => ['a gap'] }));
 }
@@ -44,7 +44,7 @@ function fileOf(bytes: Buffer): OpenFile {
 
 t.test('a backup is a tar archive whose parts can be read back', async (t) => {
   const secondVolume = [entry('volumes/b', 'directory'), entry(`volumes/b/${'n'.repeat(200)}`, 'file')];
-  const bytes = await archiveOf(entry('volumes/a', 'directory'), ...secondVolume);
+  const bytes = await buildArchive(entry('volumes/a', 'directory'), ...secondVolume);
   t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
   const archive = await readArchive(fileOf(bytes));
   t.strictSame([archive.manifest, archive.gaps], [manifest, ['a gap']]);
@@ -57,7 +57,7 @@ t.test('a backup is a tar archive whose parts can be read back', async (t) => {
 });
 
 t.test('corrupted, truncated, non-backup and newer-format files are rejected', async (t) => {
-  const bytes = await archiveOf(entry('volumes/a', 'directory'));
+  const bytes = await buildArchive(entry('volumes/a', 'directory'));
   const readError = (content: Buffer) =>
     readArchive(fileOf(content)).then(
       () => 'accepted',
@@ -65,9 +65,9 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
     );
   const unnoticed: string[] = [];
   for (let offset = 0; offset < bytes.length; offset += 16) {
-    const changed = Buffer.from(bytes);
-    changed.writeUInt8(changed.readUInt8(offset) ^ 1, offset);
-    for (const response of [await readError(changed), await readError(bytes.subarray(0, offset))])
+    const corruptedBytes = Buffer.from(bytes);
+    corruptedBytes.writeUInt8(corruptedBytes.readUInt8(offset) ^ 1, offset);
+    for (const response of [await readError(corruptedBytes), await readError(bytes.subarray(0, offset))])
       if (!response.startsWith('UsageError: lab.tar ')) unnoticed.push(`${offset}: ${response}`);
   }
   t.strictSame(unnoticed, []);
@@ -84,7 +84,7 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
     [top, entry('volumes/b', 'directory'), top],
   ])
     t.match(
-      await readError(await archiveOf(...entries)),
+      await readError(await buildArchive(...entries)),
       /is damaged/,
       'invalid entries are rejected despite a valid checksum',
     );
@@ -95,20 +95,20 @@ t.test('a backup file has mode 0600, and a failed write preserves the previous f
   const path = `${folder}/lab.tar`;
   writeFileSync(path, 'earlier', { mode: 0o644 });
   writeFileSync(`${path}.0123abcd.part`, 'left by kill -9');
-  async function* broken() {
+  async function* failingStream() {
     yield Buffer.from('half');
     throw new Error('the member is gone');
   }
-  await t.rejects(writeAtomically(path, broken()), /the member is gone/);
+  await t.rejects(writeAtomically(path, failingStream()), /the member is gone/);
   t.strictSame([readdirSync(folder), readFileSync(path, 'utf8')], [['lab.tar'], 'earlier']);
   await writeAtomically(path, Readable.from([Buffer.from('new')]));
   t.equal(statSync(path).mode & 0o777, 0o600);
-  await t.rejects(writeAtomically(folder, broken()), /is not a file/);
-  await t.rejects(writeAtomically(`${folder}/no/lab.tar`, broken()), /no such file or directory/);
+  await t.rejects(writeAtomically(folder, failingStream()), /is not a file/);
+  await t.rejects(writeAtomically(`${folder}/no/lab.tar`, failingStream()), /no such file or directory/);
 });
 
 t.test('a gzipped file is read without leaving a copy, and bzip2 is refused with a hint', async (t) => {
-  const whole = gzipSync(await archiveOf());
+  const whole = gzipSync(await buildArchive());
   const folder = t.testdir({ whole, cut: whole.subarray(0, -9), other: 'BZh91AY' });
   const file = await openFile(`${folder}/whole`);
   t.strictSame((await readArchive(file)).manifest, manifest);
@@ -165,7 +165,7 @@ t.test('a volume in any state is saved or named', async (t) => {
  * Returns the calls of a restore in which the step `failing` throws. `signal at STEP` interrupts that step
  * instead.
  */
-async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promise<string> {
+async function recordRestoreCalls(t: Test, failing: string, reason?: RegExp): Promise<string> {
   const calls: string[] = [];
   const interruption = new AbortController();
   const makeStep = (name: string) => async () => {
@@ -204,25 +204,25 @@ async function callsOfRestore(t: Test, failing: string, reason?: RegExp): Promis
 t.test('members are fenced only after staging, and get their data only after all have stopped', async (t) => {
   const staged = 'stage a, stage b, stage v';
   t.equal(
-    await callsOfRestore(t, ''),
+    await recordRestoreCalls(t, ''),
     `${staged}, fence a, fence b, halt, install v, install a, install b, provide d, resume`,
   );
   t.equal(
-    await callsOfRestore(t, 'stage v', /Nothing was restored/),
+    await recordRestoreCalls(t, 'stage v', /Nothing was restored/),
     `${staged}, unstage a, unstage b, unstage v`,
   );
-  t.equal(await callsOfRestore(t, 'fence b', /run it again/), `${staged}, fence a, fence b`);
+  t.equal(await recordRestoreCalls(t, 'fence b', /run it again/), `${staged}, fence a, fence b`);
 });
 
 t.test('after a signal at any step, a restore is undone or finished', async (t) => {
-  const whole = await callsOfRestore(t, '');
+  const whole = await recordRestoreCalls(t, '');
   for (const step of whole.split(', '))
     if (step.startsWith('stage'))
       t.match(
-        await callsOfRestore(t, `signal at ${step}`, /nothing was restored/),
+        await recordRestoreCalls(t, `signal at ${step}`, /nothing was restored/),
         /^(stage ., )+unstage a, unstage b, unstage v$/,
       );
-    else t.equal(await callsOfRestore(t, `signal at ${step}`), whole);
+    else t.equal(await recordRestoreCalls(t, `signal at ${step}`), whole);
 });
 
 t.test('revisions grow, even if all disks are lost or the clock goes back', async (t) => {

@@ -8,7 +8,7 @@ import { ensurePki } from '@kubelab/pki';
 import { kubectlAddress } from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { certificateDefect } from '../src/features/by-hand/certificate-defect.js';
+import { findCertificateDefect } from '../src/features/by-hand/certificate-defect.js';
 import type { ComponentFacts, Facts } from '../src/features/by-hand/contract.js';
 import {
   emptyCluster,
@@ -18,23 +18,23 @@ import {
   withInstance,
 } from '../src/features/by-hand/plan.js';
 import { factsOf, problemsOf, startProblem, staticPodProblem } from '../src/features/by-hand/problems.js';
-import { componentProcesses } from '../src/features/by-hand/processes.adapter.js';
+import { findComponentProcesses } from '../src/features/by-hand/processes.adapter.js';
 import { progressOf, steps } from '../src/features/by-hand/steps.js';
 
 const world = createRealWorld({ host: 'test' });
 const empty = emptyCluster(10_443, '/checkout/.kubelab-hand');
 const up = { isAdded: true, pid: 100, status: { ready: true, role: 'serving' } };
 const down = { isAdded: true };
-const base = { 'etcd-raft-0': up, 'apiserver-0': up };
+const etcdAndApiserver = { 'etcd-raft-0': up, 'apiserver-0': up };
 
 /** Describes a cluster that has only the given components. */
 function facts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>): Facts {
-  const absent = { isAdded: false, isLearner: false, isStatic: false };
+  const absentState = { isAdded: false, isLearner: false, isStatic: false };
   return {
     components: possibleInstances(empty).map(({ name, description: { kind } }) => ({
       name,
       kind,
-      ...absent,
+      ...absentState,
       ...overrides[name],
     })),
   };
@@ -54,10 +54,10 @@ t.test('the next step follows the last finished step; only required steps count 
   t.match(progressOf(facts({})).nextStep, { number: 2 });
   const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
   t.match(
-    progressOf({ ...facts({ ...base, 'controller-manager-0': up }), objects }).nextStep?.command,
+    progressOf({ ...facts({ ...etcdAndApiserver, 'controller-manager-0': up }), objects }).nextStep?.command,
     /binding \|/,
   );
-  const clusterFacts = facts({ ...base, 'controller-manager-0': up, 'node-1': up });
+  const clusterFacts = facts({ ...etcdAndApiserver, 'controller-manager-0': up, 'node-1': up });
   t.match(progressOf(clusterFacts).nextStep, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
   t.strictSame(problemsOf(clusterFacts), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
@@ -68,7 +68,7 @@ t.test(
   'the check names a component that is down, unresponsive or not ready, and a port in use',
   async (t) => {
     const apiserverProblems = (state: Partial<ComponentFacts>) =>
-      problemsOf(facts({ ...base, 'apiserver-0': state })).join('\n');
+      problemsOf(facts({ ...etcdAndApiserver, 'apiserver-0': state })).join('\n');
     t.equal(apiserverProblems(up), '');
     t.match(
       apiserverProblems({ ...down, lastError: 'no space' }),
@@ -81,7 +81,7 @@ t.test(
     );
     t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
     t.match(
-      problemsOf(facts({ ...base, 'apiserver-0': { ...down, isStatic: true } })).join(),
+      problemsOf(facts({ ...etcdAndApiserver, 'apiserver-0': { ...down, isStatic: true } })).join(),
       /start node-1'/,
     );
   },
@@ -89,10 +89,10 @@ t.test(
 
 t.test('a learner does not count for the quorum, and a promoted member does', async (t) => {
   t.equal(
-    startError(facts({ ...base, 'etcd-raft-1': { ...down, isLearner: true } }), 'scheduler-0'),
+    startError(facts({ ...etcdAndApiserver, 'etcd-raft-1': { ...down, isLearner: true } }), 'scheduler-0'),
     undefined,
   );
-  const lost = facts({ ...base, 'etcd-raft-1': down });
+  const lost = facts({ ...etcdAndApiserver, 'etcd-raft-1': down });
   t.match(
     startError(lost, 'scheduler-0'),
     /no quorum: it needs 2 of 2 members and has 1.*start etcd-raft-1'/,
@@ -103,7 +103,7 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
 
 t.test('a start is refused while something that the component needs is missing', async (t) => {
   t.match(startError(facts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
-  t.match(startError(facts(base), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
+  t.match(startError(facts(etcdAndApiserver), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
   const inPod = { ...down, isStatic: true };
   t.equal(startError(facts({ 'etcd-raft-0': inPod, 'apiserver-0': inPod }), 'node-1'), undefined);
 });
@@ -114,8 +114,8 @@ t.test('static pods need a kubelet, and can restart etcd when it is down', async
       clusterFacts,
       names.map((name) => factsOf(clusterFacts, name)),
     );
-  t.match(staticPodError(facts(base), 'apiserver-0'), /need a kubelet/);
-  const known = facts({ ...base, 'etcd-raft-0': down, 'node-1': up });
+  t.match(staticPodError(facts(etcdAndApiserver), 'apiserver-0'), /need a kubelet/);
+  const known = facts({ ...etcdAndApiserver, 'etcd-raft-0': down, 'node-1': up });
   t.match(staticPodError(known, 'node-1'), /not a control plane component/);
   t.match(staticPodError(known, 'scheduler-0'), /not part of the cluster yet/);
   t.match(staticPodError(known, 'apiserver-0'), /needs etcd/);
@@ -146,12 +146,12 @@ t.test('each defect of a certificate is named', async (t) => {
   const [valid, foreign] = [await filesOf(`${directory}/own`), await filesOf(`${directory}/foreign`)];
   const nowMs = world.clock.nowMs();
   const defectWith = (file: string, text = '') =>
-    certificateDefect(new Map([...valid, [file, text]]), certRequest, nowMs);
-  t.equal(certificateDefect(valid, certRequest, nowMs), undefined);
-  t.match(certificateDefect(valid, { ...certRequest, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
-  t.match(certificateDefect(valid, { ...certRequest, commonName: 'bob' }, nowMs), /ann instead of bob/);
-  t.match(certificateDefect(valid, { ...certRequest, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
-  t.match(certificateDefect(valid, certRequest, nowMs + 400 * 86_400_000), /expired at/);
+    findCertificateDefect(new Map([...valid, [file, text]]), certRequest, nowMs);
+  t.equal(findCertificateDefect(valid, certRequest, nowMs), undefined);
+  t.match(findCertificateDefect(valid, { ...certRequest, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
+  t.match(findCertificateDefect(valid, { ...certRequest, commonName: 'bob' }, nowMs), /ann instead of bob/);
+  t.match(findCertificateDefect(valid, { ...certRequest, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
+  t.match(findCertificateDefect(valid, certRequest, nowMs + 400 * 86_400_000), /expired at/);
   t.match(defectWith('a.crt', 'text'), /is not a certificate/);
   t.match(defectWith('a.crt', foreign.get('a.crt')), /not signed by the cluster's CA/);
   t.match(defectWith('a.crt', valid.get('b.crt')), /not valid for the host a/);
@@ -170,7 +170,7 @@ t.test("only processes of a component's program with a certificate of this folde
     for (const child of children) child.kill();
   });
   await Promise.all(children.map(({ stdout }) => once(stdout, 'data')));
-  t.strictSame(await componentProcesses(`${cwd}/own`), [
+  t.strictSame(await findComponentProcesses(`${cwd}/own`), [
     { name: 'scheduler-1', pid: children[0]?.pid, isInPod: false },
   ]);
 });

@@ -2,7 +2,7 @@
 
 import { describeFault, parseFault } from '@kubelab/chaos';
 import t from 'tap';
-import { bindFault } from '../src/features/check/plan.js';
+import { resolveFault } from '../src/features/check/plan.js';
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const planned = { atMs: 0, forMs: 1_000, target: 'leader' };
@@ -15,14 +15,14 @@ t.test('a planned fault is converted to a chaos engine fault and a description f
     ['partition', 'out', ', cannot send', 'partition etcd-raft-1 -x-> etcd-raft-0, etcd-raft-2'],
     ['partition', 'in', ', cannot receive', 'partition etcd-raft-0, etcd-raft-2 -x-> etcd-raft-1'],
   ] as const) {
-    const bound = bindFault({ ...planned, kind, direction }, members, 'etcd-raft-1');
-    t.equal(describeFault(parseFault(bound?.fault)), text);
-    t.equal(bound?.what, `${kind} etcd-raft-1 (leader)${suffix}`);
+    const boundFault = resolveFault({ ...planned, kind, direction }, members, 'etcd-raft-1');
+    t.equal(describeFault(parseFault(boundFault?.fault)), text);
+    t.equal(boundFault?.what, `${kind} etcd-raft-1 (leader)${suffix}`);
   }
 });
 
 t.test('a fault without a target is skipped', async (t) => {
   const partition = { ...planned, kind: 'partition', direction: 'both' } as const;
-  t.equal(bindFault(partition, members, undefined), undefined, 'there is no leader');
-  t.equal(bindFault(partition, ['etcd-raft-0'], 'etcd-raft-0'), undefined, 'there is no other member');
+  t.equal(resolveFault(partition, members, undefined), undefined, 'there is no leader');
+  t.equal(resolveFault(partition, ['etcd-raft-0'], 'etcd-raft-0'), undefined, 'there is no other member');
 });

@@ -25,12 +25,12 @@ const containers: KnownCluster = { tls, cluster: { ...processes.cluster, contain
 /** Simulates a CLI and a supervisor. `lines` collects the CLI's output and each command's result. */
 function setUp(target: KnownCluster) {
   const simulation = createSimulation({ seed: 1 });
-  const contextOf = (name: string) => {
+  const createContext = (name: string) => {
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
   const address = supervisorAddress(containers.cluster);
-  const [context, supervisor] = [contextOf('cli'), contextOf(address.host)];
+  const [context, supervisor] = [createContext('cli'), createContext(address.host)];
   const lines: string[] = [];
   const recordLine = (line: string) => void lines.push(line);
   const terminal = { print: recordLine, progress: recordLine, write: () => {}, colour: false };

@@ -50,7 +50,7 @@ async function loadCluster(directory: string): Promise<KnownCluster> {
 }
 
 const processes = { port: 7443, nodes: 0, hollowNodes: 0, dataDirectory: out, startedAtMs: 1 };
-const clusterFiles = () =>
+const readClusterFiles = () =>
   ['cluster.json', 'kubeconfig', 'pki/ca.crt', 'pki/admin.key'].map((file) =>
     readFileSync(join(out, file), 'utf8'),
   );
@@ -60,7 +60,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
   await writeCluster(world, processes);
   await world.disk.writeFileAtomic(join(out, 'supervisor.pid'), '1\n');
   const lock = await world.disk.lock(out, { holder: 'the test', waitMs: 0 });
-  const originalFiles = clusterFiles();
+  const originalFiles = readClusterFiles();
   const portFlags = ['--port=26443', '--port-prefix=2', '--published=6497=27000'];
   const setUp = () =>
     kubelab(
@@ -72,11 +72,11 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
       `--kubeconfig=${out}/kubeconfig`,
     );
   await setUp();
-  t.strictSame(clusterFiles(), originalFiles);
+  t.strictSame(readClusterFiles(), originalFiles);
   await lock.release();
   await setUp();
   t.match(
-    clusterFiles(),
+    readClusterFiles(),
     [originalFiles[0], 'https://127.0.0.1:26443', originalFiles[2], originalFiles[3]],
     'once the lock is free, set-up replaces the kubeconfig',
   );

@@ -15,13 +15,13 @@ t.test('the generated files are up to date', async (t) => {
     t.equal(readFileSync(join(root, path), 'utf8'), text, `${path}: run 'npm run generate'`);
 });
 
-const composeFile = (...args: readonly string[]) =>
+const runComposeFile = (...args: readonly string[]) =>
   spawnSync(process.execPath, [join(root, 'dist/kubelab.mjs'), 'compose-file', ...args], {
     encoding: 'utf8',
   });
 
 t.test('no service depends on a component, so starting a service starts no other component', async (t) => {
-  const { services } = parse(composeFile('--nodes=3', '--members=5').stdout, {
+  const { services } = parse(runComposeFile('--nodes=3', '--members=5').stdout, {
     merge: true,
     maxAliasCount: -1,
   });
@@ -47,10 +47,10 @@ t.test('compose-file leaves kinds out, and takes the components from a file', as
     'a.yaml': 'members: 1\nnodes: [{ memory: 1Gi }]\n',
     'b.yaml': 'nodes: 1\nport: 7000\n',
   });
-  const { stdout } = composeFile(`--config=${folder}/a.yaml`, '--without=dashboard');
+  const { stdout } = runComposeFile(`--config=${folder}/a.yaml`, '--without=dashboard');
   t.match(stdout, '--node-memory=1Gi');
   t.notMatch(stdout, /dashboard-0|etcd-raft-1|node-2/);
-  t.match(composeFile(`--config=${folder}/b.yaml`), {
+  t.match(runComposeFile(`--config=${folder}/b.yaml`), {
     status: 1,
     stderr: /line 2.*port applies only to 'kubelab up'/,
   });
@@ -58,11 +58,11 @@ t.test('compose-file leaves kinds out, and takes the components from a file', as
 
 t.test('compose-file replaces only its own files, and refuses sizes beyond the limits', async (t) => {
   const folder = t.testdir({ 'notes.md': 'mine' });
-  t.match(composeFile(join(folder, 'notes.md')), { status: 1, stderr: /exists/ });
+  t.match(runComposeFile(join(folder, 'notes.md')), { status: 1, stderr: /exists/ });
   t.equal(readFileSync(join(folder, 'notes.md'), 'utf8'), 'mine');
   for (const nodesFlag of ['--nodes=1', '--nodes=4'])
-    t.match(composeFile(nodesFlag, join(folder, 'a.yml')), { status: 0, stderr: /COMPOSE_FILE=/ });
+    t.match(runComposeFile(nodesFlag, join(folder, 'a.yml')), { status: 0, stderr: /COMPOSE_FILE=/ });
   t.match(readFileSync(join(folder, 'a.yml'), 'utf8'), '  node-4:');
   for (const wrong of ['--nodes=0', '--nodes=21', '--members=10', '--node-ports=80-90'])
-    t.match(composeFile(wrong), { status: 2, stderr: /must be/ }, wrong);
+    t.match(runComposeFile(wrong), { status: 2, stderr: /must be/ }, wrong);
 });

@@ -36,13 +36,13 @@ t.test('only nodes that run containers get more privileges than Docker grants by
   t.strictSame(Object.keys(forProcesses ?? {}), ['security_opt']);
   for (const [name, service] of Object.entries(services)) {
     const isNode = name.startsWith('node-');
-    const { privileged, cap_drop: dropped, cap_add: added = [] } = service;
+    const { privileged, cap_drop: dropped, cap_add: addedCapabilities = [] } = service;
     const options = (isNode ? forProcesses : service)?.security_opt;
     t.strictSame(
       [
         privileged,
         dropped,
-        added.filter((capability) => capability.startsWith('SYS_')),
+        addedCapabilities.filter((capability) => capability.startsWith('SYS_')),
         'extends' in service,
       ],
       [undefined, ['ALL'], [], isNode],
@@ -74,14 +74,14 @@ trap 'echo stopped >&2; exit' TERM; echo "runs with $1" >&2; while :; do sleep 0
     cwd: folder,
     env: { PATH: process.env.PATH, KUBELAB_RUNTIME: 'process', KUBELAB_HEALTH_DIRECTORY: folder },
   });
-  const closed = once(script, 'close');
+  const scriptExit = once(script, 'close');
   const lines: string[] = [];
   for await (const line of createInterface(script.stderr)) {
     lines.push(line);
     if (line.startsWith('runs with')) script.kill('SIGTERM');
   }
   t.match(lines, [/code 3;.* in 0\.1 s/, /code 3;.* in 0\.2 s/, 'runs with --runtime=process', 'stopped']);
-  t.strictSame(await closed, [0, null]);
+  t.strictSame(await scriptExit, [0, null]);
 });
 
 t.test('a node without the privileges for containers says what to do', async (t) => {

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { type ClusterOptions, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import {
   chooseInstances,
-  containerDriver,
+  createContainerDriver,
   prepareContainerPki,
   topologyOfFile,
   serializeTopology,
@@ -18,7 +18,7 @@ import { createLinks } from '@kubelab/wire';
 import { createRealWorld, NetworkError } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
-import { componentServices } from '../src/features/compose/compose-components.js';
+import { buildComponentServices } from '../src/features/compose/compose-components.js';
 import { envAddition } from '../src/features/compose/compose-env.js';
 import { parseTopologyServices, topologyFile } from '../src/features/compose/topology-file.js';
 import { dockerStepsFor } from '../src/features/reconfigure/docker-steps.js';
@@ -55,7 +55,7 @@ const parseCompose = (text: string) => parse(text, { merge: true, maxAliasCount:
 
 t.test('no change alters a service that stays, so Compose recreates none', async (t) => {
   const servicesOf = (cluster: ClusterOptions) =>
-    new Map(componentServices(topologyOfFile(cluster)).map(({ name, fields }) => [name, fields]));
+    new Map(buildComponentServices(topologyOfFile(cluster)).map(({ name, fields }) => [name, fields]));
   const changes = [
     ...['kubelet', 'etcd-raft', 'apiserver', 'scheduler', 'controller-manager'].map((kind) => addChange(kind)),
     ...['node-1', 'etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-2'].map(remove),
@@ -64,12 +64,12 @@ t.test('no change alters a service that stays, so Compose recreates none', async
   for (const change of changes) {
     const previousServices = servicesOf(cluster);
     const stages = [beginChange(cluster, change).cluster, applyChanges(cluster, change)];
-    const changed = stages
+    const changedServices = stages
       .flatMap((stage) => [...servicesOf(stage)])
       .filter(
         ([name, fields]) => previousServices.has(name) && JSON.stringify(previousServices.get(name)) !== JSON.stringify(fields),
       );
-    t.strictSame(changed, [], JSON.stringify(change));
+    t.strictSame(changedServices, [], JSON.stringify(change));
     cluster = applyChanges(cluster, change);
   }
 });
@@ -150,7 +150,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   // No container responds.
   const containers = Object.assign(new WatchedContainers(context, tls, []), { follow: async () => {} });
-  const machinery = containerDriver({
+  const machinery = createContainerDriver({
     context,
     tls,
     reissue: async () => {},
@@ -159,12 +159,12 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
     identities,
   });
   const script = fileURLToPath(new URL('../../../deploy/compose/admit.sh', import.meta.url));
-  const admit = () =>
+  const runAdmitScript = () =>
     spawn(script, ['etcd-raft-1', 'touch', `${dataFolder}/started`], {
       env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keysFolder, KUBELAB_DATA_DIRECTORY: dataFolder },
     });
   const startsOnlyAfter = async (release: () => Promise<void>) => {
-    const child = admit();
+    const child = runAdmitScript();
     t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 is waiting');
     await Promise.all([once(child, 'exit'), release()]);
     t.strictSame(readdirSync(dataFolder), ['.erased', 'started'], 'the member starts without data');
@@ -175,7 +175,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   t.match(readFileSync(`${keysFolder}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
   writeFileSync(`${dataFolder}/wal`, 'new');
-  await once(admit(), 'exit');
+  await once(runAdmitScript(), 'exit');
   t.ok(existsSync(`${dataFolder}/wal`), 'a restart erases nothing');
 
   await machinery.stop('etcd-raft-1');
@@ -266,7 +266,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
 
   await writeCluster(world, applyChanges(cluster, addChange('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {
-    t.ok(await (await openDockerSteps()).accepted(attempt));
+    t.ok(await (await openDockerSteps()).startJoining(attempt));
     t.strictSame(readCheckoutFile('.compose/steps').split('\n'), [
       'compose rm --stop --force machine-1 cloud-controller-manager-0 node-1 kube-proxy-1',
       'volume rm --force my_lab_node-1',
@@ -298,16 +298,16 @@ t.test('a node that Docker has failed to start can be removed without another at
   const { cluster, openDockerSteps } = await mockCliContainer(t);
   const joining = beginChange(cluster, addChange('kubelet')).cluster;
   await writeCluster(world, joining);
-  t.ok(await (await openDockerSteps()).accepted('add'));
+  t.ok(await (await openDockerSteps()).startJoining('add'));
   await writeCluster(world, beginChange(joining, remove('node-3')).cluster);
-  t.notOk(await (await openDockerSteps()).accepted('remove'));
+  t.notOk(await (await openDockerSteps()).startJoining('remove'));
 });
 
 t.test('finishing a change starts a stopped cluster, without its removed containers', async (t) => {
   const { cluster, openDockerSteps, readCheckoutFile } = await mockCliContainer(t);
   await writeCluster(world, applyChanges(cluster, remove('scheduler-0')));
   const docker = await openDockerSteps();
-  await docker.accepted('first');
+  await docker.startJoining('first');
   await docker.interrupted('again');
   t.equal(
     readCheckoutFile('.compose/steps'),
@@ -321,7 +321,7 @@ t.test('a COMPOSE_FILE set in the shell is extended for the steps, and .env is u
     KUBELAB_HOST_DIRECTORY: 'C:/lab',
   });
   await writeCluster(world, beginChange(cluster, addChange('scheduler')).cluster);
-  await (await openDockerSteps()).accepted('x');
+  await (await openDockerSteps()).startJoining('x');
   t.match(
     readCheckoutFile('.compose/steps'),
     /^files C:\/lab\/a.yml;C:\/lab\/.compose\/shape2.yml;b.yml\ncompose up .* scheduler-2\n/,

@@ -18,13 +18,13 @@ const runStartScript = (args: readonly string[], env: Readonly<Record<string, st
   execFileSync(scriptPath, args, { encoding: 'utf8', env: { PATH: `${folder}:/usr/bin:/bin`, ...env } })
     .trim()
     .split('\n');
-const allocator = Object.entries(allocatorSettings).map(([name, value]) => `${name}=${value}`);
+const allocatorVariables = Object.entries(allocatorSettings).map(([name, value]) => `${name}=${value}`);
 
 t.test('a container runs a component with the settings of kubelab up', async (t) => {
   const program = 'dist/etcd-raft.mjs';
   const flags = memoryFlags('etcd-raft');
   t.not(flags.length, 0);
-  const variables = [...allocator, 'MALLOC_TOP_PAD_=16384'].sort();
+  const variables = [...allocatorVariables, 'MALLOC_TOP_PAD_=16384'].sort();
   t.strictSame(runStartScript([program, '--name=a b']), [
     '--use-openssl-ca',
     ...flags,
@@ -41,7 +41,7 @@ t.test("components that call the outside keep Node.js' certificate authorities",
 });
 
 t.test('other programs get their arguments unchanged', async (t) => {
-  t.strictSame(runStartScript(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocator]);
+  t.strictSame(runStartScript(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocatorVariables]);
 });
 
 t.test('the settings of a kind replace the general ones', async (t) => {

@@ -121,7 +121,7 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function control(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
+async function sendControl(action: ControlAction, name: string, wholeNode = false): Promise<string[]> {
   // Resets the backoff, which would otherwise slow down each restart.
   for (const managed of docker.values()) managed.exitsInARow = 0;
   const affectedComponents = await client.control({ action, name, wholeNode });
@@ -159,11 +159,11 @@ t.test('the supervisor waits until all components are ready, and names the missi
 
 t.test('a kill counts as a restart, and the next action waits for the new process', async (t) => {
   const statusBefore = await statusOf('node-1');
-  t.strictSame(await control('kill', 'kubelet'), ['node-1 running']);
+  t.strictSame(await sendControl('kill', 'kubelet'), ['node-1 running']);
   t.notOk((await statusOf('node-1'))?.needsDocker, 'Docker restarts it automatically');
-  t.strictSame(await control('pause', 'node-1'), ['node-1 running']);
+  t.strictSame(await sendControl('pause', 'node-1'), ['node-1 running']);
   t.match(await statusOf('node-1'), { state: 'paused', needsDocker: undefined });
-  t.strictSame(await control('resume', 'node-1'), ['node-1 paused']);
+  t.strictSame(await sendControl('resume', 'node-1'), ['node-1 paused']);
   await supervisor.untilReady();
   const statusAfter = await statusOf('node-1');
   t.match(statusAfter, { state: 'running', restarts: 1 });
@@ -172,12 +172,12 @@ t.test('a kill counts as a restart, and the next action waits for the new proces
 
 t.test('`kubelab stop` leaves pods running, and --whole-node stops them even after a stop', async (t) => {
   const podsStopped = () => existsSync(`${folder}/node-1.ended`);
-  await control('stop', 'node-1');
+  await sendControl('stop', 'node-1');
   t.match(await statusOf('node-1'), { state: 'stopped', needsDocker: undefined });
   t.notOk(podsStopped());
-  t.strictSame(await control('kill', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 running']);
+  t.strictSame(await sendControl('kill', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 running']);
   while (!podsStopped()) await world.timers.sleep(10);
-  t.strictSame(await control('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
+  t.strictSame(await sendControl('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
   await supervisor.untilReady();
   t.match(
     (await client.status()).components,
@@ -187,10 +187,10 @@ t.test('`kubelab stop` leaves pods running, and --whole-node stops them even aft
 });
 
 t.test('an expired certificate is shown, and `kubelab renew` replaces it', async (t) => {
-  await control('expire', 'node-1');
+  await sendControl('expire', 'node-1');
   t.match(await statusOf('node-1'), { state: 'unresponsive', certificateExpired: /^\d{4}-\d\d-\d\dT/ });
-  await t.rejects(control('kill', 'node-1'), /run 'kubelab renew node-1'/);
-  await control('renew', 'node-1');
+  await t.rejects(sendControl('kill', 'node-1'), /run 'kubelab renew node-1'/);
+  await sendControl('renew', 'node-1');
   await supervisor.untilReady();
   t.strictSame(reissued, ['node-1']);
 });
@@ -208,7 +208,7 @@ t.test('a container paused or stopped by Docker is reported with the command to 
   await container?.stop(1_000);
   t.match(await statusOf('kube-proxy-1'), { needsDocker: "'docker compose start kube-proxy-1'" });
   hasNetwork = false;
-  await t.rejects(control('stop', 'node-1', true), /'docker compose start machine-1'/);
+  await t.rejects(sendControl('stop', 'node-1', true), /'docker compose start machine-1'/);
   t.match(
     (await client.status()).components,
     [{ state: 'running' }, { state: 'stopped' }],

@@ -5,7 +5,7 @@ import { selectNamespace } from '../src/features/kubeconfig/context-namespace.js
  * A kubeconfig with one context. In the test, the server `here` is the kubelab cluster, and `there` is
  * another cluster.
  */
-const config = (server: string, namespace?: string) => ({
+const kubeconfigFor = (server: string, namespace?: string) => ({
   'current-context': server,
   contexts: [{ name: server, context: { cluster: server, namespace } }],
   clusters: [{ name: server, cluster: { server } }],
@@ -13,9 +13,9 @@ const config = (server: string, namespace?: string) => ({
 
 t.test("the namespace of kubectl's context is used only if that context is for this cluster", async (t) => {
   t.equal(
-    selectNamespace([undefined, config('here', 'shop'), config('there', 'prod')], config('here')),
+    selectNamespace([undefined, kubeconfigFor('here', 'shop'), kubeconfigFor('there', 'prod')], kubeconfigFor('here')),
     'shop',
   );
-  t.equal(selectNamespace([config('there', 'prod')], config('here')), 'default');
-  t.equal(selectNamespace([{ contexts: 3 }], config('here', 'own')), 'own');
+  t.equal(selectNamespace([kubeconfigFor('there', 'prod')], kubeconfigFor('here')), 'default');
+  t.equal(selectNamespace([{ contexts: 3 }], kubeconfigFor('here', 'own')), 'own');
 });

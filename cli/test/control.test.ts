@@ -24,8 +24,8 @@ t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', asyn
 });
 
 t.test('control commands report when they have no effect, or else print how to undo them', async (t) => {
-  const alreadyRunning = 'node-1 is already running: nothing to do';
-  t.equal(noOpMessage('start', { name: 'node-1', before: 'running' }), alreadyRunning);
+  const alreadyRunningMessage = 'node-1 is already running: nothing to do';
+  t.equal(noOpMessage('start', { name: 'node-1', before: 'running' }), alreadyRunningMessage);
   t.match(noOpMessage('start', { name: 'node-1', before: 'paused' }), /'kubelab resume node-1'/);
   t.match(noOpMessage('resume', { name: 'node-1', before: 'stopped' }), /'kubelab start node-1'/);
   const undo = (action: 'kill' | 'pause' | 'start', wholeNode = false) =>
@@ -91,14 +91,14 @@ t.test('a kill can be reported while etcd has no quorum', async (t) => {
   let isDown = true;
   const store = storeWithOutage(world, 0, 0) as Store;
   const rejectNoLeader = () => Promise.reject(new StoreError('noLeader', 'no leader'));
-  const broken: Store = {
+  const flakyStore: Store = {
     ...store,
     range: (request) => (isDown ? rejectNoLeader() : store.range(request)),
     txn: (request) => (isDown ? rejectNoLeader() : store.txn(request)),
   };
-  t.equal(await new WriteProbe(broken, world).start(), false, 'the store is down from the start');
+  t.equal(await new WriteProbe(flakyStore, world).start(), false, 'the store is down from the start');
   isDown = false;
-  const probe = new WriteProbe(broken, world);
+  const probe = new WriteProbe(flakyStore, world);
   t.equal(await probe.start(), true);
   await simulation.run({ untilMs: 500 });
   isDown = true;

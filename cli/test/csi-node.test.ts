@@ -20,7 +20,7 @@ import { SimulatedCluster, simulateApiserver } from '@kubelab/apiserver/testing'
 import { Client, EventRecorder } from '@kubelab/client';
 import { VolumeManager } from '@kubelab/kubelet/volume-manager';
 import { type NodePlugin, nodeCalls, nodeCapability } from '@kubelab/wire/csi';
-import { clientOf, exchangeOf, GrpcError } from '@kubelab/wire/grpc';
+import { createGrpcClient, exchangeOf, GrpcError } from '@kubelab/wire/grpc';
 import t from 'tap';
 
 /*
@@ -89,7 +89,7 @@ class TestNode extends SimulatedCluster {
     await node.restart();
     t.teardown(async () => {
       node.#manager?.stop();
-      await node.act(() => node.apiserver.stop());
+      await node.runUntilDone(() => node.apiserver.stop());
     });
     return node;
   }
@@ -116,14 +116,14 @@ class TestNode extends SimulatedCluster {
       sockets: {
         list: async () => this.sockets,
         connect: () => ({
-          client: clientOf(nodeCalls, exchangeOf(nodeCalls, this.plugin)),
+          client: createGrpcClient(nodeCalls, exchangeOf(nodeCalls, this.plugin)),
           close: () => undefined,
         }),
       },
       startDriver: async () => false,
       wake: (key) => this.woken.push(key),
     });
-    await this.act(() => this.manager.start());
+    await this.runUntilDone(() => this.manager.start());
     await this.advance(1_000);
   }
 
@@ -143,13 +143,13 @@ class TestNode extends SimulatedCluster {
 
   async setUp(pod: Pod): Promise<string> {
     const volume = pod.spec?.volumes?.[0] ?? { name: '' };
-    const bound = async () => ({
+    const readBoundVolume = async () => ({
       claim: await this.get<PersistentVolumeClaim>(claimKind, 'c'),
       volume: await this.get<PersistentVolume>(volumeKind, 'v'),
     });
     const token = async () => `head.${Buffer.from('{"exp":60}').toString('base64url')}.signature`;
-    const request = { pod, volume, token, ...(volume.csi === undefined ? { bound: await bound() } : {}) };
-    return this.act(() => this.manager.setUp(request));
+    const request = { pod, volume, token, ...(volume.csi === undefined ? { binding: await readBoundVolume() } : {}) };
+    return this.runUntilDone(() => this.manager.setUp(request));
   }
 
   async inUse(): Promise<string[] | undefined> {
@@ -170,7 +170,7 @@ class TestNode extends SimulatedCluster {
   }
 }
 
-async function bind(node: TestNode): Promise<void> {
+async function createBoundPvc(node: TestNode): Promise<void> {
   const [capacity, accessModes] = [{ storage: '1Gi' }, ['ReadWriteOnce']];
   const csi = {
     ...id,
@@ -193,7 +193,7 @@ async function bind(node: TestNode): Promise<void> {
   await node.patch(claimKind, 'c', { status: { phase: 'Bound', capacity } }, 'status');
 }
 
-async function attach(node: TestNode): Promise<void> {
+async function attachVolume(node: TestNode): Promise<void> {
   const name = attachmentName(id, 'node-1');
   const spec = { attacher: id.driver, nodeName: 'node-1', source: { persistentVolumeName: 'v' } };
   await node.create(volumeAttachmentKind, {
@@ -243,55 +243,55 @@ t.test(
   'a volume is staged once attached, and unstaged after its last pod, even across a kubelet restart',
   async (t) => {
     const node = await TestNode.start(t, { podInfoOnMount: true });
-    await bind(node);
-    const a = await node.createPod('a', { persistentVolumeClaim: { claimName: 'c' } });
-    const b = await node.createPod('b', { persistentVolumeClaim: { claimName: 'c', readOnly: true } });
-    await t.rejects(node.setUp(a), /not attached yet/);
-    await attach(node);
+    await createBoundPvc(node);
+    const podA = await node.createPod('a', { persistentVolumeClaim: { claimName: 'c' } });
+    const podB = await node.createPod('b', { persistentVolumeClaim: { claimName: 'c', readOnly: true } });
+    await t.rejects(node.setUp(podA), /not attached yet/);
+    await attachVolume(node);
     t.strictSame([node.woken.splice(0), node.taken()], [['default/a'], ['notify']]);
-    await node.setUp(a);
-    const common = {
+    await node.setUp(podA);
+    const commonRequest = {
       volumeId: 'x',
       publishContext: { lun: '7' },
       volumeCapability: { mount: { mountFlags: ['sync'] } },
     };
     t.match(node.calls.splice(0), [
-      { name: 'stage', request: { ...common, secrets: { key: 'word' }, stagingTargetPath: /globalmount$/ } },
+      { name: 'stage', request: { ...commonRequest, secrets: { key: 'word' }, stagingTargetPath: /globalmount$/ } },
       {
         name: 'publish',
         request: {
-          ...common,
+          ...commonRequest,
           readonly: false,
           volumeContext: { tier: 'fast', 'csi.storage.k8s.io/pod.name': 'a' },
         },
       },
     ]);
     t.strictSame(await node.inUse(), [uniqueVolumeName(id)]);
-    await node.setUp(b);
+    await node.setUp(podB);
     t.match(node.calls.splice(0).at(-1), { request: { readonly: true } });
 
     await node.patch(volumeKind, 'v', { spec: { capacity: { storage: '2Gi' } } });
-    for (const pod of [a, a, b]) await node.setUp(pod);
+    for (const pod of [podA, podA, podB]) await node.setUp(pod);
     t.strictSame(node.taken(), ['expand']);
     t.match(await node.get(claimKind, 'c'), { status: { capacity: { storage: '2Gi' } } });
 
     await node.restart();
     t.strictSame(node.woken.sort(), ['default/a', 'default/b']);
-    await node.act(() => node.manager.tearDown('default/a'));
-    await node.act(() => node.manager.tearDown('default/b', b.metadata.uid));
+    await node.runUntilDone(() => node.manager.tearDown('default/a'));
+    await node.runUntilDone(() => node.manager.tearDown('default/b', podB.metadata.uid));
     t.strictSame(node.taken(), ['notify', 'unpublish']);
     const { nodeUnstageVolume } = node.plugin;
     node.plugin.nodeUnstageVolume = () => Promise.reject(new GrpcError(13, 'busy'));
     await node.restart();
     await t.rejects(
-      node.act(() => node.manager.tearDown('default/b')),
+      node.runUntilDone(() => node.manager.tearDown('default/b')),
       /UnmountDevice failed .* code = Internal desc = busy/,
     );
     t.strictSame(await node.inUse(), [uniqueVolumeName(id)]);
     Object.assign(node.plugin, { nodeUnstageVolume });
     await node.restart();
     node.taken();
-    await node.act(() => node.manager.tearDown('default/b'));
+    await node.runUntilDone(() => node.manager.tearDown('default/b'));
     t.strictSame([node.taken(), await node.inUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
   },
 );
@@ -313,9 +313,9 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
   ]);
   await node.setUp(pod);
   t.strictSame([node.taken(), await node.inUse()], [['publish', 'publish'], undefined]);
-  await node.act(() => node.world.disk.writeFileAtomic(`${path}/file`, ''));
+  await node.runUntilDone(() => node.world.disk.writeFileAtomic(`${path}/file`, ''));
   await t.rejects(
-    node.act(() => node.manager.tearDown('default/a')),
+    node.runUntilDone(() => node.manager.tearDown('default/a')),
     /may still be mounted/,
   );
   await t.rejects(

@@ -10,18 +10,18 @@ const message = { head: 'labs', payload: noBytes };
 
 t.test('a request succeeds although its component sends nothing for 8 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const contextOf = (name: string) => {
+  const createContext = (name: string) => {
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
-  const server = contextOf(listen.host);
+  const server = createContext(listen.host);
   const list = () => {
     server.links.set('cli', { delayMs: 8_000 });
     return message;
   };
   const sendRequest = async () => {
     await serveWire(server, { address: listen, tls, services: [{ unary: { list } }] });
-    const client = dialComponent(contextOf('cli'), { name: listen.host, listen }, tls);
+    const client = dialComponent(createContext('cli'), { name: listen.host, listen }, tls);
     const { head } = await client.request('list', message).finally(() => client.close());
     return { head, isLate: simulation.nowMs >= 8_000 };
   };

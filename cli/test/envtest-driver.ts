@@ -65,27 +65,27 @@ export function isHealthy(url: string, options: RequestOptions = {}): Promise<bo
 async function writeCertificates(directory: string) {
   const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
   const servers = await createAuthority('servers', validity());
-  const clients = await createAuthority('clients', validity());
+  const clientCa = await createAuthority('clients', validity());
   const signer = await createAuthority('signer', validity());
   const server = await issueCertificate(
     servers,
     { commonName: 'localhost', organizations: [], hosts: ['localhost', '127.0.0.1'] },
     validity(),
   );
-  const admin = await issueCertificate(
-    clients,
+  const adminCredentials = await issueCertificate(
+    clientCa,
     { commonName: 'admin', organizations: ['system:masters'], hosts: [] },
     validity(),
   );
   const files = {
     'apiserver.crt': server.certPem,
     'apiserver.key': server.keyPem,
-    'client-ca.crt': clients.certPem,
+    'client-ca.crt': clientCa.certPem,
     'sa-signer.crt': signer.certPem,
     'sa-signer.key': signer.keyPem,
   };
   for (const [name, pem] of Object.entries(files)) writeFileSync(join(directory, name), pem);
-  return { ...admin, caPem: servers.certPem };
+  return { ...adminCredentials, caPem: servers.certPem };
 }
 
 /**
@@ -94,7 +94,7 @@ async function writeCertificates(directory: string) {
  */
 export async function createEnvironment(assets: string) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab envtest-'));
-  const admin = await writeCertificates(directory);
+  const adminCredentials = await writeCertificates(directory);
   const etcdUrl = `http://127.0.0.1:${await freePort()}`;
   const programs: Program[] = [];
   let url = '';
@@ -104,7 +104,7 @@ export async function createEnvironment(assets: string) {
     const program = spawnProgram(join(assets, name), args, { TMPDIR: directory, ...env });
     programs.push(program);
     await waitUntil(`${name} is healthy`, async () => {
-      if (program.child.exitCode === null) return isHealthy(health, { ca: admin.caPem });
+      if (program.child.exitCode === null) return isHealthy(health, { ca: adminCredentials.caPem });
       throw new Error(`${name} exited with ${await program.stop()}: ${program.errorOutput()}`);
     });
     return program;
@@ -136,7 +136,7 @@ export async function createEnvironment(assets: string) {
       url = server;
       writeFileSync(
         join(directory, 'kubeconfig'),
-        kubeconfig({ ...admin, server, clusterName: 'envtest', userName: 'envtest' }),
+        kubeconfig({ ...adminCredentials, server, clusterName: 'envtest', userName: 'envtest' }),
       );
       return program;
     },
@@ -148,9 +148,9 @@ export async function createEnvironment(assets: string) {
       };
       const identity =
         token === undefined
-          ? { headers, cert: admin.certPem, key: admin.keyPem }
+          ? { headers, cert: adminCredentials.certPem, key: adminCredentials.keyPem }
           : { headers: { ...headers, authorization: `Bearer ${token}` } };
-      return send(`${url}${path}`, { method, ca: admin.caPem, ...identity }, body);
+      return send(`${url}${path}`, { method, ca: adminCredentials.caPem, ...identity }, body);
     },
     stop: async (): Promise<void> => {
       for (const program of programs.reverse()) await program.stop();
@@ -176,14 +176,14 @@ function defaultFlags(directory: string): string[] {
 
 function spawnProgram(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Program {
   const child = spawn(path, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  const closed = once(child, 'close');
+  const childClosed = once(child, 'close');
   let output = '';
   child.stderr.on('data', (chunk: Buffer) => {
     output += chunk;
   });
   const stop = async () => {
     child.kill('SIGTERM');
-    await closed;
+    await childClosed;
     return child.exitCode;
   };
   return { child, errorOutput: () => output, stop };

@@ -17,9 +17,9 @@ t.teardown(() => rmSync(home, { recursive: true, force: true }));
 const cli = fileURLToPath(new URL('../../bin/kubelab.mjs', import.meta.url));
 const envtest = (env: object, ...args: string[]) =>
   spawnSync(process.execPath, [cli, 'envtest', ...args], { env: { HOME: home, ...env }, encoding: 'utf8' });
-const assets = envtest({}).stdout.trimEnd();
+const assetsFolder = envtest({}).stdout.trimEnd();
 
-const core = '/api/v1/namespaces/default';
+const corePath = '/api/v1/namespaces/default';
 const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
 const objectNamed = (name: string, extraMetadata: object = {}) => ({ metadata: { name, ...extraMetadata } });
 const makePod = (name: string, privileged = false) => ({
@@ -31,13 +31,13 @@ const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'gone', uid: 
 // ENVTEST_PROGRAMS may name a folder with the upstream binaries, which pass this test too.
 t.test('the etcd and kube-apiserver replacements behave as envtest expects', async (t) => {
   const { callApi, directory, startEtcd, startApiserver, stop } = await createEnvironment(
-    process.env.ENVTEST_PROGRAMS ?? assets,
+    process.env.ENVTEST_PROGRAMS ?? assetsFolder,
   );
   t.teardown(stop);
   const json = async (line: string, body?: object) => JSON.parse((await callApi(line, body)).text);
   await startEtcd();
   const firstApiserver = await startApiserver();
-  await waitUntil('the namespace exists', async () => (await callApi(`GET ${core}`)).code === 200);
+  await waitUntil('the namespace exists', async () => (await callApi(`GET ${corePath}`)).code === 200);
   for (const path of [
     '/api/v1/serviceaccounts',
     '/apis/storage.k8s.io/v1/storageclasses',
@@ -45,17 +45,17 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
   ])
     t.strictSame((await json(`GET ${path}`)).items, [], path);
   t.notMatch((await callApi('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
-  const firstPod = await json(`POST ${core}/pods`, makePod('first', true));
+  const firstPod = await json(`POST ${corePath}/pods`, makePod('first', true));
   t.match(firstPod.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
   t.equal(firstPod.spec.serviceAccountName, undefined);
   const node = await json('POST /api/v1/nodes', objectNamed('bare'));
   t.has(node.status, { nodeInfo: { bootID: '' }, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } });
-  await callApi(`POST ${core}/serviceaccounts`, objectNamed('operator'));
-  const { token } = (await json(`POST ${core}/serviceaccounts/operator/token`, { spec: {} })).status;
-  t.match(await callApi(`GET ${core}/pods`, undefined, token), { code: 403, text: 'default:operator' });
-  t.equal((await callApi(`GET ${core}/pods`, undefined, 'wrong')).code, 401);
+  await callApi(`POST ${corePath}/serviceaccounts`, objectNamed('operator'));
+  const { token } = (await json(`POST ${corePath}/serviceaccounts/operator/token`, { spec: {} })).status;
+  t.match(await callApi(`GET ${corePath}/pods`, undefined, token), { code: 403, text: 'default:operator' });
+  t.equal((await callApi(`GET ${corePath}/pods`, undefined, 'wrong')).code, 401);
   const kubectl = spawnSync(
-    join(assets, 'kubectl'),
+    join(assetsFolder, 'kubectl'),
     [`--kubeconfig=${directory}/kubeconfig`, 'get', 'pods'],
     { encoding: 'utf8' },
   );
@@ -91,37 +91,37 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
     '--service-node-port-range=20000-20000',
     `--token-auth-file=${directory}/tokens.csv`,
   ]);
-  t.strictSame(await json(`GET ${core}/pods/first`), firstPod, 'objects survive a restart');
+  t.strictSame(await json(`GET ${corePath}/pods/first`), firstPod, 'objects survive a restart');
   t.equal((await callApi('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
-  const secondPod = await json(`POST ${core}/pods`, makePod('second'));
+  const secondPod = await json(`POST ${corePath}/pods`, makePod('second'));
   t.ok(Number(secondPod.metadata.resourceVersion) > Number(firstPod.metadata.resourceVersion));
   t.match(secondPod.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 7 }]);
-  t.match(await callApi(`POST ${core}/pods`, makePod('third', true)), {
+  t.match(await callApi(`POST ${corePath}/pods`, makePod('third', true)), {
     code: 422,
     text: 'spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy',
   });
-  const service = await json(`POST ${core}/services`, {
+  const service = await json(`POST ${corePath}/services`, {
     ...objectNamed('web'),
     spec: { type: 'NodePort', ports: [{ port: 80 }] },
   });
   t.match(service.spec, { clusterIP: /^10\.0\.0\./, ports: [{ nodePort: 20_000 }] });
-  t.equal((await callApi(`POST ${core}/configmaps`, objectNamed('owned', { ownerReferences }), 'secret')).code, 201);
-  t.match(await callApi(`PATCH ${core}/configmaps/owned`, objectNamed('owned', { ownerReferences: null }), 'secret'), {
+  t.equal((await callApi(`POST ${corePath}/configmaps`, objectNamed('owned', { ownerReferences }), 'secret')).code, 201);
+  t.match(await callApi(`PATCH ${corePath}/configmaps/owned`, objectNamed('owned', { ownerReferences: null }), 'secret'), {
     code: 403,
     text: "cannot set an ownerRef on a resource you can't delete",
   });
-  const blocking = objectNamed('blocking', {
+  const blockingDependent = objectNamed('blocking', {
     ownerReferences: [{ ...ownerReferences[0], blockOwnerDeletion: true }],
   });
-  t.match(await callApi(`POST ${core}/configmaps`, blocking, 'secret'), {
+  t.match(await callApi(`POST ${corePath}/configmaps`, blockingDependent, 'secret'), {
     code: 403,
     text: "cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on",
   });
-  t.equal((await callApi(`POST ${core}/configmaps`, blocking)).code, 201);
-  const audited = () => readFileSync(join(directory, 'audit.log'), 'utf8').split('\n').slice(0, -1);
-  await waitUntil('both stages of three requests are audited', async () => audited().length === 6);
+  t.equal((await callApi(`POST ${corePath}/configmaps`, blockingDependent)).code, 201);
+  const auditLines = () => readFileSync(join(directory, 'audit.log'), 'utf8').split('\n').slice(0, -1);
+  await waitUntil('both stages of three requests are audited', async () => auditLines().length === 6);
   t.strictSame(
-    audited()
+    auditLines()
       .flatMap((line) => JSON.parse(line).responseStatus?.code ?? [])
       .sort(),
     [201, 403, 403],
@@ -129,7 +129,7 @@ t.test('the etcd and kube-apiserver replacements behave as envtest expects', asy
 });
 
 t.test('environment variables add controllers and nodes', async (t) => {
-  const { callApi, directory, startEtcd, startApiserver, stop } = await createEnvironment(assets);
+  const { callApi, directory, startEtcd, startApiserver, stop } = await createEnvironment(assetsFolder);
   t.teardown(stop);
   const waitUntilGone = (path: string) =>
     waitUntil(`${path} is gone`, async () => (await callApi(`GET ${path}`)).code === 404);
@@ -137,8 +137,8 @@ t.test('environment variables add controllers and nodes', async (t) => {
   const firstApiserver = await startApiserver(['--feature-gates=Foo=true', '--authorization-mode=AlwaysAllow'], {
     KUBELAB_ENVTEST_CONTROLLERS: 'garbage-collector,namespace',
   });
-  t.equal((await callApi(`POST ${core}/configmaps`, objectNamed('orphan', { ownerReferences }), '')).code, 201);
-  await waitUntilGone(`${core}/configmaps/orphan`);
+  t.equal((await callApi(`POST ${corePath}/configmaps`, objectNamed('orphan', { ownerReferences }), '')).code, 201);
+  await waitUntilGone(`${corePath}/configmaps/orphan`);
   await callApi('POST /api/v1/namespaces', objectNamed('shop'));
   t.equal((await callApi('DELETE /api/v1/namespaces/shop')).code, 200);
   await waitUntilGone('/api/v1/namespaces/shop');
@@ -154,15 +154,15 @@ t.test('environment variables add controllers and nodes', async (t) => {
   await t.rejects(startApiserver(['--authorization-mode=Webhook']), /exited with 2: .* not 'Webhook'/);
   await startApiserver(['--kubernetes-version=1.37'], { KUBELAB_ENVTEST_NODES: '1' });
   t.match((await callApi('GET /api/v1/nodes')).text, 'v1.37.0+kubelab');
-  await callApi(`POST ${core}/pods`, makePod('web'));
+  await callApi(`POST ${corePath}/pods`, makePod('web'));
   await waitUntil('the pod runs', async () =>
-    (await callApi(`GET ${core}/pods/web`)).text.includes('"phase":"Running"'),
+    (await callApi(`GET ${corePath}/pods/web`)).text.includes('"phase":"Running"'),
   );
 });
 
 t.test('the etcd replacement exits when the test suite that started it is killed', async () => {
   const url = `http://127.0.0.1:${await freePort()}`;
-  const etcd = [join(assets, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
+  const etcd = [join(assetsFolder, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
   const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcd], { stdio: 'ignore' });
   await waitUntil('etcd answers', () => isHealthy(`${url}/health`));
   suite.kill('SIGKILL');
@@ -174,7 +174,7 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
   const installed = '#!/bin/sh\necho "installed $1"\n';
   mkdirSync(bin);
   writeFileSync(join(bin, 'kubectl'), installed, { mode: 0o755 });
-  const folder = envtest({ PATH: `${assets}:${bin}` }).stdout.trimEnd();
+  const folder = envtest({ PATH: `${assetsFolder}:${bin}` }).stdout.trimEnd();
   t.equal(spawnSync(join(folder, 'kubectl'), ['a b'], { encoding: 'utf8' }).stdout, 'installed a b\n');
   t.match(envtest({}, '--directory', bin), { status: 1, stderr: 'kubectl was not written by kubelab' });
   t.equal(readFileSync(join(bin, 'kubectl'), 'utf8'), installed);
@@ -192,7 +192,7 @@ t.test('flags are parsed in the same way as by the upstream kube-apiserver', asy
     [flags.getString('cert-dir'), flags.wholeNumber('v', 0), flags.getList('api-audiences')],
     ['a', 4, ['a', 'b', 'c']],
   );
-  t.equal(flags.boolean('allow-privileged', false), true);
+  t.equal(flags.getBoolean('allow-privileged', false), true);
   t.throws(() => parseFlags('--allow-privileged false'), /'false' is not a flag/);
   t.throws(() => parseFlags('--cert-dir'), /needs a value/);
   const plugins = (line: string) =>

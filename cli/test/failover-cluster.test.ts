@@ -4,7 +4,7 @@
 import { createRealWorld } from '@kubelab/world';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { avoidingClientNode, clientNode } from '../src/features/failover/cluster/client-node.js';
+import { excludeClientNode, clientNode } from '../src/features/failover/cluster/client-node.js';
 import { strictConfig, withOverrides } from '../src/features/failover/cluster/config.js';
 import { differencesNote, requireStrict } from '../src/features/failover/cluster/fidelity.js';
 import { requireMachine } from '../src/features/failover/cluster/requirements.js';
@@ -104,7 +104,7 @@ t.test('nodes get the labels and the capacity that the workloads need', async (t
 
 t.test("pods that tolerate every taint avoid the client's node", async (t) => {
   const affinityOf = (spec: object) =>
-    valueAt(avoidingClientNode(workload(1, spec)), 'spec', 'template', 'spec', 'affinity');
+    valueAt(excludeClientNode(workload(1, spec)), 'spec', 'template', 'spec', 'affinity');
   t.match(
     JSON.stringify(affinityOf({ tolerations: [{ operator: 'Exists' }] })),
     `"${clientKey}","operator":"DoesNotExist"`,
@@ -172,18 +172,18 @@ t.test('settings that contradict strict mode are refused', async (t) => {
 
 t.test('a strict test requires the components to report that they run in strict mode', async (t) => {
   const proxy = { name: 'kube-proxy-1', kind: 'kube-proxy', state: 'running', strict: true } as const;
-  const added = { name: 'node-3', kind: 'kubelet', state: 'running' } as const;
-  t.equal(requireStrict([proxy, { ...added, kind: 'dashboard' }], 'up'), undefined);
-  t.throws(() => requireStrict([proxy, added], 'up'), /not strict: node-3\)\. Run: up$/);
-  t.equal(requireStrict([proxy, { ...added, state: 'unresponsive' }], 'up'), 'no response from node-3');
-  t.match(differencesNote([added], {}), 'not strict');
+  const nonStrictKubelet = { name: 'node-3', kind: 'kubelet', state: 'running' } as const;
+  t.equal(requireStrict([proxy, { ...nonStrictKubelet, kind: 'dashboard' }], 'up'), undefined);
+  t.throws(() => requireStrict([proxy, nonStrictKubelet], 'up'), /not strict: node-3\)\. Run: up$/);
+  t.equal(requireStrict([proxy, { ...nonStrictKubelet, state: 'unresponsive' }], 'up'), 'no response from node-3');
+  t.match(differencesNote([nonStrictKubelet], {}), 'not strict');
   t.match(differencesNote([{ ...proxy, proxyMode: 'userspace' }], {}), 'connect timeouts');
   t.notMatch(differencesNote([{ ...proxy, proxyMode: 'nftables' }], {}), /not strict|connect timeouts/);
 });
 
 t.test('the machine is checked for what the chosen faults need', async (t) => {
-  const check = async (absent: RegExp, fields?: object) => {
-    const disk = { ...world.disk, exists: async (path: string) => !absent.test(path) };
+  const checkMachineWithout = async (missingPrograms: RegExp, fields?: object) => {
+    const disk = { ...world.disk, exists: async (path: string) => !missingPrograms.test(path) };
     const run: typeof world.processes.run = (options) =>
       world.processes.run({
         ...options,
@@ -196,11 +196,11 @@ t.test('the machine is checked for what the chosen faults need', async (t) => {
     );
   };
   await t.rejects(
-    check(/\/(nft|ip|newuidmap)$/),
+    checkMachineWithout(/\/(nft|ip|newuidmap)$/),
     /nft \(for power-off, isolation\)\. Run: sudo apt-get install --yes iproute2 nftables uidmap$/,
   );
-  await t.rejects(check(/\/(ip|apt-get)$/), /dnf install --assumeyes iproute$/);
-  await t.resolves(check(/\/nft$/, { suite: { faults: ['crash'] } }));
+  await t.rejects(checkMachineWithout(/\/(ip|apt-get)$/), /dnf install --assumeyes iproute$/);
+  await t.resolves(checkMachineWithout(/\/nft$/, { suite: { faults: ['crash'] } }));
   const fault = { kind: 'podLink', from: 'app=web', to: 'app=db', lossRate: '5%', duration: '10s' };
-  await t.rejects(check(/^$/, { steps: [{ fault }] }), /CONFIG_NFT_NUMGEN for podLink \(unsupported\)/);
+  await t.rejects(checkMachineWithout(/^$/, { steps: [{ fault }] }), /CONFIG_NFT_NUMGEN for podLink \(unsupported\)/);
 });

@@ -12,13 +12,13 @@ import { scenarioSchema } from '../src/features/failover/file/schema.js';
 const { disk } = createRealWorld({ host: 'test' });
 const examples = fileURLToPath(new URL('../../../examples/failover', import.meta.url));
 const path = join(examples, 'web/test.yaml');
-const application = 'manifests: [naive-app.yaml]\nworkload: deploy/web\n';
+const applicationYaml = 'manifests: [naive-app.yaml]\nworkload: deploy/web\n';
 const probe = 'client: { http: "http://web/" }\n';
 const readTest = (text: string) => readFailoverTest(disk, { path, text }, { isNewCluster: true });
 const errorOf = (reading: Promise<unknown>) => reading.catch((error: unknown) => error);
 
 t.test('a minimal file runs all suite faults, each for longer than its outage limit', async (t) => {
-  const { cases } = await readTest(`${application}${probe}expect: { freeze: { outage: 2m } }`);
+  const { cases } = await readTest(`${applicationYaml}${probe}expect: { freeze: { outage: 2m } }`);
   t.strictSame(
     cases.map(({ name }) => name),
     suiteFaults,
@@ -30,7 +30,7 @@ t.test('a minimal file runs all suite faults, each for longer than its outage li
 
 t.test('a TCP probe without an expected response comes with a warning', async (t) => {
   const warning = async (fields: string) =>
-    (await readTest(`${application}client: { tcp: "db:1", ${fields} }`)).client?.warning;
+    (await readTest(`${applicationYaml}client: { tcp: "db:1", ${fields} }`)).client?.warning;
   for (const fields of ['rate: 1', 'send: PING', 'response: ""'])
     t.match(await warning(fields), /client.response/);
   t.equal(await warning('response: PONG'), undefined);
@@ -65,7 +65,7 @@ t.test('a mistake is reported with its line and cause', async (t) => {
     [`steps: [${'{ sleep: 1s },'.repeat(501)}]`, /at most 500/],
   ];
   for (const [text, reason] of mistakes)
-    t.match(await errorOf(readTest(`${application}${text}`)), { file: path, line: 3, reason }, reason.source);
+    t.match(await errorOf(readTest(`${applicationYaml}${text}`)), { file: path, line: 3, reason }, reason.source);
   t.match(await errorOf(readTest(`workload: sts/web\n${probe}`)), {
     line: 1,
     reason: /have no StatefulSet default\/web/,
@@ -124,7 +124,7 @@ t.test('the parser accepts exactly the integer ranges that the schema publishes'
     ['expect', 'duplicates'],
   ] as const) {
     const { minimum, maximum } = properties[parent].properties[name];
-    const readWith = (value: number) => readTest(`${application}${probe}${parent}:\n  ${name}: ${value}`);
+    const readWith = (value: number) => readTest(`${applicationYaml}${probe}${parent}:\n  ${name}: ${value}`);
     for (const value of [minimum, maximum]) await t.resolves(readWith(value), `${name}: ${value}`);
     for (const value of [minimum - 1, maximum + 1])
       t.match(await errorOf(readWith(value)), { line: 5, reason: `${name} must be a whole number` });

@@ -34,12 +34,12 @@ function podOn(nodeName: string, owner: string, metadata = {}): Pod {
   };
 }
 
-const client = podOn('node-2', 'Job/client', { labels: { [clientKey]: 'true' } });
+const clientPod = podOn('node-2', 'Job/client', { labels: { [clientKey]: 'true' } });
 
 t.test('a node fault must hit the application, but not the test client', async (t) => {
   const pods = [
     podOn('node-1', 'ReplicaSet/web-abc'),
-    client,
+    clientPod,
     podOn('node-3', 'DaemonSet/logs'),
     podOn('node-3', 'ReplicaSet/web-abc', { namespace: 'kube-system' }),
     podOn('node-4', 'StatefulSet/db'),
@@ -69,7 +69,7 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
     fault: parseFault({ kind: 'pause', target: 'pod/a', ...fields }),
   });
   const pods = [{ namespace: 'shop', name: 'client', uid: 'client', node: 'node-2' }];
-  t.match(stepFaultDefect({ ...makeFaultRecord(), pods }, [client], 9_000), /the client itself/);
+  t.match(stepFaultDefect({ ...makeFaultRecord(), pods }, [clientPod], 9_000), /the client itself/);
   t.match(stepFaultDefect(makeFaultRecord({ duration: '60s' }), [], 100), /healed at once/);
   t.equal(stepFaultDefect(makeFaultRecord({ duration: '1s' }), [], 999), undefined);
   t.equal(stepFaultDefect(makeFaultRecord({ kind: 'kill' }), [], 0), undefined);
@@ -112,10 +112,10 @@ t.test('credentials are redacted from reports, and long client log lines are not
   t.equal(withoutPatchValues(`line 1: ${step?.text}: denied`, step), 'line 1: patch Secret db: denied');
   const state = { waiting: { reason: 'RunContainerError', message: 'exec: "cli hunter2": not found' } };
   const containerStatuses = [{ name: 'a', image: '', imageID: '', ready: false, restartCount: 0, state }];
-  t.match(podState({ ...client, status: { containerStatuses } }), /^RunContainerError: (?!.*hunter2)/);
+  t.match(podState({ ...clientPod, status: { containerStatuses } }), /^RunContainerError: (?!.*hunter2)/);
   const line = `TIME kubelab read ${Array.from({ length: 9_000 }, (_, index) => `v${index}`).join(' ')}`;
   t.strictSame(
-    redactLines([`${line} hunter2`], (text) => redactOutput(text, { pod: client })),
+    redactLines([`${line} hunter2`], (text) => redactOutput(text, { pod: clientPod })),
     [`${line} (not kept)`],
   );
 });

@@ -23,7 +23,7 @@ const singleReplica = {
   pods: [makePod('web-a')],
   client: failsBetween(10, 70),
 } as const;
-const cases = [
+const failedCases = [
   diagnoseScene({ ...singleReplica, fault: 'power-off' }),
   diagnoseScene({ ...singleReplica, fault: 'freeze' }),
 ];
@@ -44,18 +44,18 @@ const reportOf = (fixes: Fixes): TestReport => ({
   title: 'shop',
   verdict: 'failed',
   notes: [],
-  cases,
+  cases: failedCases,
   fixes,
 });
-const cluster = { install: async () => {}, runCase: async (id: string) => passed(id), progress: () => {} };
+const passingCluster = { install: async () => {}, runCase: async (id: string) => passed(id), progress: () => {} };
 
 t.test(
   'a problem revealed by one patch adds a second patch, and all cases rerun with the final patches',
   async (t) => {
     const calls: string[] = [];
     let hasTcpProbe = true;
-    const fixes = await tryFixes(manifests, cases, {
-      ...cluster,
+    const fixes = await tryFixes(manifests, failedCases, {
+      ...passingCluster,
       install: async (objects) => {
         calls.push(`${valueAt(objects[0], 'spec', 'replicas')} replicas`);
         hasTcpProbe = JSON.stringify(objects).includes('tcpSocket');
@@ -75,14 +75,14 @@ t.test(
 );
 
 t.test('a patch is verified only if all of its cases pass', async (t) => {
-  t.match(markdownReport(reportOf(suggestFixes(manifests, cases))), '(not tested)');
-  const partial = await tryFixes(manifests, cases, {
-    ...cluster,
+  t.match(markdownReport(reportOf(suggestFixes(manifests, failedCases))), '(not tested)');
+  const partial = await tryFixes(manifests, failedCases, {
+    ...passingCluster,
     runCase: async (id) => (id === 'freeze' ? masked : passed(id)),
   });
   t.match(markdownReport(reportOf(partial)), '(not verified: only power-off passed)');
-  const rejectedFixes = await tryFixes(manifests, cases, {
-    ...cluster,
+  const rejectedFixes = await tryFixes(manifests, failedCases, {
+    ...passingCluster,
     install: () => Promise.reject(new UsageError('exceeded quota')),
   });
   t.match(markdownReport(reportOf(rejectedFixes)), /\(not tested\).*did not finish: exceeded quota/s);
@@ -97,7 +97,7 @@ t.test("a patch that adds a replica also raises the autoscaler's minReplicas", a
     spec,
   };
   const scaled = { ...manifests, objects: [deployment, autoscaler] };
-  const causes = (cases[0]?.causes ?? []).map((cause) => withApplicableChanges(cause, scaled));
+  const causes = (failedCases[0]?.causes ?? []).map((cause) => withApplicableChanges(cause, scaled));
   t.strictSame(applyPatches(scaled, patchesOf(causes, scaled))[1]?.spec, { ...spec, minReplicas: 2 });
 });
 

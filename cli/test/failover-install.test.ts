@@ -10,7 +10,7 @@ import { createLinks, type WireClient } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import { messageOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { clientPod, createClientPod } from '../src/features/failover/client/pod.js';
+import { buildClientPod, createClientPod } from '../src/features/failover/client/pod.js';
 import { readFailoverTest } from '../src/features/failover/file/read.js';
 import { similarImages } from '../src/features/failover/install/image-names.js';
 import { TestImages } from '../src/features/failover/install/images.js';
@@ -192,7 +192,7 @@ t.test('the probe pod satisfies LimitRanges and PodSecurity, and the quota is ra
     });
     const { client } = session.test;
     if (client)
-      await createClientPod(session, clientPod(client, { namespace: 'default', node: 'a', runId: '1' }));
+      await createClientPod(session, buildClientPod(client, { namespace: 'default', node: 'a', runId: '1' }));
     t.strictSame(valueAt(stored.get('pods'), 'spec', 'containers', 0, 'resources'), {
       requests: { cpu: '50m', memory: '100Mi' },
       limits: { cpu: '300m', memory: '256Mi' },
@@ -248,11 +248,11 @@ t.test("images come from an archive, from Podman, or with the user's login", asy
     images.resolve(`${registry.host}/biult`, failure),
     /not found. Similar images: built:latest/,
   );
-  const archived = ['docker.io/library/saved:1', 'localhost/saved:1'];
+  const archiveImages = ['docker.io/library/saved:1', 'localhost/saved:1'];
   t.strictSame(
     await loaded(),
-    [`${registry.host}/private:1`, 'docker.io/library/built:latest', ...archived].sort(),
+    [`${registry.host}/private:1`, 'docker.io/library/built:latest', ...archiveImages].sort(),
   );
   await images.remove();
-  t.strictSame(await loaded(), archived);
+  t.strictSame(await loaded(), archiveImages);
 });

@@ -96,7 +96,7 @@ t.test("the probe's address and protocol are derived from the manifests and --en
 
 t.test('an error names the flag or the file to change', async (t) => {
   const overlay = 'resources: [../base/]';
-  const base = { 'base/a.yaml': shop, 'base/kustomization.yaml': 'resources: [a.yaml]' };
+  const baseFiles = { 'base/a.yaml': shop, 'base/kustomization.yaml': 'resources: [a.yaml]' };
   const cases: readonly (readonly [Files, AppFlags, RegExp])[] = [
     [{ 'a.yaml': [...tier('a'), ...tier('b')] }, {}, /several entry points.*--entry a:80.*--entry b:80/s],
     [{ 'a.yaml': shop }, { entry: 'web:81' }, /matches nothing.*--entry web:80/s],
@@ -104,7 +104,7 @@ t.test('an error names the flag or the file to change', async (t) => {
     [{ 'a.yaml': shop, 'b.yaml': 'kind: Pod\nspec: [' }, {}, /b.yaml, line/],
     [{ 'a/a.yaml': shop, 'b/a.yaml': tier('web') }, {}, /--app a\/a.yaml\n.*--app b\/a.yaml/],
     [
-      { ...base, 'dev/kustomization.yaml': overlay, 'prod/Kustomization': overlay },
+      { ...baseFiles, 'dev/kustomization.yaml': overlay, 'prod/Kustomization': overlay },
       {},
       /:\n +--app dev\n +--app prod$/,
     ],
@@ -165,14 +165,14 @@ t.test('an unknown custom kind can be skipped, but a removed built-in API versio
 });
 
 t.test('NetworkPolicies for the probe are added only if existing policies would block it', async (t) => {
-  const added = async (spec: object) => {
+  const addedPolicies = async (spec: object) => {
     const { test } = await derive(t, {
       'a.yaml': [...shop, manifest('networking.k8s.io/v1/NetworkPolicy/a', spec)],
     });
     return test.objects.slice(shop.length + 1).map(({ metadata }) => metadata.name);
   };
-  t.strictSame(await added({ podSelector: { matchLabels: { app: 'db' } } }), []);
-  t.strictSame(await added({ policyTypes: ['Ingress', 'Egress'] }), [
+  t.strictSame(await addedPolicies({ podSelector: { matchLabels: { app: 'db' } } }), []);
+  t.strictSame(await addedPolicies({ policyTypes: ['Ingress', 'Egress'] }), [
     'kubelab-client-to-web',
     'kubelab-client',
   ]);

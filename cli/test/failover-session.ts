@@ -78,7 +78,7 @@ export interface Injection {
   toTick: number;
 }
 
-function contextOf(world: World, name: string): WireContext {
+function createContext(world: World, name: string): WireContext {
   return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
 }
 
@@ -174,8 +174,8 @@ export async function inSession<T>(
   const text = testYaml.includes('workload:') ? testYaml : `workload: deployment/web\ntimeout: 10s\n${testYaml}`;
   const test = await readFailoverTest(world.disk, { path: 'test.yaml', text });
   const { signal } = new AbortController();
-  const context = contextOf(world, 'cli');
-  const common = {
+  const context = createContext(world, 'cli');
+  const sessionFields = {
     host: simulatedHost(context),
     dataDirectory: '',
     api,
@@ -185,8 +185,8 @@ export async function inSession<T>(
     warn() {},
   };
   const [result] = await Promise.all([
-    startEngine(contextOf(simulation.world('chaos-0'), 'chaos-0'), context, setup).then((engine) =>
-      work({ ...common, engine }, writes).finally(() => engine.close()),
+    startEngine(createContext(simulation.world('chaos-0'), 'chaos-0'), context, setup).then((engine) =>
+      work({ ...sessionFields, engine }, writes).finally(() => engine.close()),
     ),
     simulation.run({ untilMs: 900_000 }),
   ]);

@@ -7,7 +7,7 @@ import { type Injection, inSession, labels, makeObject, readyStatus, runCase } f
 /** The latest fault, at one moment. Times are in seconds. */
 interface FaultState {
   readonly target: string;
-  readonly age: number;
+  readonly ageSeconds: number;
   readonly isActive: boolean;
   readonly sinceHealing: number;
 }
@@ -32,7 +32,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     const lastInjection = injections.findLast(({ fromTick }) => fromTick <= tick);
     if (lastInjection === undefined || condition === undefined) return false;
     const sinceHealing = (tick - lastInjection.toTick) / 10;
-    return condition({ ...lastInjection, age: (tick - lastInjection.fromTick) / 10, isActive: sinceHealing < 0, sinceHealing });
+    return condition({ ...lastInjection, ageSeconds: (tick - lastInjection.fromTick) / 10, isActive: sinceHealing < 0, sinceHealing });
   };
   const statusFields = [
     'readyReplicas',
@@ -49,7 +49,7 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
     }),
     ...Array.from({ length: nodes }, (_, index) => {
       const isLost = holds(
-        ({ target, isActive, age }) => target === `node-${index}` && isActive && age > 50,
+        ({ target, isActive, ageSeconds }) => target === `node-${index}` && isActive && ageSeconds > 50,
         tick,
       );
       return makeObject(`Node/node-${index}`, { status: isLost ? {} : readyStatus });
@@ -89,8 +89,8 @@ async function runStrictCase(fault: string, model: ApplicationModel = {}) {
 const whileActive = ({ isActive }: FaultState) => isActive;
 const forSeconds =
   (seconds: number) =>
-  ({ age }: FaultState) =>
-    age < seconds;
+  ({ ageSeconds }: FaultState) =>
+    ageSeconds < seconds;
 
 /** `outcome` is the expected verdict, followed by the names of the violated rules. */
 const verdicts: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
@@ -130,7 +130,7 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   [
     'errors every 15 s',
     'freeze',
-    { fails: ({ age, isActive }) => isActive && age % 15 > 4 && age % 15 < 5 },
+    { fails: ({ ageSeconds, isActive }) => isActive && ageSeconds % 15 > 4 && ageSeconds % 15 < 5 },
     'FAILED recovers',
   ],
   [
@@ -142,11 +142,11 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   [
     'an error rate limit allows a late error',
     'api-outage',
-    { fails: ({ age }) => age > 57 && age < 57.5, testFields: { expect: { errorRate: '1%' } } },
+    { fails: ({ ageSeconds }) => ageSeconds > 57 && ageSeconds < 57.5, testFields: { expect: { errorRate: '1%' } } },
     'passed',
   ],
   ['errors that never stop', 'crash', { fails: () => true }, 'FAILED recovers'],
-  ['a late crash', 'crash', { restartsAgain: ({ age }) => age > 15 }, 'FAILED stays-up'],
+  ['a late crash', 'crash', { restartsAgain: ({ ageSeconds }) => ageSeconds > 15 }, 'FAILED stays-up'],
   [
     'a late outage',
     'freeze',
@@ -156,7 +156,7 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   [
     'an error late in an API outage',
     'api-outage',
-    { fails: ({ age }) => age > 50 && age < 51 },
+    { fails: ({ ageSeconds }) => ageSeconds > 50 && ageSeconds < 51 },
     'FAILED no-errors',
   ],
   [

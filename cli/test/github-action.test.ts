@@ -15,9 +15,9 @@ const action: Action = parse(readFileSync(new URL('../../../action.yml', import.
 
 /**
  * Runs the action's last step as a GitHub runner would. A stub `kubelab` prints its arguments, and then runs
- * `body`. In the result, `page` is the job summary.
+ * `stubBody`. In the result, `page` is the job summary.
  */
-function runStep(t: Test, inputs: Readonly<Record<string, string>>, body: string) {
+function runStep(t: Test, inputs: Readonly<Record<string, string>>, stubBody: string) {
   const cwd = t.testdir({ page: '', 'kubelab-report': { 'summary.md': 'an earlier run' } });
   const step = action.runs.steps.at(-1);
   const env: NodeJS.ProcessEnv = { PATH: process.env.PATH, GITHUB_STEP_SUMMARY: 'page' };
@@ -25,7 +25,7 @@ function runStep(t: Test, inputs: Readonly<Record<string, string>>, body: string
     const name = /inputs\.(\S+)/.exec(expression)?.[1] ?? '';
     env[variable] = inputs[name] ?? action.inputs[name]?.default ?? '';
   }
-  const script = `kubelab() { printf '%s\\n' "$@"; ${body}; }\n${step?.run}`;
+  const script = `kubelab() { printf '%s\\n' "$@"; ${stubBody}; }\n${step?.run}`;
   const { status, stdout } = spawnSync('bash', ['--norc', '-eo', 'pipefail', '-c', script], {
     cwd,
     env,

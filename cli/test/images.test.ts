@@ -170,27 +170,27 @@ t.test('in a Compose cluster, the image commands go through a kubelet', async (t
   });
   t.teardown(() => server.close());
   await setUp(server.address.port);
-  const command = (...args: readonly string[]) => kubelab(`--data=${out}`, ...args);
+  const runFromHost = (...args: readonly string[]) => kubelab(`--data=${out}`, ...args);
   writeFixture('large/config.json', '{}');
   writeFixture('large/layer.tar', 'x'.repeat(20_000_000));
   writeFixture('large/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1'], Layers: ['layer.tar'] }]);
   const [folder, archive] = [join(directory, 'large'), join(directory, 'large.tar')];
   execFileSync('tar', ['-cf', archive, '-C', folder, ...readdirSync(folder)]);
-  t.strictSame(await command('image', 'load', folder), { code: 0, text: 'Loaded image: web:1\n' });
-  t.strictSame(await command('image', 'load', archive, '--name=web:2'), {
+  t.strictSame(await runFromHost('image', 'load', folder), { code: 0, text: 'Loaded image: web:1\n' });
+  t.strictSame(await runFromHost('image', 'load', archive, '--name=web:2'), {
     code: 0,
     text: 'Loaded image: web:2\n',
   });
-  t.match(await command('image', 'rm', 'web:1'), { code: 0 });
-  t.match((await command('images')).text, /^REPOSITORY .*\nweb +2 +\w+ +20\.0 MB +file\n$/);
-  t.match(await command('image', 'load', `${folder}/layer.tar`), {
+  t.match(await runFromHost('image', 'rm', 'web:1'), { code: 0 });
+  t.match((await runFromHost('images')).text, /^REPOSITORY .*\nweb +2 +\w+ +20\.0 MB +file\n$/);
+  t.match(await runFromHost('image', 'load', `${folder}/layer.tar`), {
     code: 1,
     text: /layer\.tar\sis\snot\san\simage/,
   });
   extraEnv = { KUBELAB_NODE_IMAGES: join(directory, 'mounted') };
-  t.match(await command('image', 'load', archive), { code: 0 });
+  t.match(await runFromHost('image', 'load', archive), { code: 0 });
   t.equal(readdirSync(join(directory, 'mounted/names')).length, 1, 'a mounted volume needs no upload');
   extraEnv = {};
   rmSync(`${folder}/layer.tar`);
-  t.match(await command('image', 'load', folder), { code: 1, text: /large\slacks\slayer\.tar/ });
+  t.match(await runFromHost('image', 'load', folder), { code: 1, text: /large\slacks\slayer\.tar/ });
 });

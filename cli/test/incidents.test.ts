@@ -86,7 +86,7 @@ t.test('an incident report shows times, actors, causes, waits and inferences', a
     '    4   +1.500 s  etcd-raft-2           is ready  <- 2 (inferred)',
   ]);
   t.ok(rowLines({ ...terminal, columns: 80 }, incident, rows).every((line) => line.length < 80));
-  const closing = closingLines(terminal, incident, (words) => `./kubelab ${words}`).join('\n');
+  const closingText = closingLines(terminal, incident, (words) => `./kubelab ${words}`).join('\n');
   const remedies = ['To bring node-1 back, run: kubelab start node-1'];
   t.strictSame(
     summaryLines(terminal, { ...incident, remedies }, (words) => `./kubelab ${words}`),
@@ -101,7 +101,7 @@ t.test('an incident report shows times, actors, causes, waits and inferences', a
   t.notMatch(timelineLines(terminal, incident, { all: false }).join(), 'is ready');
   t.match(timelineLines(terminal, incident, { all: true }).join(), 'is ready');
   t.notMatch(formatIncidentList(terminal, [{ ...incident, open: [incident.title] }])[1], 'open:');
-  t.match(closing, './kubelab logs --since 2026-03-01T14:05:04Z --until 2026-03-01T14:05:16Z');
+  t.match(closingText, './kubelab logs --since 2026-03-01T14:05:04Z --until 2026-03-01T14:05:16Z');
   t.match(
     formatIncidentList(terminal, [incident])[1],
     /^3 .* recovered +90 ms +4 +etcd-raft-2 .*open: node-1 is down$/,
@@ -113,14 +113,14 @@ t.test('--follow shows each step once, even a late step, and survives a history-
   const world = simulation.world('cli');
   const ongoing = { state: 'ongoing', recoveredMs: undefined } as const;
   const late: StepRow = [5, 'etcd-raft-0', 'raft.leaderLost', victim, 'loses its leader', 1];
-  const corrected: StepRow = [5, 'etcd-raft-2', 'component.ended', victim, 'ends', 1];
+  const correctedStep: StepRow = [5, 'etcd-raft-2', 'component.ended', victim, 'ends', 1];
   const elected: StepRow = [90, 'etcd-raft-0', 'raft.elected', 'term/4', 'leads in term 4', 2];
   const query = mockHistory(() => {
     const nowMs = world.clock.monotonicMs();
     if (nowMs < 1_000) return [];
     if (nowMs < 2_000) return [incidentOf(kill.slice(0, 2), ongoing)];
     if (nowMs < 3_000) throw new NoHistoryError('history-0 does not answer');
-    return [incidentOf([...kill.slice(0, 1), late, corrected, elected])];
+    return [incidentOf([...kill.slice(0, 1), late, correctedStep, elected])];
   });
   const shownSteps: string[] = [];
   const host = { world, terminal };
@@ -144,7 +144,7 @@ t.test(
       recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
     t.strictSame(await observe(0), {
       succession: 'etcd-raft-0 leads after 0.09 s',
-      back: 'etcd-raft-2 was started again and is ready after 1.5 s',
+      restartLine: 'etcd-raft-2 was started again and is ready after 1.5 s',
       source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
     });
     const earlierMs = await lastExitMs(queryHistory, 'etcd-raft-2');
@@ -156,7 +156,7 @@ t.test(
       [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
       [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
     ]);
-    t.match(await observe(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', back: undefined });
+    t.match(await observe(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', restartLine: undefined });
     currentIncident = { ...currentIncident, isStale: true };
     await t.rejects(observe(earlierMs), { message: 'history-0 cannot store new steps' });
   },
@@ -170,7 +170,7 @@ t.test('without history-0, the report of `kubelab kill` gives upper bounds for t
   const observe = recoveryFromStatus({ status: async () => ({ components }) }, killed, () => 700);
   t.match(await observe(), {
     succession: undefined,
-    back: undefined,
+    restartLine: undefined,
     source: /^these times come from polling/,
   });
   components.push({ ...status('history-0', '', 4), kind: 'history' });
@@ -178,7 +178,7 @@ t.test('without history-0, the report of `kubelab kill` gives upper bounds for t
   components = [status('scheduler-0', 'standby', 3), status('scheduler-1', 'active', 2)];
   t.match(await observe(), {
     succession: 'scheduler-1 is active after at most 0.7 s',
-    back: /ready after at most/,
+    restartLine: /ready after at most/,
   });
 });
 
@@ -197,13 +197,13 @@ t.test('`kubelab chaos report` describes a kill if the kill came after the last 
     /^kill etcd-raft-2 \(.*2026-03-0.*\n.*90 ms\netcd-raft-0 leads after 0.09 s/,
   );
   t.equal(await latestKillReport(queryHistory, startMs + 1), undefined, 'the fault is later');
-  const byFault = incidentOf([
+  const faultIncident = incidentOf([
     [0, 'chaos-0', 'fault.injected', 'fault/f1', 'injects fault f1'],
     [5, 'supervisor', 'command.given', 'command/kill', 'kills etcd-raft-2', 1],
   ]);
   t.equal(
     await latestKillReport(
-      mockHistory(() => [byFault]),
+      mockHistory(() => [faultIncident]),
       startMs,
     ),
     undefined,

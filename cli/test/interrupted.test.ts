@@ -38,7 +38,7 @@ async function runAndInterrupt(
   ) => Promise<number>,
 ): Promise<CommandResult> {
   const simulation = createSimulation({ seed: 1 });
-  const contextOf = (name: string) => {
+  const createContext = (name: string) => {
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
@@ -51,8 +51,8 @@ async function runAndInterrupt(
   const [result, progress]: [string[], string[]] = [[], []];
   let code = -1;
   const work = async () => {
-    const chaos = contextOf('chaos-0');
-    await serveWire(chaos, {
+    const chaosContext = createContext('chaos-0');
+    await serveWire(chaosContext, {
       address: { host: 'chaos-0', port: 1 },
       tls,
       services: [
@@ -64,20 +64,20 @@ async function runAndInterrupt(
           stream: {
             [liveMethods.follow]: async (stream) => {
               stream.send({ head: cleanReport, payload: noBytes });
-              await chaos.world.timers.sleep(60_000);
+              await chaosContext.world.timers.sleep(60_000);
             },
             [liveMethods.run]: async (stream) => {
               stream.send({
                 head: { step: 1, state: 'passed', atMs: 5, text: 'apply web' },
                 payload: noBytes,
               });
-              await chaos.world.timers.sleep(60_000);
+              await chaosContext.world.timers.sleep(60_000);
             },
           },
         },
       ],
     });
-    const context = contextOf('cli');
+    const context = createContext('cli');
     await context.world.disk.writeFileAtomic('/kubeconfig', kubeconfig);
     const host: CommandHost = {
       ...simulatedHost(context),

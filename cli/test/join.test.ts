@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import type { Node } from '@kubelab/api';
 import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
-import { closeScript, countIcmpErrors, sysctlsOf, twoMachines } from '@kubelab/supervisor/two-machines';
+import { blockRangesScript, countIcmpErrors, sysctlsOf, twoMachines } from '@kubelab/supervisor/two-machines';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/join/advertise.js';
 import { containerJoinNetwork, networkCommands, processJoinNetwork } from '../src/features/join/site.js';
@@ -40,9 +40,9 @@ t.test('--advertise-address takes an address for other machines, and later start
     'pc',
   ])
     t.throws(() => chooseAdvertiseAddress(wrong, undefined), /must be an IPv4 address/, wrong);
-  const advertised = { ...cluster, advertiseAddress: '192.0.2.77' };
-  await t.rejects(requireAdvertisable({ uid: 1_000 }, advertised), /runs in an isolated network/);
-  await t.rejects(requireAdvertisable({ uid: 0 }, advertised), /does not have the address 192.0.2.77/);
+  const advertisedCluster = { ...cluster, advertiseAddress: '192.0.2.77' };
+  await t.rejects(requireAdvertisable({ uid: 1_000 }, advertisedCluster), /runs in an isolated network/);
+  await t.rejects(requireAdvertisable({ uid: 0 }, advertisedCluster), /does not have the address 192.0.2.77/);
 });
 
 t.test('only the API and DNS are served at the advertised address', async (t) => {
@@ -116,6 +116,6 @@ t.test("a starting Compose node never forwards a new node's pod traffic out of t
     'ip addr add 10.244.128.5 dev lo; ip route replace 10.244.2.0/24 via 192.0.2.2 src 10.244.128.5',
   );
   t.equal(leaving('10.244.2.8'), 0, "no ICMP error addressed to the new node's pod leaves the cluster");
-  machine.run(`'${closeScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
+  machine.run(`'${blockRangesScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
   t.equal(leaving('10.244.2.9'), 1, 'a machine that has started forwards the packets');
 });

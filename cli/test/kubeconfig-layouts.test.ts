@@ -42,7 +42,7 @@ function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown
 }
 
 t.test('adding and removing a context restores the file byte for byte', async (t) => {
-  const block = `# note 1
+  const blockYaml = `# note 1
 clusters: [] # note 2
 users:
     - name: 'a, [b] # c'
@@ -55,8 +55,8 @@ contexts:
 - name: prod   # note 4
 current-context: prod # note 5
 `;
-  const json = JSON.stringify(parse(block), undefined, 2);
-  for (const text of [block, block.replaceAll('\n', '\r\n'), block.trimEnd(), `---\n${block}...\n`, json])
+  const json = JSON.stringify(parse(blockYaml), undefined, 2);
+  for (const text of [blockYaml, blockYaml.replaceAll('\n', '\r\n'), blockYaml.trimEnd(), `---\n${blockYaml}...\n`, json])
     t.equal(roundTrip(text, t.strictSame), text);
   t.equal(JSON.parse(addContext(json, entry))['current-context'], name, 'JSON stays JSON');
 });

@@ -110,7 +110,7 @@ t.test(
     const path = join(home, 'config');
     writeFileSync(path, userKubeconfig);
     chmodSync(path, 0o644);
-    const checkout = (name: string, port: number) => {
+    const createCheckout = (name: string, port: number) => {
       const dataDirectory = join(home, name, '.kubelab');
       mkdirSync(dataDirectory, { recursive: true });
       const pem = { caPem: `CA of ${name}`, certPem: 'certificate', keyPem: 'key' };
@@ -127,7 +127,7 @@ t.test(
       };
     };
     // Returns the current context, followed by the names of all kubelab contexts.
-    const contexts = () => {
+    const readContextNames = () => {
       const text = readFileSync(path, 'utf8');
       return [
         currentContext(text),
@@ -135,9 +135,9 @@ t.test(
       ];
     };
     const [firstCheckout, secondCheckout, third] = [
-      checkout('one', 21_100),
-      checkout('two', 21_110),
-      checkout('three', 21_100),
+      createCheckout('one', 21_100),
+      createCheckout('two', 21_110),
+      createCheckout('three', 21_100),
     ];
     t.equal(await firstCheckout.merge(), 'kubelab');
     t.match(warnings, [
@@ -149,11 +149,11 @@ t.test(
     t.strictSame(warnings, []);
     t.equal(await secondCheckout.merge(), 'kubelab-2');
     t.match(warnings, [/has a context kubelab for another cluster, so this one is named kubelab-2/]);
-    t.strictSame(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
+    t.strictSame(readContextNames(), ['kubelab-2', 'kubelab', 'kubelab-2']);
     t.equal(await third.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
     await firstCheckout.unmerge();
     t.strictSame(
-      contexts(),
+      readContextNames(),
       ['kubelab', 'kubelab-2', 'kubelab'],
       'the first cluster has no context to remove',
     );

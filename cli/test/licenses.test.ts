@@ -14,17 +14,17 @@ t.test('the bundled programs include the licences of all their npm dependencies'
     /\.[cm]js\.map$/.test(name),
   );
   t.ok(maps.length > 10);
-  const bundled = new Set<string>();
+  const bundledPackages = new Set<string>();
   // Source maps list the files that were really bundled, independent of how the licences were collected.
   for (const name of maps) {
     const { sources } = JSON.parse(readRepoFile(`dist/${name}`));
     for (const source of sources) {
       const [, folder] = /^(?:\.\.\/)+(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(source) ?? [];
-      if (folder !== undefined) bundled.add(folder);
+      if (folder !== undefined) bundledPackages.add(folder);
     }
   }
-  t.ok(bundled.size > 20, `${bundled.size} packages`);
-  for (const folder of bundled) {
+  t.ok(bundledPackages.size > 20, `${bundledPackages.size} packages`);
+  for (const folder of bundledPackages) {
     const { name, version, license } = JSON.parse(readRepoFile(`${folder}/package.json`));
     t.ok(text.includes(`\n${name} ${version} (${license})\n`), name);
     t.ok(permissive.includes(license), `${name}: ${license}`);

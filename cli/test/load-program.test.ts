@@ -18,7 +18,7 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const main = join(folder, 'main.cjs');
-  const cache = `${main}.cache`;
+  const cachePath = `${main}.cache`;
   writeFileSync(main, program);
   const quick = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
   // Patch the loader to print `cachedDataRejected`: `undefined` without a cache, `false` if V8 used the
@@ -40,15 +40,15 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   t.equal(runProgram(), 'false', 'the second start uses the cache');
   t.equal(runProgram('--max-lazy'), 'true', 'V8 rejects code that was cached with other flags');
   t.equal(runProgram('--max-lazy'), 'false', 'the rejected cache was replaced');
-  const whole = readFileSync(cache);
+  const whole = readFileSync(cachePath);
   const half = whole.length >> 1;
   for (const damaged of [whole.subarray(0, 0), whole.subarray(0, half), Buffer.from(whole).fill(0, half)]) {
-    writeFileSync(cache, damaged);
+    writeFileSync(cachePath, damaged);
     t.equal(runProgram('--max-lazy'), 'undefined', 'V8 does not get damaged code, which could crash it');
     t.equal(runProgram('--max-lazy'), 'false', 'the damaged cache was replaced');
   }
-  rmSync(cache);
-  mkdirSync(cache);
+  rmSync(cachePath);
+  mkdirSync(cachePath);
   t.equal(runProgram(), 'undefined', 'the program starts even if the cache cannot be written');
   t.strictSame(readdirSync(folder).sort(), ['load-program.cjs', 'main.cjs', 'main.cjs.cache']);
 });

@@ -99,14 +99,14 @@ t.test('the results of test containers are cached until a program or a script ch
 });
 
 t.test('doctor gives advice for each failed check', async (t) => {
-  const condition = (type: string) => ({ type, status: 'False', reason: '', message: '' }) as const;
+  const falseCondition = (type: string) => ({ type, status: 'False', reason: '', message: '' }) as const;
   const containers: ContainerFacts = {
     placement: 'user-namespace',
     ociRuntime: 'built-in',
     working: ['built-in'],
     failures: [{ ociRuntime: 'crun', reason: 'hybrid' }],
     missingForMachine: ['forwarding'],
-    conditions: [condition('ResourceLimits'), condition('NetworkPolicies')],
+    conditions: [falseCondition('ResourceLimits'), falseCondition('NetworkPolicies')],
     userNamespaces: false,
     terminalProblem: 'exit code 127',
     singleId: 'install newuidmap',
@@ -117,7 +117,7 @@ t.test('doctor gives advice for each failed check', async (t) => {
   };
   const [containersFinding, ...otherFindings] = findingsOf({
     containers,
-    clusterHasProcesses: true,
+    usesProcessRuntime: true,
     lowPorts: false,
     kubectl: undefined,
   });

@@ -85,7 +85,7 @@ t.test('heartbeats are not shown and are not gaps, but count for the version', a
 
 t.test('a failover names its root cause, and a binding names the custom scheduler', async (t) => {
   const requestAttributes = { 'http.request.method': 'POST', 'enduser.id': 'my-scheduler' };
-  const chain: readonly (readonly [string, string, SpanRecord['attributes']])[] = [
+  const spanChain: readonly (readonly [string, string, SpanRecord['attributes']])[] = [
     ['controller-manager-0', 'node lost', { 'k8s.object': 'node-1' }],
     ['apiserver-0', 'watch pods', { 'k8s.object': 'default/old' }],
     ['controller-manager-0', 'reconcile replicaset', {}],
@@ -94,7 +94,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     ['apiserver-1', 'POST pods/binding', { ...requestAttributes, 'kubelab.trace.continued': true }],
     ['apiserver-1', 'store txn', {}],
   ];
-  const spans = chain.map(([instance, name, attributes], index): SpanRecord => {
+  const spans = spanChain.map(([instance, name, attributes], index): SpanRecord => {
     const ids = { traceId, spanId: spanId(index + 1), parentSpanId: index === 0 ? '' : spanId(index) };
     const times = { startMs: index * 10, endMs: index * 10 + 1 };
     return {

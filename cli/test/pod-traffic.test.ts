@@ -17,25 +17,25 @@ const replication: ObservedFlow = {
 
 t.test("a pod's trace prints flow changes, and does not report unobserved flows as closed", async (t) => {
   const traffic = new PodTraffic('default/db-0');
-  const linesAt = (timeMs: number, flows: ObservedFlow[] | undefined, cuts: PodCut[] = []) => {
+  const linesAt = (timeMs: number, flows: ObservedFlow[] | undefined, blockingFaults: PodCut[] = []) => {
     const listening = [{ protocol: 'TCP', address: '::', port: 5432 }] as const;
     const pod = { pod: 'default/db-0', uid: '', node: '', addresses: [], listening, timeMs, periodMs: 2_000 };
     const pods: ObservedPod[] = flows === undefined ? [] : [{ ...pod, flows }];
     return traffic
-      .takeChanges({ timeMs, pods, cuts })
+      .takeChanges({ timeMs, pods, blockingFaults })
       .map(({ traffic: { subject, state, detail } }) => `${subject} ${state} ${detail}`.trim());
   };
   const openLine = 'db-1 > db-0:5432 open 1 connection, 40 B/s sent, 300 B/s received';
   t.strictSame(linesAt(0, [replication]), ['db-0 listening [::]:5432/tcp', openLine]);
   t.strictSame(linesAt(2_000, [{ ...replication, sentBytes: 9 }]), []);
-  const cut = {
+  const isolationFault = {
     id: 'f1',
     text: 'isolate pod/db-0',
     state: 'isolated',
     targets: new Set(['default/db-0']),
     blocks: () => true,
   };
-  t.strictSame(linesAt(6_000, [{ ...replication, stalled: 1, stalledSinceMs: 3_000 }], [cut]), [
+  t.strictSame(linesAt(6_000, [{ ...replication, stalled: 1, stalledSinceMs: 3_000 }], [isolationFault]), [
     'db-0 cut fault f1: isolate pod/db-0',
     'db-1 > db-0:5432 stalled 1 of 1 connection without a response for 3 s; fault f1',
   ]);

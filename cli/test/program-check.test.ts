@@ -13,15 +13,15 @@ t.test('a program that cannot run is rejected with a suggested fix', async (t) =
     writeFileSync(join(folder, name), text, { mode });
     return join(folder, name);
   };
-  const check = (path: string, containers = false) =>
+  const checkScheduler = (path: string, containers = false) =>
     checkProgram({ containers }, 'scheduler', { path, args: [] });
-  await t.resolves(check(createFile('mine.mjs', '', 0o644)));
-  await t.resolves(check(createFile('kube-scheduler', '#!/bin/sh', 0o755)));
-  await t.rejects(check(join(folder, 'none')), /there is no program/);
-  await t.rejects(check(folder), /is not a file/);
-  await t.rejects(check(createFile('plain', '#!/bin/sh', 0o644)), /chmod \+x/);
-  await t.rejects(check(createFile('windows.exe', 'MZ', 0o755)), /not a program for this system/);
-  await t.rejects(check(join(folder, 'kube-controller-manager')), /'kubelab add controller-manager'/);
-  await t.rejects(check(join(folder, 'kubelet')), /kubelet cannot run in the place of a scheduler/);
-  await t.rejects(check(join(folder, 'mine.mjs'), true), /cannot be mounted/);
+  await t.resolves(checkScheduler(createFile('mine.mjs', '', 0o644)));
+  await t.resolves(checkScheduler(createFile('kube-scheduler', '#!/bin/sh', 0o755)));
+  await t.rejects(checkScheduler(join(folder, 'none')), /there is no program/);
+  await t.rejects(checkScheduler(folder), /is not a file/);
+  await t.rejects(checkScheduler(createFile('plain', '#!/bin/sh', 0o644)), /chmod \+x/);
+  await t.rejects(checkScheduler(createFile('windows.exe', 'MZ', 0o755)), /not a program for this system/);
+  await t.rejects(checkScheduler(join(folder, 'kube-controller-manager')), /'kubelab add controller-manager'/);
+  await t.rejects(checkScheduler(join(folder, 'kubelet')), /kubelet cannot run in the place of a scheduler/);
+  await t.rejects(checkScheduler(join(folder, 'mine.mjs'), true), /cannot be mounted/);
 });

@@ -23,14 +23,14 @@ t.test('kube-proxy gets the mode, and the next start remembers it', async (t) =>
   const dataDirectory = t.testdir();
   await writeCluster(world, { ...cluster, dataDirectory });
   const storedCluster = await readCluster(world, dataDirectory);
-  const argsOf = (options: ClusterOptions | undefined) =>
+  const proxyArgsOf = (options: ClusterOptions | undefined) =>
     options &&
     components(options)
       .find(({ kind }) => kind === 'kube-proxy')
       ?.args.join(' ');
-  t.match(argsOf(storedCluster), / --proxy-mode nftables /);
+  t.match(proxyArgsOf(storedCluster), / --proxy-mode nftables /);
   const { proxyMode: _, ...withoutProxyMode } = cluster;
-  t.notMatch(argsOf(withoutProxyMode), '--proxy-mode');
+  t.notMatch(proxyArgsOf(withoutProxyMode), '--proxy-mode');
 });
 
 t.test('nftables is refused for pods with loopback addresses', async (t) => {

@@ -9,13 +9,13 @@ import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { parseClusterConfig } from '../src/features/reconfigure/config-file.js';
-import { additionOf } from '../src/features/reconfigure/requests.js';
+import { parseAddArguments } from '../src/features/reconfigure/requests.js';
 import { withConfig } from '../src/features/reconfigure/with-config.js';
 
 const baseCluster: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };
 
-const addition = (kindName: string, flags: object = {}, args: string[] = []) =>
-  additionOf({ resolvePath: (path) => `/home/${path}` }, { kindName, args, flags: { wait: true, ...flags } });
+const parseAddition = (kindName: string, flags: object = {}, args: string[] = []) =>
+  parseAddArguments({ resolvePath: (path) => `/home/${path}` }, { kindName, args, flags: { wait: true, ...flags } });
 
 function flagOf(cluster: ClusterOptions, name: string, flag: string): string | undefined {
   const args = components(cluster).find((spec) => spec.name === name)?.args ?? [];
@@ -34,15 +34,15 @@ t.test('a new instance gets the lowest free number, and a removed one loses its 
     [smaller.nodes, namesIn(smaller, 'kube-proxy'), smaller.own],
     [1, ['kube-proxy-2'], undefined],
   );
-  t.strictSame(beginChange(smaller, addition('node')).names, ['node-1']);
-  t.strictSame(beginChange(leaving, addition('node')).names, ['node-3']);
+  t.strictSame(beginChange(smaller, parseAddition('node')).names, ['node-1']);
+  t.strictSame(beginChange(leaving, parseAddition('node')).names, ['node-3']);
   t.throws(() => beginChange(leaving, { action: 'remove', name: 'node-2', force: true }), /the last node/);
 });
 
 t.test(
   'apiservers use a new etcd member only after it joins, and existing members do not bootstrap again',
   async (t) => {
-    const { cluster } = beginChange(baseCluster, addition('member'));
+    const { cluster } = beginChange(baseCluster, parseAddition('member'));
     t.notMatch(flagOf(cluster, 'apiserver-0', '--etcd-servers'), ':6467');
     t.match(flagOf(cluster, 'etcd-raft-3', '--initial-cluster'), 'etcd-raft-3=127.0.0.1:6467');
     t.match(flagOf(finish(cluster, 'etcd-raft-3'), 'apiserver-0', '--etcd-servers'), ':6467');
@@ -58,7 +58,7 @@ t.test('the largest cluster has no duplicate ports, and cannot grow', async (t) 
       kind,
       Array.from({ length: max }, (_, index) => index + Number(displayName === 'node')),
     );
-    t.throws(() => beginChange(cluster, addition(displayName)), new RegExp(`at most ${max} ${displayName}s`));
+    t.throws(() => beginChange(cluster, parseAddition(displayName)), new RegExp(`at most ${max} ${displayName}s`));
   }
   const ports = components(cluster).flatMap((spec) => spec.ports);
   t.equal(new Set(ports).size, ports.length);
@@ -70,7 +70,7 @@ t.test(
     const label = ['disk=ssd', 'node-role.kubernetes.io/worker='];
     const { cluster } = beginChange(
       baseCluster,
-      addition('node', { cpu: '500m', zone: 'b', label, taint: ['a:NoExecute'] }),
+      parseAddition('node', { cpu: '500m', zone: 'b', label, taint: ['a:NoExecute'] }),
     );
     t.strictSame(
       ['--node-cpu', '--node-labels', '--register-with-taints'].map((flag) =>
@@ -83,13 +83,13 @@ t.test(
 );
 
 t.test('invalid additions are refused', async (t) => {
-  t.throws(() => addition('node', { memory: '512m' }), /--memory: '512m' is not a valid memory quantity/);
-  t.throws(() => addition('node', { cpu: '-1' }), /--cpu: '-1' is not a valid CPU quantity/);
-  t.throws(() => addition('node', { label: ['a=b,c'] }), /--label: 'a=b,c'/);
-  t.throws(() => addition('node', { taint: ['a=b'] }), /--taint: 'a=b' is not KEY=VALUE:EFFECT/);
-  t.throws(() => addition('member', { zone: 'a' }), /--zone applies only to 'add node'/);
-  t.throws(() => addition('node', {}, ['node-7']), /lowest free number/);
-  t.throws(() => beginChange(baseCluster, addition('dns')), /started with '--without dns'/);
+  t.throws(() => parseAddition('node', { memory: '512m' }), /--memory: '512m' is not a valid memory quantity/);
+  t.throws(() => parseAddition('node', { cpu: '-1' }), /--cpu: '-1' is not a valid CPU quantity/);
+  t.throws(() => parseAddition('node', { label: ['a=b,c'] }), /--label: 'a=b,c'/);
+  t.throws(() => parseAddition('node', { taint: ['a=b'] }), /--taint: 'a=b' is not KEY=VALUE:EFFECT/);
+  t.throws(() => parseAddition('member', { zone: 'a' }), /--zone applies only to 'add node'/);
+  t.throws(() => parseAddition('node', {}, ['node-7']), /lowest free number/);
+  t.throws(() => beginChange(baseCluster, parseAddition('dns')), /started with '--without dns'/);
 });
 
 t.test('system:masters may change the topology, but kubelab:operators (chaos-0) may not', async (t) => {
@@ -97,7 +97,7 @@ t.test('system:masters may change the topology, but kubelab:operators (chaos-0) 
   const reconfiguration: Partial<Reconfiguration> = { accept: async () => ['node-3'] };
   const { 'supervisor.reshape': reshape } = reconfigureMethods(reconfiguration as Reconfiguration);
   const requestAs = async (group: string) =>
-    reshape?.({ head: addition('node'), payload: new Uint8Array() }, {
+    reshape?.({ head: parseAddition('node'), payload: new Uint8Array() }, {
       peer: { organizations: [group] as readonly string[] },
     } as RequestContext);
   await t.rejects(requestAs('kubelab:operators'), { code: 'permissionDenied' });
@@ -107,8 +107,8 @@ t.test('system:masters may change the topology, but kubelab:operators (chaos-0) 
 t.test('an omitted kind can be added back', async (t) => {
   const cluster = withoutKinds(baseCluster, ['kube-proxy', 'scheduler']);
   t.strictSame([namesIn(cluster, 'kube-proxy'), namesIn(cluster, 'scheduler')], [[], []]);
-  t.strictSame(beginChange(cluster, addition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
-  t.strictSame(beginChange(cluster, addition('scheduler')).names, ['scheduler-0']);
+  t.strictSame(beginChange(cluster, parseAddition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
+  t.strictSame(beginChange(cluster, parseAddition('scheduler')).names, ['scheduler-0']);
   t.throws(() => withoutKinds(baseCluster, ['apiserver']), /omitted, not 'apiserver'/);
 });
 
@@ -123,9 +123,9 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
   };
   const nodeAddition = beginChange(
     baseCluster,
-    addition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }),
+    parseAddition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }),
   );
-  const { cluster } = beginChange(nodeAddition.cluster, addition('scheduler', { program: 'mine' }, ['--v=2']));
+  const { cluster } = beginChange(nodeAddition.cluster, parseAddition('scheduler', { program: 'mine' }, ['--v=2']));
   const results = stored(baseCluster).then(async (baseResult) => [baseResult, await stored(cluster)]);
   await simulation.run({ untilMs: 10_000 });
   const [first, changedResult] = await results;
@@ -133,10 +133,10 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
   t.strictSame([changedResult?.read?.numbers, changedResult?.read?.own], [cluster.numbers, cluster.own]);
 });
 
-const configOf = (text: string) => parseClusterConfig(text, '/home');
+const parseConfig = (text: string) => parseClusterConfig(text, '/home');
 
 t.test('a --config file sets the topology and options of a new cluster', async (t) => {
-  const config = configOf(`
+  const config = parseConfig(`
 members: 5
 schedulers: [{}, {program: ./mine, args: [--v=2]}]
 nodes: [{cpu: 2}, {zone: no, labels: {gpu: yes}}, ~]
@@ -153,11 +153,11 @@ schedulerConfig: s.yaml`);
 });
 
 t.test('in an existing cluster, --config marks etcd members and nodes as joining or leaving', async (t) => {
-  const grown = withConfig(withoutKinds(baseCluster, ['dns']), configOf('members: 5\nnodes: 1'), true);
+  const grown = withConfig(withoutKinds(baseCluster, ['dns']), parseConfig('members: 5\nnodes: 1'), true);
   t.strictSame(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
   t.strictSame([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);
-  t.strictSame(withConfig(grown, configOf('members: 5\nnodes: 1'), true), grown);
-  const shrunk = withConfig(baseCluster, configOf('members: 1'), true);
+  t.strictSame(withConfig(grown, parseConfig('members: 5\nnodes: 1'), true), grown);
+  const shrunk = withConfig(baseCluster, parseConfig('members: 1'), true);
   t.strictSame(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
 });
 
@@ -175,5 +175,5 @@ t.test('errors in a --config file are reported with their line', async (t) => {
     ['schedulers: 1\nwithout: [scheduler]', /^line 2: the file also asks for instances of scheduler/],
     ['nodes: 1\n---\nnodes: 2', /^line 3: the file must contain a single YAML document/],
   ];
-  for (const [text, message] of mistakes) t.throws(() => configOf(text), { message });
+  for (const [text, message] of mistakes) t.throws(() => parseConfig(text), { message });
 });

@@ -79,9 +79,9 @@ t.test('a recording can be saved and opened, compressed or not', async (t) => {
 
 t.test('flushed output survives when the writer is killed', async (t) => {
   const path = await writeRecording('whole.ndjson.gz');
-  const cut = join(directory, 'cut.ndjson.gz');
-  writeFileSync(cut, readFileSync(path).subarray(0, statSync(path).size - 40));
-  const { entries: readEntries } = await readRecordingFile(disk, cut);
+  const truncatedPath = join(directory, 'cut.ndjson.gz');
+  writeFileSync(truncatedPath, readFileSync(path).subarray(0, statSync(path).size - 40));
+  const { entries: readEntries } = await readRecordingFile(disk, truncatedPath);
   t.ok(readEntries.length >= entries.length - 2, `${readEntries.length} of ${entries.length}`);
 });
 

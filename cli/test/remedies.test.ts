@@ -36,7 +36,7 @@ function statuses(overrides: StatusOverrides): ComponentStatus[] {
 
 const remedies = (overrides: StatusOverrides): string[] => remediesOf(statuses(overrides));
 
-const commands = (overrides: StatusOverrides): string[][] =>
+const dockerCommandsFor = (overrides: StatusOverrides): string[][] =>
   remedies(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
 const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...failedNames: string[]): StatusOverrides =>
@@ -44,18 +44,18 @@ const failedContainers = (how: Parameters<typeof dockerAdvice>[1], ...failedName
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
   t.strictSame(remedies({}), []);
-  t.strictSame(commands(failedContainers('gone', 'etcd-raft-0', 'node-1', 'kube-proxy-1')), [
+  t.strictSame(dockerCommandsFor(failedContainers('gone', 'etcd-raft-0', 'node-1', 'kube-proxy-1')), [
     ['docker compose start etcd-raft-0 machine-1', `${recreate} etcd-raft-0 machine-1 node-1 kube-proxy-1`],
   ]);
-  t.strictSame(commands(failedContainers('ended', 'node-1')), [
+  t.strictSame(dockerCommandsFor(failedContainers('ended', 'node-1')), [
     ['docker compose start node-1', 'docker compose logs node-1', `${recreate} node-1`],
   ]);
 });
 
 t.test("after a node's machine container was recreated, one command repairs every container", async (t) => {
   const detached = failedContainers('ended', 'node-1', 'kube-proxy-1');
-  t.strictSame(commands(detached), [[`${recreate} node-1 kube-proxy-1`]]);
-  t.strictSame(commands({ ...detached, ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
+  t.strictSame(dockerCommandsFor(detached), [[`${recreate} node-1 kube-proxy-1`]]);
+  t.strictSame(dockerCommandsFor({ ...detached, ...failedContainers('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
     [`${recreate} etcd-raft-2 node-1 kube-proxy-1 machine-2 node-2 kube-proxy-2`],
   ]);
 });
@@ -98,10 +98,10 @@ t.test(
 );
 
 t.test('a busy node does not mask a lost quorum, and a busy etcd member counts as present', async (t) => {
-  const busy = { state: 'unresponsive', mayBeBusy: true } as const;
+  const busyStatus = { state: 'unresponsive', mayBeBusy: true } as const;
   const health = (overrides: StatusOverrides) => healthOf({ ready: false, components: statuses(overrides) }, false);
-  t.equal(health({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busy }).health, 'noMajority');
-  t.match(health({ 'etcd-raft-0': {}, 'etcd-raft-1': busy }).text, 'etcd-raft-1 may only be busy');
+  t.equal(health({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busyStatus }).health, 'noMajority');
+  t.match(health({ 'etcd-raft-0': {}, 'etcd-raft-1': busyStatus }).text, 'etcd-raft-1 may only be busy');
 });
 
 t.test('a member that waits to join has lost its data, unless it is being added', async (t) => {

@@ -9,27 +9,27 @@ import { Recorder } from '../src/features/shake/recorder.js';
 import { change, runOf, stages } from './shake-records.js';
 
 /**
- * Compares `actual` against two baseline runs of `scenario`. The `digit` argument differs in each run, and
+ * Compares `actualEntries` against two baseline runs of `scenario`. The `digit` argument differs in each run, and
  * stands in for random values.
  */
 function differences(
   scenario: (digit: number) => Entry[],
-  actual = scenario(3),
+  actualEntries = scenario(3),
   { ignore = 'nothing', plan = { kind: 'restart', step: 1 } }: { ignore?: string; plan?: Plan } = {},
 ): string[] {
   const ignores = builtInIgnores.concat(parseIgnore(ignore) ?? []);
   const baseline = new Baseline(stages, [runOf(scenario(1)), runOf(scenario(2))], ignores);
-  return baseline.differences(actual, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
+  return baseline.differences(actualEntries, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
 }
 
 const uid = (digit: number) => `0000000${digit}-0000-0000-0000-000000000000`;
-const a = { name: 'a' };
+const objectA = { name: 'a' };
 
 t.test('generated and random names, uids, times and random keys do not count as differences', async (t) => {
   const scenario = (digit: number) => [
     change(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: uid(digit) }),
     change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
-    change(1, a, { data: { child: `web-abcd${digit}`, uid: uid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
+    change(1, objectA, { data: { child: `web-abcd${digit}`, uid: uid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
   ];
   t.strictSame(differences(scenario), []);
   t.strictSame(differences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
@@ -38,21 +38,21 @@ t.test('generated and random names, uids, times and random keys do not count as 
 });
 
 t.test('generated names are distinguished by their owners', async (t) => {
-  const child = (name: string, owner: string): Entry => {
+  const childChange = (name: string, owner: string): Entry => {
     const entry = change(1, { name, generateName: 'web-' });
     return { ...entry, target: { ...entry.target, owner: change(1, { name: owner }).target } };
   };
   t.strictSame(
-    differences(() => [child('web-1', 'a'), child('web-2', 'b')], [child('web-3', 'a'), child('web-4', 'a')]),
+    differences(() => [childChange('web-1', 'a'), childChange('web-2', 'b')], [childChange('web-3', 'a'), childChange('web-4', 'a')]),
     ['web-* of a exists 2 times instead of once', 'web-* of b is missing'],
   );
 });
 
 t.test('a reference to the uid of a deleted object with the same name is reported', async (t) => {
   const scenario = (digit: number, referenced = digit + 5) => [
-    change(1, { ...a, uid: uid(digit) }),
-    change(2, { ...a, uid: uid(digit) }, {}, 'DELETED'),
-    change(2, { ...a, uid: uid(digit + 5) }),
+    change(1, { ...objectA, uid: uid(digit) }),
+    change(2, { ...objectA, uid: uid(digit) }, {}, 'DELETED'),
+    change(2, { ...objectA, uid: uid(digit + 5) }),
     change(2, { name: 'b' }, { owner: uid(referenced) }),
   ];
   t.strictSame(differences(scenario, scenario(3, 3)), [
@@ -63,7 +63,7 @@ t.test('a reference to the uid of a deleted object with the same name is reporte
 t.test('a random value must be present, equal its copies, and not change', async (t) => {
   const secret = (digit: number) => ({ key: `secret${digit}` });
   const scenario = (digit: number, copy: object = secret(digit)) => [
-    change(2, a, secret(digit)),
+    change(2, objectA, secret(digit)),
     change(2, { name: 'b' }, copy),
   ];
   t.strictSame(differences(scenario), []);
@@ -71,8 +71,8 @@ t.test('a random value must be present, equal its copies, and not change', async
   t.strictSame(differences(scenario, scenario(3, secret(4))), [
     'b .key differs from a .key; without faults they are equal',
   ]);
-  const unchangedScenario = (digit: number) => [change(1, a, secret(digit))];
-  t.match(differences(unchangedScenario, [...unchangedScenario(3), change(2, a, secret(4), 'MODIFIED')]), [
+  const unchangedScenario = (digit: number) => [change(1, objectA, secret(digit))];
+  t.match(differences(unchangedScenario, [...unchangedScenario(3), change(2, objectA, secret(4), 'MODIFIED')]), [
     /^a \.key has a new value/,
   ]);
 });
@@ -82,10 +82,10 @@ t.test('list order is not a difference, and ignore rules exclude only matching f
     { type: 'Ready', status: 'True' },
     { type: 'Full', status: 'False' },
   ];
-  const scenario = () => [change(1, a, { conditions: [readyCondition, full] })];
-  t.strictSame(differences(scenario, [change(1, a, { conditions: [full, readyCondition] })]), []);
-  const actual = [change(1, a, { conditions: [full, { ...readyCondition, status: 'False' }] })];
-  t.strictSame(differences(scenario, actual), ['a .conditions[Ready].status is "False" instead of "True"']);
+  const scenario = () => [change(1, objectA, { conditions: [readyCondition, full] })];
+  t.strictSame(differences(scenario, [change(1, objectA, { conditions: [full, readyCondition] })]), []);
+  const actualEntries = [change(1, objectA, { conditions: [full, { ...readyCondition, status: 'False' }] })];
+  t.strictSame(differences(scenario, actualEntries), ['a .conditions[Ready].status is "False" instead of "True"']);
   for (const [ignore, count] of Object.entries({
     '*:.conditions': 0,
     'configmaps/a*:.conditions[*].status': 0,
@@ -93,35 +93,35 @@ t.test('list order is not a difference, and ignore rules exclude only matching f
     'configmaps:.cond': 1,
     config: 1,
   }))
-    t.equal(differences(scenario, actual, { ignore }).length, count, ignore);
+    t.equal(differences(scenario, actualEntries, { ignore }).length, count, ignore);
 });
 
 t.test('an operator may skip a state that it missed, and revisit one that a stale list showed', async (t) => {
-  const scenario = () => [change(1, a), change(2, a, {}, 'DELETED')];
+  const scenario = () => [change(1, objectA), change(2, objectA, {}, 'DELETED')];
   const trigger = { action: 'ADDED', object: 'configmaps/default/a', occurrence: 1 };
   t.strictSame(differences(scenario, []), ['a was created 0 times instead of once']);
   t.strictSame(differences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
   const plan: Plan = { kind: 'stale', step: 2, from: 2, side: 'before', resource: 'shops' };
   t.strictSame(differences(scenario, [...scenario(), ...scenario()], { plan }), []);
-  const revisited = [change(1, a), change(1, a, {}, 'DELETED'), change(2, a)];
+  const revisited = [change(1, objectA), change(1, objectA, {}, 'DELETED'), change(2, objectA)];
   t.strictSame(
-    differences(() => [change(2, a)], revisited, { plan: { ...plan, step: 1, from: 1 } }),
+    differences(() => [change(2, objectA)], revisited, { plan: { ...plan, step: 1, from: 1 } }),
     [],
   );
   t.strictSame(
-    differences(() => [change(1, a)], [...scenario(), change(2, a)], { plan }),
+    differences(() => [change(1, objectA)], [...scenario(), change(2, objectA)], { plan }),
     ['a was created 2 times instead of once'],
   );
 });
 
 t.test('a stale list may roll a Deployment back and forth, but no pod may stay missing', async (t) => {
-  const owner = { ...change(1, a).target, resource: 'replicasets.apps' };
+  const owner = { ...change(1, objectA).target, resource: 'replicasets.apps' };
   const podChange = (name: string, type: ChangeType): Entry => {
     const entry = change(1, { name, generateName: 'a-' }, {}, type);
     return { ...entry, target: { ...entry.target, resource: 'pods', owner } };
   };
   const revision = (value: string, type: ChangeType) =>
-    change(1, { ...a, annotations: { 'deployment.kubernetes.io/revision': value } }, {}, type);
+    change(1, { ...objectA, annotations: { 'deployment.kubernetes.io/revision': value } }, {}, type);
   const scenario = () => [revision('2', 'ADDED'), podChange('a-1', 'ADDED')];
   const rolled = [...scenario(), revision('4', 'MODIFIED'), podChange('a-1', 'DELETED'), podChange('a-2', 'ADDED')];
   const plan: Plan = { kind: 'stale', step: 1, from: 1, side: 'before', resource: 'shops' };
@@ -133,8 +133,8 @@ t.test('a stale list may roll a Deployment back and forth, but no pod may stay m
 t.test('Events and the Leases of elections do not count as activity', async (t) => {
   const activityOf = (resource: string, fields: object) => {
     const recorder = new Recorder(builtInIgnores, () => 0);
-    recorder.recordChange({ ...change(1, a, fields), resource });
-    return recorder.activity;
+    recorder.recordChange({ ...change(1, objectA, fields), resource });
+    return recorder.activityCount;
   };
   t.equal(activityOf('events.events.k8s.io', {}), 0);
   t.equal(activityOf('leases.coordination.k8s.io', { spec: { leaseDurationSeconds: 15 } }), 0);

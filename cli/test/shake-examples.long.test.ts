@@ -23,7 +23,7 @@ const table = readFileSync(join(directory, 'README.md'), 'utf8');
  * exposes the bug.
  */
 const bugRows = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|.*\| `(step .*)` \|$/gm)];
-const commands = { shop: [process.execPath, 'dist/shop.js'], team: ['python3', 'team.py'] };
+const operatorCommands = { shop: [process.execPath, 'dist/shop.js'], team: ['python3', 'team.py'] };
 /** The difference that each bug must cause. */
 const symptoms: Readonly<Record<string, RegExp>> = {
   'one-check': /books-client is missing/,
@@ -68,7 +68,7 @@ t.strictSame(
   'the README has a plan for each bug',
 );
 
-for (const [operator, command] of Object.entries(commands))
+for (const [operator, command] of Object.entries(operatorCommands))
   t.test(
     `each mistake of ${operator} is exposed by its fault plan, and the correct operator passes`,
     { timeout: 450_000 },
@@ -88,7 +88,7 @@ for (const [operator, command] of Object.entries(commands))
         const plan = parsePlan(planName);
         assert(plan !== undefined, planName);
         t.ok(derived.includes(planName), `${planName} is derived`);
-        const [wrong, correct] = await Promise.all([
+        const [wrong, correctRun] = await Promise.all([
           runInNewCluster(settingsOf([...command, mistake], 2_000), { baseline, plan }),
           runInNewCluster(settingsOf(command, 20_000), { baseline, plan }),
         ]);
@@ -97,7 +97,7 @@ for (const [operator, command] of Object.entries(commands))
           symptoms[mistake],
           mistake,
         );
-        t.strictSame([wrong.hasFired, correct.hasFired, correct.differences], [true, true, []], planName);
+        t.strictSame([wrong.hasFired, correctRun.hasFired, correctRun.differences], [true, true, []], planName);
       }
     },
   );

@@ -14,7 +14,7 @@ const host = { world: createRealWorld({ host: 'test' }), root, version: '1.2.3',
 const labApplying = (file: string) => `title: Mine\ngoal: Learn.\nsteps:\n  - apply: ${file}\n`;
 const manifest = 'apiVersion: v1\nkind: Namespace\nmetadata: { name: mine }\n';
 
-function buildOf(folder: string): string | undefined {
+function readBuildId(folder: string): string | undefined {
   return /name="kubelab-tab" content="(\w+)"/.exec(readFileSync(join(folder, 'index.html'), 'utf8'))?.[1];
 }
 
@@ -27,7 +27,7 @@ t.test('custom labs and exercises change the build id, and unused files are not 
   });
   const folder = join(directory, 'new/site');
   await writeSite(host, folder, {});
-  const firstBuildId = buildOf(folder);
+  const firstBuildId = readBuildId(folder);
   writeFileSync(join(folder, 'CNAME'), '');
   writeFileSync(join(folder, 'assets/slides.pdf'), '');
   await writeSite(host, folder, {
@@ -35,12 +35,12 @@ t.test('custom labs and exercises change the build id, and unused files are not 
     exercises: join(root, 'examples/exercises'),
     play: false,
   });
-  t.not(buildOf(folder), firstBuildId);
+  t.not(readBuildId(folder), firstBuildId);
   t.notOk(existsSync(join(folder, `assets/worker-${firstBuildId}.js`)));
   t.ok(existsSync(join(folder, 'CNAME')));
   t.ok(existsSync(join(folder, 'assets/slides.pdf')));
   t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');
-  const files = JSON.parse(readFileSync(join(folder, `assets/material-${buildOf(folder)}.json`), 'utf8'));
+  const files = JSON.parse(readFileSync(join(folder, `assets/material-${readBuildId(folder)}.json`), 'utf8'));
   const publishedPaths = [...new Map<string, string>(files).keys()];
   t.strictSame(
     publishedPaths.filter((path) => path.includes('/mine/')),

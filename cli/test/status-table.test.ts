@@ -5,15 +5,15 @@ import { statusTable } from '../src/actions/component-text.js';
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
 t.test('`kubelab status` shows the values of running components, and dashes for others', async (t) => {
-  const common = {
+  const commonFields = {
     ...({ kind: 'etcd-raft', ready: true, restarts: 0, address: 'h:1' } as const),
     lastError: null,
     certificateExpired: null,
   };
   const lines = statusTable(terminal, [
-    { ...common, name: 'a', state: 'running', role: 'leader', pid: 7, memoryBytes: 2 ** 20 },
-    { ...common, name: 'b', state: 'stopped', role: '', pid: null, memoryBytes: null },
-    { ...common, name: 'c', state: 'starting', role: 'lost', pid: 7, memoryBytes: null },
+    { ...commonFields, name: 'a', state: 'running', role: 'leader', pid: 7, memoryBytes: 2 ** 20 },
+    { ...commonFields, name: 'b', state: 'stopped', role: '', pid: null, memoryBytes: null },
+    { ...commonFields, name: 'c', state: 'starting', role: 'lost', pid: 7, memoryBytes: null },
   ]);
   t.strictSame(
     lines.map((line) => line.split(/ {3,}/)),

@@ -14,18 +14,18 @@ t.test('the advised settings apply at once, and again after a boot', async (t) =
    * Simulates a reboot: runs a script in a new network namespace, after loading the settings from a private
    * /etc/sysctl.d.
    */
-  const afterBoot = (script: string) => {
-    const boot = `PATH=$PATH:/usr/sbin:/sbin
+  const runAfterBoot = (script: string) => {
+    const bootScript = `PATH=$PATH:/usr/sbin:/sbin
       sudo() { "$@"; }
       mount --bind "$1" /etc/sysctl.d
       sysctl -qw net.ipv4.ip_forward=0
       find /etc/sysctl.d -name '*.conf' -exec sysctl -qp {} +`;
-    const command = ['sh', '-ec', `${boot}\n${script}`, preflight, folder];
+    const command = ['sh', '-ec', `${bootScript}\n${script}`, preflight, folder];
     return spawnSync('unshare', ['--map-root-user', '--net', '--mount', ...command], { encoding: 'utf8' });
   };
-  if (afterBoot('').status !== 0) return void t.pass(t.name, { skip: 'needs user namespaces' });
-  const check = 'sh "$0" machine-network; sysctl -n net.ipv4.ip_unprivileged_port_start';
-  const [, advice] = /^forwarding between pods \((.*); docker/.exec(afterBoot(check).stdout) ?? [];
-  t.equal(afterBoot(`{ ${advice}; ${lowPortsCommand(80)}; } >&2; ${check}`).stdout, '80\n');
-  t.equal(afterBoot(check).stdout, '80\n');
+  if (runAfterBoot('').status !== 0) return void t.pass(t.name, { skip: 'needs user namespaces' });
+  const checkScript = 'sh "$0" machine-network; sysctl -n net.ipv4.ip_unprivileged_port_start';
+  const [, advisedCommand] = /^forwarding between pods \((.*); docker/.exec(runAfterBoot(checkScript).stdout) ?? [];
+  t.equal(runAfterBoot(`{ ${advisedCommand}; ${lowPortsCommand(80)}; } >&2; ${checkScript}`).stdout, '80\n');
+  t.equal(runAfterBoot(checkScript).stdout, '80\n');
 });

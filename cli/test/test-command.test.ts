@@ -65,10 +65,10 @@ t.test('SIGTERM is forwarded to the command, and the cluster is removed despite 
 
 t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', async (t) => {
   // If kubelab forwarded SIGINT too, that second SIGINT would arrive before the forwarded SIGTERM.
-  const counter = `require('fs').openSync('/dev/tty'); let count = 0; setInterval(() => {}, 1000);
+  const sigintCounterScript = `require('fs').openSync('/dev/tty'); let count = 0; setInterval(() => {}, 1000);
     process.on('SIGINT', () => { count += 1; process.kill(process.ppid, 'SIGTERM'); });
     process.on('SIGTERM', () => process.exit(40 + count)); console.log('runs');`;
-  const argv = [...minimalTestCommand, '--', process.execPath, '-e', counter];
+  const argv = [...minimalTestCommand, '--', process.execPath, '-e', sigintCounterScript];
   const commandLine = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
   const { child, printed, ended } = startCommand(t, ['script', '-qec', `exec ${commandLine}`, '/dev/null'], {
     SHELL: '/bin/sh',

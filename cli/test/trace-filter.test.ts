@@ -150,7 +150,7 @@ t.test("etcd reads are hidden if only a kubelab command's request can have cause
   ]);
   for (const entry of [...requests, ...reads.flat()]) routine.observe(entry);
   t.strictSame(
-    reads.map((both) => both.map((read) => routine.hides(read, { all: false }))),
+    reads.map((pair) => pair.map((read) => routine.hides(read, { all: false }))),
     [
       [true, true],
       [false, false],

@@ -17,7 +17,7 @@ const traceStartMs = Date.UTC(2026, 0, 1);
  * Creates a span. A parent ID of 0 means no parent, and times are milliseconds since the start of the trace.
  */
 function span(
-  [id, cause]: readonly [number, number],
+  [id, parentId]: readonly [number, number],
   [instance, name, objectName]: readonly [string, string, string?],
   [startMs, endMs]: readonly [number, number],
   attributes: SpanRecord['attributes'] = {},
@@ -26,7 +26,7 @@ function span(
   return {
     traceId,
     spanId: spanId(id),
-    parentSpanId: spanId(cause),
+    parentSpanId: spanId(parentId),
     name,
     kind: 'internal',
     component: instance.replace(/-\d$/, ''),
@@ -78,9 +78,9 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
 });
 
 t.test('the span tree starts at the request, shows Raft details once, and labels conflicts', async (t) => {
-  const raft = (id: number, cause: number, instance: string, role: string) =>
-    span([id, cause], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
-  const conflict = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
+  const raft = (id: number, parentId: number, instance: string, role: string) =>
+    span([id, parentId], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
+  const conflictMessage = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
   const allSpans = [
     ...spans.map((original) => ({
       ...original,
@@ -90,7 +90,7 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
     raft(11, 2, 'etcd-raft-1', 'follower'),
     raft(12, 8, 'etcd-raft-0', 'leader'),
     raft(13, 8, 'etcd-raft-1', 'follower'),
-    { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflict },
+    { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflictMessage },
   ].map((original) => ({
     ...original,
     kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,

@@ -13,7 +13,7 @@ const makeReady = (name: string) => ({
   role: '',
   restarts: 0,
 });
-const broken = (name: string) => ({ ...makeReady(name), ready: false, restarts: 3, lastError: 'no disk' });
+const makeCrashing = (name: string) => ({ ...makeReady(name), ready: false, restarts: 3, lastError: 'no disk' });
 
 const outcome = (...components: object[]) => outcomeWith([], components);
 
@@ -34,22 +34,22 @@ async function outcomeWith(faults: string[], components: object[]): Promise<stri
 }
 
 t.test('`up` continues if a minority of etcd members cannot start, but fails for a majority', async (t) => {
-  const [first, second, third] = [makeReady('etcd-raft-0'), makeReady('etcd-raft-1'), broken('etcd-raft-2')];
+  const [first, second, third] = [makeReady('etcd-raft-0'), makeReady('etcd-raft-1'), makeCrashing('etcd-raft-2')];
   t.match(await outcome(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
-  t.equal(await outcome(first, broken('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
+  t.equal(await outcome(first, makeCrashing('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
 
 t.test('`up` only warns if a user-supplied component cannot start or a node is still joining', async (t) => {
-  const api = makeReady('apiserver-0');
+  const apiServer = makeReady('apiserver-0');
   t.match(
-    await outcome(api, { ...broken('scheduler-2'), program: '/mine' }),
+    await outcome(apiServer, { ...makeCrashing('scheduler-2'), program: '/mine' }),
     /^warning: .*remove scheduler-2/,
   );
   t.match(
-    await outcome(api, { ...makeReady('node-3'), change: { phase: 'joining' } }),
+    await outcome(apiServer, { ...makeReady('node-3'), change: { phase: 'joining' } }),
     /node-3 is still joining/,
   );
-  t.equal(await outcome(api, broken('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
+  t.equal(await outcome(apiServer, makeCrashing('scheduler-1')), 'error: scheduler-1 cannot start: no disk');
 });
 
 t.test('`up` leaves the cluster running if an active fault keeps a node down', async (t) => {

@@ -11,9 +11,9 @@ const podWith = (...managedFields: ManagedFieldsEntry[]): Pod => ({
   metadata: { name: 'web', namespace: 'lab', uid: 'new', managedFields },
   spec: { nodeName: 'node-2', containers: [] },
 });
-const creator = { manager: 'kubectl-run', fieldsV1: { 'f:spec': { 'f:containers': {} } } };
+const creatorEntry = { manager: 'kubectl-run', fieldsV1: { 'f:spec': { 'f:containers': {} } } };
 const nodeName = { 'f:spec': { 'f:nodeName': {} } };
-const binding = (uid: string, user: string): Change => ({
+const makeBindingChange = (uid: string, user: string): Change => ({
   group: '',
   resource: 'pods',
   namespace: 'lab',
@@ -38,9 +38,9 @@ const scheduled = (uid: string, component: string): Event => ({
 });
 
 t.test('the history names the user who bound the pod, and ignores an earlier pod of that name', async (t) => {
-  const changes = [binding('old', 'system:kube-scheduler'), binding('new', 'jane')];
+  const changes = [makeBindingChange('old', 'system:kube-scheduler'), makeBindingChange('new', 'jane')];
   t.equal(
-    describeBinding({ pod: podWith(creator), events: [scheduled('new', 'somebody')], changes }),
+    describeBinding({ pod: podWith(creatorEntry), events: [scheduled('new', 'somebody')], changes }),
     'pod lab/web was bound to node-2 by the user jane (client my-scheduler) at 2026-01-01T00:00:00.000Z',
   );
 });
@@ -48,23 +48,23 @@ t.test('the history names the user who bound the pod, and ignores an earlier pod
 t.test('without the history, the scheduler is identified from managedFields or an Event', async (t) => {
   // A string in place of the list of changes says why the history is unavailable.
   const changes = 'history-0 does not answer';
-  const binder = { manager: 'mine', subresource: 'binding', fieldsV1: nodeName };
+  const binderEntry = { manager: 'mine', subresource: 'binding', fieldsV1: nodeName };
   t.match(
-    describeBinding({ pod: podWith(creator, binder), events: [], changes }),
+    describeBinding({ pod: podWith(creatorEntry, binderEntry), events: [], changes }),
     'bound to node-2 by mine,',
   );
   const events = [scheduled('old', 'default-scheduler'), scheduled('new', 'mine')];
-  t.match(describeBinding({ pod: podWith(creator), events, changes }), 'by mine, according to its Event');
+  t.match(describeBinding({ pod: podWith(creatorEntry), events, changes }), 'by mine, according to its Event');
 });
 
 t.test('a pod counts as assigned by its author only if the author wrote spec.nodeName', async (t) => {
-  const author = { ...creator, fieldsV1: nodeName };
+  const authorEntry = { ...creatorEntry, fieldsV1: nodeName };
   t.match(
-    describeBinding({ pod: podWith(author), events: [], changes: [] }),
+    describeBinding({ pod: podWith(authorEntry), events: [], changes: [] }),
     'was assigned directly to node-2',
   );
   t.equal(
-    describeBinding({ pod: podWith(creator), events: [], changes: 'history-0 does not answer' }),
+    describeBinding({ pod: podWith(creatorEntry), events: [], changes: 'history-0 does not answer' }),
     'pod lab/web is on node-2, but it is not known who put it there: history-0 does not answer',
   );
 });

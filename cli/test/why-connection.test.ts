@@ -81,9 +81,9 @@ const defaultObjects: ConnectionObjects = {
   ],
 };
 
-function explain(to: string | undefined, changed: Partial<ConnectionObjects> = {}, from = 'web-0'): string[] {
+function explain(to: string | undefined, overrides: Partial<ConnectionObjects> = {}, from = 'web-0'): string[] {
   const options = { from, to, namespace: 'default', output: 'text' } as const;
-  return formatConnectionReport(terminal, explainConnection({ ...defaultObjects, ...changed }, options));
+  return formatConnectionReport(terminal, explainConnection({ ...defaultObjects, ...overrides }, options));
 }
 
 t.test('for a blocked connection, the policy is named', async (t) => {
@@ -102,8 +102,8 @@ t.test('an endpoint with both IP families is listed once', async (t) => {
 });
 
 t.test('an open connection names the rule that allows it', async (t) => {
-  const api = makePod('api-0', 1);
-  t.strictSame(explain('pod/db-0:http', { pods: [...defaultObjects.pods, api] }, 'pod/api-0'), [
+  const apiPod = makePod('api-0', 1);
+  t.strictSame(explain('pod/db-0:http', { pods: [...defaultObjects.pods, apiPod] }, 'pod/api-0'), [
     'default/api-0 can connect to pod/db-0:http in default',
     '  default/db-0 port 8080/TCP: open',
     '    egress of default/api-0: allowed, because no NetworkPolicy selects it',
@@ -120,8 +120,8 @@ t.test('for an Ingress, connections from the ingress controller to the backends 
     '    ingress of default/db-0: blocked by NetworkPolicy default/db, which has no rule for this connection',
   ]);
   const kubeSystem = { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } };
-  const controller = { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } };
-  const from = [{ namespaceSelector: kubeSystem, podSelector: controller }];
+  const controllerSelector = { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } };
+  const from = [{ namespaceSelector: kubeSystem, podSelector: controllerSelector }];
   const policies = defaultObjects.policies.map((policy) => ({
     ...policy,
     spec: { podSelector: {}, ingress: [{ from }] },
@@ -154,20 +154,20 @@ const notReady = {
   ...slice,
   endpoints: (slice.endpoints ?? []).map((endpoint) => ({ ...endpoint, conditions: { ready: false } })),
 };
-const alias: Service = { ...service, spec: { type: 'ExternalName', externalName: 'db.example.org' } };
+const externalNameService: Service = { ...service, spec: { type: 'ExternalName', externalName: 'db.example.org' } };
 
 const problemCases: readonly (readonly [title: string, to: string, Partial<ConnectionObjects>, RegExp])[] = [
   ['a port that the Service lacks', 'service/db:81', {}, /the Service has no port 81\/TCP: 80\/TCP/],
   ['another protocol', 'service/db:80/udp', {}, /the Service has no port 80\/UDP: 80\/TCP/],
   ['no endpoints', 'svc/db', { slices: [] }, /no running pod has the Service's labels app=db/],
   ['endpoints that are not ready', 'svc/db', { slices: [notReady] }, /the pod is not ready, so the Service/],
-  ['an alias', 'svc/db:80', { services: [alias] }, /the Service is a DNS alias of db\.example\.org/],
+  ['an alias', 'svc/db:80', { services: [externalNameService] }, /the Service is a DNS alias of db\.example\.org/],
   ['a pod that has ended', 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
   ['a port name that no container has', 'pod/db-0:grpc', {}, /no container of the pod has a port named grpc/],
 ];
 t.test('the result also reports problems other than NetworkPolicies', async (t) => {
-  for (const [title, to, changed, expected] of problemCases) {
-    const [headline = '', ...detailLines] = explain(to, { policies: [], ...changed });
+  for (const [title, to, overrides, expected] of problemCases) {
+    const [headline = '', ...detailLines] = explain(to, { policies: [], ...overrides });
     t.match(headline, /^default\/web-0 cannot connect to /, title);
     t.match(detailLines.join('\n'), expected, title);
   }

@@ -81,12 +81,12 @@ export class Comparison {
     jobs: number,
     report: (outcome: Outcome) => void,
   ): Promise<void> {
-    const shared = scenarios.filter(({ alone }) => !alone).values();
+    const shared = scenarios.filter(({ exclusive }) => !exclusive).values();
     const work = async (queue: Iterable<Scenario>) => {
       for (const scenario of queue) report(await this.run(scenario));
     };
     await Promise.all(Array.from({ length: jobs }, () => work(shared)));
-    await work(scenarios.filter(({ alone }) => alone));
+    await work(scenarios.filter(({ exclusive }) => exclusive));
   }
 
   /** Ignores a control plane that could not start, because run() has already rejected with that error. */

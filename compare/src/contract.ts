@@ -14,7 +14,7 @@ export interface Scenario {
    * cluster-scoped objects whose names contain the namespace name. An exclusive scenario runs by itself,
    * starts without nodes, and also sees all new cluster-wide objects and their Events.
    */
-  readonly alone?: boolean;
+  readonly exclusive?: boolean;
   /**
    * The scenario waits for timers of 20 s or more, or sends thousands of requests. `--brief` leaves it out.
    */

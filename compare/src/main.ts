@@ -8,14 +8,14 @@ import { compareFailover } from './failover/command.js';
 import { type Subject, searchSeed, subjects } from './random/search.js';
 import { formatOutcome, type Verdict, verdictOf, verdicts } from './report.js';
 import { gateScenarios } from './scenarios/gates/index.js';
-import { areas } from './scenarios/index.js';
+import { scenariosByArea } from './scenarios/index.js';
 
 const help = `Runs the same scenarios on Kubernetes' control plane and on kubelab's, and prints the differences.
 
 Usage: npm run compare -- [flags] [WORD...]
        npm run compare -- failover --help
 
-A word is an area (${Object.keys(areas).join(', ')}) or a part of a scenario's name.
+A word is an area (${Object.keys(scenariosByArea).join(', ')}) or a part of a scenario's name.
 
   --kubernetes FOLDER  has kube-apiserver, kube-controller-manager, kube-scheduler and kubectl
                        (default: ${kubernetesVersion} of conda-forge, which needs micromamba); etcd must be in PATH
@@ -61,10 +61,10 @@ function chooseScenarios(
 ): Scenario[] {
   const matches = (area: string, name: string) =>
     selectors.length === 0 ||
-    selectors.some((selector) => (Object.hasOwn(areas, selector) ? selector === area : name.includes(selector)));
-  const chosenScenarios = Object.entries(gates ? { gates: gateScenarios } : areas)
+    selectors.some((selector) => (Object.hasOwn(scenariosByArea, selector) ? selector === area : name.includes(selector)));
+  const chosenScenarios = Object.entries(gates ? { gates: gateScenarios } : scenariosByArea)
     .flatMap(([area, scenarios]) => scenarios.filter(({ name }) => matches(area, name)))
-    .filter(({ slow, alone }) => !brief || !(slow || alone));
+    .filter(({ slow, exclusive }) => !brief || !(slow || exclusive));
   if (chosenScenarios.length === 0) throw new Error(`no scenario matches '${selectors.join(' ')}'`);
   return chosenScenarios;
 }

@@ -55,9 +55,9 @@ function withoutRepetitions(differences: readonly Difference[]): Difference[] {
 /** Shortens both values to the part around their first difference. */
 function excerpts({ expected, actual }: Difference): string[] {
   const [expectedText, actualText] = [textOf(expected), textOf(actual)];
-  let common = 0;
-  while (common < expectedText.length && expectedText[common] === actualText[common]) common += 1;
-  const start = Math.max(0, common - valueLengthMax / 2);
+  let commonLength = 0;
+  while (commonLength < expectedText.length && expectedText[commonLength] === actualText[commonLength]) commonLength += 1;
+  const start = Math.max(0, commonLength - valueLengthMax / 2);
   const end = start + valueLengthMax;
   return [expectedText, actualText].map(
     (text) => `${start > 0 ? '...' : ''}${text.slice(start, end)}${text.length > end ? '...' : ''}`,

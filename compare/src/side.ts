@@ -57,14 +57,14 @@ export class Side {
    * scenario runs.
    */
   async run(scenario: Scenario): Promise<Transcript> {
-    const { name: namespace, alone = false, podRange } = scenario;
-    await (alone ? this.#removeNodes() : this.#addSharedNode());
+    const { name: namespace, exclusive = false, podRange } = scenario;
+    await (exclusive ? this.#removeNodes() : this.#addSharedNode());
     const stopAllocating = podRange === undefined ? undefined : await this.#plane.allocatePodCidrs(podRange);
-    const firstOrdinal = this.#mirror.appeared;
+    const firstOrdinal = this.#mirror.seenCount;
     const owns = (object: KubeObject) => {
       if (this.#mirror.ordinalOf(object) < firstOrdinal) return false;
       const owner = this.#scenarioOf(object);
-      return owner === namespace || (alone && owner === undefined && !isBackground(object));
+      return owner === namespace || (exclusive && owner === undefined && !isBackground(object));
     };
     await this.#createNamespace(namespace);
     const session = new RecordingSession({

@@ -57,7 +57,7 @@ export class WriteTracker {
       const path = pathOf(resource, metadata.namespace, metadata.name);
       const { code, body } = await this.#api.send({ path });
       if (isStored(body) && body.metadata.deletionTimestamp === undefined)
-        changesByKey.set(title, changedFields(written, body));
+        changesByKey.set(title, findChangedFields(written, body));
       else if (code !== 200 && code !== 404) changesByKey.set(title, code);
     }
     return changesByKey;
@@ -69,9 +69,9 @@ function isStored(body: unknown): body is KubeObject {
 }
 
 /** Ignores metadata and status, which controllers also write. Snapshots compare those fields. */
-function changedFields(oldObject: KubeObject, newObject: KubeObject): object {
-  const content = ({ metadata: _metadata, status: _status, ...rest }: KubeObject) => rest;
-  return differences(content(oldObject), content(newObject))
+function findChangedFields(oldObject: KubeObject, newObject: KubeObject): object {
+  const omitMetadataAndStatus = ({ metadata: _metadata, status: _status, ...rest }: KubeObject) => rest;
+  return differences(omitMetadataAndStatus(oldObject), omitMetadataAndStatus(newObject))
     .map(({ path, actual }) => ({ path: path.join('.'), [path.at(-1) ?? '']: actual ?? null }))
     .sort((a, b) => String(a.path).localeCompare(String(b.path)));
 }

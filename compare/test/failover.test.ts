@@ -3,7 +3,7 @@
 
 import t from 'tap';
 import type { FaultName, Row, Run, SideName } from '../src/failover/contract.js';
-import { comparisonOf } from '../src/failover/table.js';
+import { compareRuns } from '../src/failover/table.js';
 
 /**
  * Builds a run whose client sends ten requests per second. The fault lasts from 10 s to 45 s, and its first
@@ -20,11 +20,11 @@ function runOf(side: SideName, fault: FaultName, errors: number, overrides: Part
   return { side, rows: [{ ...row, ...overrides }], logs: { web: logLines.join('\n') } };
 }
 
-const rowOf = (...runs: Run[]) => comparisonOf(runs).lines[2];
+const rowOf = (...runs: Run[]) => compareRuns(runs).lines[2];
 
 await t.test("the error count may be outside Kubernetes' range by 25% or by three requests", async (t) => {
   const differs = (reference: number[], errors: number) =>
-    comparisonOf([
+    compareRuns([
       ...reference.map((count) => runOf('kubernetes', 'crash', count)),
       runOf('kubelab', 'crash', errors),
     ]).differs;

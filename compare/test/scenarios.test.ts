@@ -3,9 +3,9 @@ import { controllers } from '@kubelab/controller-manager';
 import { plugins } from '@kubelab/scheduler';
 import t from 'tap';
 import { gateScenarios } from '../src/scenarios/gates/index.js';
-import { areas } from '../src/scenarios/index.js';
+import { scenariosByArea } from '../src/scenarios/index.js';
 
-const scenarios = [...Object.values(areas).flat(), ...gateScenarios];
+const scenarios = [...Object.values(scenariosByArea).flat(), ...gateScenarios];
 /**
  * Controllers and plugins that cannot be compared, because Kubernetes 1.34 lacks them or has a different API
  * for them.
@@ -18,10 +18,10 @@ const withoutCounterpart = [
 ];
 
 t.test('each controller and each plugin of the scheduler has a scenario', async (t) => {
-  const covered = new Set(scenarios.flatMap(({ covers = [] }) => covers));
+  const coveredNames = new Set(scenarios.flatMap(({ covers = [] }) => covers));
   const componentNames = [...controllers, ...plugins].map(({ name }) => name);
   t.strictSame(
-    componentNames.filter((name) => !covered.has(name)),
+    componentNames.filter((name) => !coveredNames.has(name)),
     withoutCounterpart,
   );
 });

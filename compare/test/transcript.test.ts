@@ -63,10 +63,10 @@ t.test(
   'the rows of a described LimitRange may come in any order, but their amounts are compared',
   async (t) => {
     const described = (...rows: string[]) => new Mask().output(rows.join('\n'));
-    const cpu = 'Container   cpu       -    2    2      2    2';
+    const cpuRow = 'Container   cpu       -    2    2      2    2';
     const memoryRow = 'Container   memory    1Mi  -    1Mi    -    -';
-    t.strictSame(described(memoryRow, cpu), described(cpu, memoryRow));
-    t.strictNotSame(described(memoryRow, cpu), described(cpu.replace('2', '3'), memoryRow));
+    t.strictSame(described(memoryRow, cpuRow), described(cpuRow, memoryRow));
+    t.strictNotSame(described(memoryRow, cpuRow), described(cpuRow.replace('2', '3'), memoryRow));
   },
 );
 

@@ -31,7 +31,7 @@ export type HookKind = 'mutating' | 'validating';
 export const refuse = (message = 'the lab refuses this'): Verdict => ({ refuse: message });
 export const patchAdding = (path: string, value: unknown): Verdict => ({ patch: [{ op: 'add', path, value }] });
 
-function clientConfig(lab: Lab, name: string, respond: Hook['respond']): ClientConfig {
+function serveHook(lab: Lab, name: string, respond: Hook['respond']): ClientConfig {
   return lab.webhooks.serve(lab, name, async (review) => {
     const request = fieldAt(review, 'request') as AdmissionRequest;
     const verdict = await respond(request);
@@ -50,7 +50,7 @@ export function webhook(lab: Lab, hook: Hook): object {
   const { name = 'hook', resources = ['/v1/configmaps'], operations = ['CREATE'], extraFields = {} } = hook;
   return {
     name: `${name}.example.com`,
-    clientConfig: clientConfig(lab, name, hook.respond),
+    clientConfig: serveHook(lab, name, hook.respond),
     rules: resources.map((resource) => {
       const [group = '', version = '', ...plural] = resource.split('/');
       return { apiGroups: [group], apiVersions: [version], operations, resources: [plural.join('/')] };
@@ -93,7 +93,7 @@ export async function install(
   return configuration;
 }
 
-export function configMap(lab: Lab, name: string, data: object = { sent: 'yes' }): Promise<ApiObject> {
+export function createConfigMap(lab: Lab, name: string, data: object = { sent: 'yes' }): Promise<ApiObject> {
   return lab.create('configmaps', { metadata: { name }, data });
 }
 
@@ -102,7 +102,7 @@ export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
   let attemptCount = 0;
   await lab.wait(async () => {
     attemptCount += 1;
-    const createdConfigMap = await configMap(lab, `try-${attemptCount}`);
+    const createdConfigMap = await createConfigMap(lab, `try-${attemptCount}`);
     const wrong = Object.entries(data).find(
       ([key, value]) => fieldAt(createdConfigMap.data, key) !== (value === absent ? undefined : value),
     );

@@ -39,7 +39,7 @@ export interface BehaviourOptions {
 }
 
 /** Returns a function that defines checks in an area, such as `apps` or `network`. */
-export function areaOf(area: string) {
+export function checkFactoryFor(area: string) {
   return (title: string, run: (lab: Lab) => Promise<void>, options: BehaviourOptions = {}): Behaviour => ({
     area,
     title,

@@ -10,9 +10,9 @@ import type { Lab } from './lab.js';
  * the check finishes.
  */
 function flagsFor(lab: Lab): string[] {
-  const cache = join(tmpdir(), lab.id);
-  lab.later(() => rm(cache, { recursive: true, force: true }));
-  return ['--cache-dir', cache, '--namespace', lab.id];
+  const cacheFolder = join(tmpdir(), lab.id);
+  lab.later(() => rm(cacheFolder, { recursive: true, force: true }));
+  return ['--cache-dir', cacheFolder, '--namespace', lab.id];
 }
 
 /** Starts kubectl, and kills it when the check finishes. */

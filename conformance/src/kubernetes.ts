@@ -10,17 +10,17 @@ import {
 } from '@kubelab/e2e';
 
 /**
- * Starts a real Kubernetes cluster, calls `check` with its kubeconfig, and returns the exit code from
- * `check`. The nodes need an isolated network, so this program first re-executes itself in a new network
+ * Starts a real Kubernetes cluster, calls `runChecks` with its kubeconfig, and returns the exit code from
+ * `runChecks`. The nodes need an isolated network, so this program first re-executes itself in a new network
  * namespace.
  */
-export async function withKubernetes(check: (kubeconfig: string) => Promise<number>): Promise<number> {
+export async function withKubernetes(runChecks: (kubeconfig: string) => Promise<number>): Promise<number> {
   const missingPrerequisites = missingForRealCluster();
   if (missingPrerequisites.length > 0) {
     process.stderr.write(`Kubernetes runs without nodes, which need: ${missingPrerequisites.join(', ')}\n`);
     const plane = await startRealControlPlane(['--allow-privileged']);
     await plane.startControllers();
-    return check(plane.kubeconfig('admin')).finally(plane.stop);
+    return runChecks(plane.kubeconfig('admin')).finally(plane.stop);
   }
   const programs =
     process.env.KUBERNETES_SERVERS ??
@@ -28,5 +28,5 @@ export async function withKubernetes(check: (kubeconfig: string) => Promise<numb
   if (Object.keys(networkInterfaces()).length > 0)
     return spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' }).status ?? 1;
   const cluster = await startRealCluster(programs);
-  return check(cluster.kubeconfig).finally(cluster.stop);
+  return runChecks(cluster.kubeconfig).finally(cluster.stop);
 }

@@ -36,7 +36,7 @@ export class Lab {
   readonly webhooks: WebhookServer;
   readonly #cleanUps: (() => Promise<unknown>)[] = [];
   readonly #customResources = new Map<string, Resource>();
-  #account: Promise<unknown> | undefined;
+  #serviceAccountReady: Promise<unknown> | undefined;
 
   constructor({ connection, webhooks }: Pick<Lab, 'connection' | 'webhooks'>, id: string) {
     this.connection = connection;
@@ -44,7 +44,7 @@ export class Lab {
     this.id = id;
   }
 
-  async begin(): Promise<void> {
+  async setUp(): Promise<void> {
     await this.request('POST', '/api/v1/namespaces', {
       body: { metadata: { name: this.id, labels: { lab: this.id } } },
     });
@@ -223,15 +223,15 @@ export class Lab {
     );
   }
 
-  /** Retries `check` until it returns undefined instead of a problem. A `Refusal` also causes a retry. */
+  /** Retries `findProblem` until it returns undefined instead of a problem. A `Refusal` also causes a retry. */
   async wait(
-    check: () => Promise<string | undefined>,
+    findProblem: () => Promise<string | undefined>,
     description: string,
     limitMs = waitLimitMs,
   ): Promise<void> {
     const endMs = performance.now() + limitMs;
     for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollMsMax)) {
-      const problem = await check().catch((error: unknown) => {
+      const problem = await findProblem().catch((error: unknown) => {
         if (error instanceof Refusal) return error.message;
         throw error;
       });
@@ -282,8 +282,8 @@ export class Lab {
   #untilServiceAccount(namespace: string): Promise<unknown> {
     const waitForAccount = () => this.until('serviceaccounts', 'default', {}, waitLimitMs, { namespace });
     if (namespace !== this.id) return waitForAccount();
-    this.#account ??= waitForAccount();
-    return this.#account;
+    this.#serviceAccountReady ??= waitForAccount();
+    return this.#serviceAccountReady;
   }
 }
 

@@ -105,7 +105,7 @@ const startsClusters = kubeconfig === undefined || kubeconfig === '';
 if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
 else
   process.exitCode = finish(
-    startsClusters ? await runOnTemporaryClusters() : await check(kubeconfig, selectedChecks),
+    startsClusters ? await runOnTemporaryClusters() : await runChecks(kubeconfig, selectedChecks),
   );
 
 function recordedOutcomes(): Outcome[] {
@@ -134,7 +134,7 @@ async function runOnTemporaryClusters(): Promise<Result> {
   const containerOutcomes = await runInContainers(selectedChecks.filter(wantsContainers));
   const remainingChecks = selectedChecks.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
-  const { version, outcomes } = await check(cluster.kubeconfig.path, remainingChecks).finally(() => cluster.stop());
+  const { version, outcomes } = await runChecks(cluster.kubeconfig.path, remainingChecks).finally(() => cluster.stop());
   const allOutcomes = [...containerOutcomes, ...outcomes];
   return { version, outcomes: selectedChecks.flatMap((behaviour) => findOutcome(allOutcomes, behaviour) ?? []) };
 }
@@ -150,10 +150,10 @@ async function runInContainers(selected: readonly Behaviour[]): Promise<readonly
     process.stderr.write(`could not start a cluster with containers:\n${messageOf(error)}\n`);
     return [];
   }
-  return (await check(cluster.kubeconfig, selected).finally(() => cluster.remove())).outcomes;
+  return (await runChecks(cluster.kubeconfig, selected).finally(() => cluster.remove())).outcomes;
 }
 
-async function check(kubeconfigPath: string, selected: readonly Behaviour[]): Promise<Result> {
+async function runChecks(kubeconfigPath: string, selected: readonly Behaviour[]): Promise<Result> {
   const connection = await Connection.open(kubeconfigPath);
   const facts = await detectClusterFacts(connection, values);
   if (!json) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
@@ -175,7 +175,7 @@ async function check(kubeconfigPath: string, selected: readonly Behaviour[]): Pr
  * exit code.
  */
 async function checkKubernetes(kubeconfigPath: string): Promise<number> {
-  const { version, outcomes } = await check(kubeconfigPath, selectedChecks);
+  const { version, outcomes } = await runChecks(kubeconfigPath, selectedChecks);
   if (selectedChecks.length === behaviours.length)
     writeFileSync(
       join(root, 'docs/design/conformance-kubernetes.md'),

@@ -83,15 +83,15 @@ export async function exec(
   const socket = new WebSocket(url, 'v4.channel.k8s.io', options);
   lab.later(async () => socket.terminate());
   // The first byte of a message is its channel: 0 stdin, 1 stdout, 2 stderr, 3 final status.
-  const channels = ['', '', '', ''];
+  const textByChannel = ['', '', '', ''];
   socket.on('message', (data: Buffer) => {
     const channel = data[0] ?? 0;
-    channels[channel] = (channels[channel] ?? '') + data.subarray(1).toString();
+    textByChannel[channel] = (textByChannel[channel] ?? '') + data.subarray(1).toString();
   });
   await new Promise<void>((resolve, reject) => {
     socket.on('close', () => resolve());
     socket.on('error', reject);
   });
-  const [, out = '', error = '', status = ''] = channels;
+  const [, out = '', error = '', status = ''] = textByChannel;
   return { out, error, status: status === '' ? undefined : JSON.parse(status) };
 }

@@ -78,12 +78,12 @@ async function runOne(
   const lab = new Lab(servers, id);
   const stop = new AbortController();
   const needsNewerVersion = since > facts.minor;
-  const checkLimitMs = needsNewerVersion ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
-  const limit = sleep(checkLimitMs, undefined, { signal: stop.signal }).then(() => {
-    throw new Error(`timed out after ${checkLimitMs / 1000} s`);
+  const checkTimeoutMs = needsNewerVersion ? Math.min(limitMs, newerVersionLimitMs) : limitMs;
+  const limit = sleep(checkTimeoutMs, undefined, { signal: stop.signal }).then(() => {
+    throw new Error(`timed out after ${checkTimeoutMs / 1000} s`);
   });
   try {
-    await Promise.race([lab.begin().then(() => run(lab)), limit]);
+    await Promise.race([lab.setUp().then(() => run(lab)), limit]);
     return { area, title, state: 'passes', note: '', tookMs: performance.now() - startedMs };
   } catch (error) {
     const message = messageOf(error);

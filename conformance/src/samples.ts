@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Lab } from './lab.js';
 import { resourceOf } from './resources.js';
 import type { Manifest } from './thing.js';
-import { conditions, type Sample } from './verbs.js';
+import { testStatus, type Sample } from './verbs.js';
 
 export const busybox = 'busybox:1.36';
 
@@ -63,14 +63,14 @@ const customManifests: Readonly<Record<string, Sample['draft']>> = {
     spec: { taint: { key: 'example.com/lab', effect: 'NoSchedule' }, deviceSelector: { driver: 'lab' } },
   }),
   clustertrustbundles: async (lab) => {
-    const authority = await lab.until('configmaps', 'kube-root-ca.crt', {});
+    const caConfigMap = await lab.until('configmaps', 'kube-root-ca.crt', {});
     return {
-      spec: { trustBundle: propertiesOf(authority.data)['ca.crt'] },
+      spec: { trustBundle: propertiesOf(caConfigMap.data)['ca.crt'] },
     };
   },
 };
 
-const statusOnly = { status: conditions, statusTakesMetadata: false };
+const statusOnly = { status: testStatus, statusTakesMetadata: false };
 
 /** The changes that the checks send, by plural. */
 const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>> = {
@@ -91,10 +91,10 @@ const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'draft'>>
   ingresses: { status: { loadBalancer: { ingress: [{ ip: '169.1.1.1' }] } } },
   ipaddresses: { names: ['255.255.255.255', 'fe80::42:1dff:fe84:f9e2'] },
   csistoragecapacities: { change: { capacity: '2Gi' } },
-  replicasets: { status: conditions },
-  deployments: { status: conditions },
-  statefulsets: { status: conditions },
-  daemonsets: { status: conditions },
+  replicasets: { status: testStatus },
+  deployments: { status: testStatus },
+  statefulsets: { status: testStatus },
+  daemonsets: { status: testStatus },
   poddisruptionbudgets: { change: { spec: { minAvailable: '50%' } } },
   cronjobs: { status: { lastScheduleTime: '2026-01-02T03:04:05Z' } },
 };

@@ -25,7 +25,7 @@ export interface Sample {
 
 const standardVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
 
-export const condition = {
+export const testCondition = {
   type: 'LabChecked',
   status: 'True',
   reason: 'Checked',
@@ -33,7 +33,7 @@ export const condition = {
   lastTransitionTime: '2026-01-02T03:04:05Z',
 };
 /** A status with one test condition, for use as `Sample.status`. */
-export const conditions = { conditions: [condition] };
+export const testStatus = { conditions: [testCondition] };
 
 /**
  * Checks that discovery lists the resource with all verbs, and its status subresource if the sample has a

@@ -15,7 +15,7 @@ export interface ClientConfig {
  * Returns a server's certificate and key, and the caBundle of the newly created CA that signed the
  * certificate.
  */
-export async function credentialsFor(host: string) {
+export async function createCredentials(host: string) {
   const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
   const authority = await createAuthority('conformance', validity());
   const subject = { commonName: 'server', organizations: [], hosts: [host] };
@@ -27,16 +27,16 @@ export async function credentialsFor(host: string) {
 export class WebhookServer {
   readonly #handlers = new Map<string, Handler>();
   readonly #server: HttpsServer;
-  readonly #address: ClientConfig;
+  readonly #baseConfig: ClientConfig;
 
-  private constructor(server: HttpsServer, handlers: Map<string, Handler>, address: ClientConfig) {
+  private constructor(server: HttpsServer, handlers: Map<string, Handler>, baseConfig: ClientConfig) {
     this.#server = server;
     this.#handlers = handlers;
-    this.#address = address;
+    this.#baseConfig = baseConfig;
   }
 
   static async start(): Promise<WebhookServer> {
-    const { caBundle, ...credentials } = await credentialsFor('127.0.0.1');
+    const { caBundle, ...credentials } = await createCredentials('127.0.0.1');
     const handlers = new Map<string, Handler>();
     const server = await serve(credentials, async (body, response, request) => {
       const handler = handlers.get(new URL(request.url ?? '/', 'https://127.0.0.1').pathname);
@@ -55,7 +55,7 @@ export class WebhookServer {
     const path = `/${lab.id}/${name}`;
     this.#handlers.set(path, handler);
     lab.later(async () => this.#handlers.delete(path));
-    return { ...this.#address, url: this.#address.url + path };
+    return { ...this.#baseConfig, url: this.#baseConfig.url + path };
   }
 
   stop(): void {

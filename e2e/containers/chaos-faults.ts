@@ -1,8 +1,8 @@
 // Fault injection tests that run against a shared Docker Compose cluster.
 
 import { isBrief } from '../src/brief.js';
-import { checkAmounts, checkRow, removeServers, startServer } from '../src/fault-contract/on-cluster.js';
-import { contract, hitsNode } from '../src/fault-contract/table.js';
+import { checkMeasuredFaults, checkRow, removeServers, startServer } from '../src/fault-contract/on-cluster.js';
+import { faultContract, hitsNode } from '../src/fault-contract/table.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { namesOf } from '../src/load.js';
 import { until } from '../src/run.js';
@@ -70,8 +70,8 @@ const commandTests = selectedFaults.map(
 const apiFaultTest: ClusterTest = {
   title: 'a fault of the API fails one request, at whichever apiserver',
   run: async (t, { kubelab, kubectl }) => {
-    const conflict = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=1'];
-    const { id } = JSON.parse(await kubelab('chaos', 'inject', ...conflict, '-o', 'json'));
+    const conflictArgs = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=1'];
+    const { id } = JSON.parse(await kubelab('chaos', 'inject', ...conflictArgs, '-o', 'json'));
     const tryCreate = async () => (await kubectl.result(['create', 'configmap', 'unlucky'])).code;
     t.strictSame([await tryCreate(), await tryCreate()], [1, 0]);
     await kubelab('chaos', 'heal', id);
@@ -111,10 +111,10 @@ const contractTest: ClusterTest = {
   run: async (t, cluster) => {
     await startServer(cluster, 'client', 'node-1');
     await Promise.all(
-      contract.filter((row) => !hitsNode(row)).map((row) => checkRow(t, cluster, row, 'node-2')),
+      faultContract.filter((row) => !hitsNode(row)).map((row) => checkRow(t, cluster, row, 'node-2')),
     );
-    await checkAmounts(t, cluster);
-    for (const row of contract.filter(hitsNode)) {
+    await checkMeasuredFaults(t, cluster);
+    for (const row of faultContract.filter(hitsNode)) {
       await checkRow(t, cluster, row, 'node-2');
       await cluster.untilReady();
     }

@@ -63,13 +63,13 @@ export interface ComposeCluster {
 
 export const docker = (...args: readonly string[]): Promise<string> => mustRun('docker', args);
 
-export async function composeCluster(options: ComposeOptions): Promise<ComposeCluster> {
+export async function createComposeCluster(options: ComposeOptions): Promise<ComposeCluster> {
   const { project, checkout, version, prefix = '' } = options;
   const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
   const folder = prefix === '' ? '.kubelab' : `.kubelab-${prefix}`;
   const dataFolder = join(checkout, folder);
   const net = options.env?.KUBELAB_NET ?? (await freeNetwork());
-  const program = await composeProgram(version, scratch);
+  const program = await locateCompose(version, scratch);
   const env = {
     COMPOSE_PROJECT_NAME: project,
     KUBELAB_NET: net,
@@ -127,7 +127,7 @@ interface Program {
 }
 
 /** Uses this machine's Compose if it has this version, and otherwise installs Compose from conda-forge. */
-async function composeProgram(version: ComposeOptions['version'], scratch: string): Promise<Program> {
+async function locateCompose(version: ComposeOptions['version'], scratch: string): Promise<Program> {
   if (version === '1.29') {
     const standalone = await run('sh', ['-c', 'docker-compose version --short']);
     if (!standalone.stdout.startsWith('1.29')) {

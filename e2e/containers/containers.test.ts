@@ -5,7 +5,7 @@ import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { installLeakCounter } from '../src/leak-counter.js';
-import { curlLoad, namesOf } from '../src/load.js';
+import { startHttpLoad, namesOf } from '../src/load.js';
 import { checkSecretIsRedacted } from '../src/opened-secret.js';
 import {
   incidentsOf,
@@ -18,7 +18,7 @@ import { mustRun, run, runInBackground, until } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
 import { afterComposeUp, composeUp, tour, withDocker } from '../src/tours.js';
 import { chaosFaultTests, faultContractTests } from './chaos-faults.js';
-import { type ClusterTest, composeCluster, docker, freeNetwork, waitTimeoutMs } from './compose-cluster.js';
+import { type ClusterTest, createComposeCluster, docker, freeNetwork, waitTimeoutMs } from './compose-cluster.js';
 import { courseTests } from './course.js';
 import { dockerFaultTests } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
@@ -38,7 +38,7 @@ kind: Policy
 rules: [{ level: Metadata, verbs: [create] }]`;
 const checkout = await windowsCheckout();
 const image = { KUBELAB_IMAGE: 'kubelab/e2e', BASE_IMAGE: process.env.BASE_IMAGE ?? 'kubelab/base' };
-const cluster = await composeCluster({
+const cluster = await createComposeCluster({
   project: 'kubelab-e2e',
   checkout: checkout.path,
   version: 'current',
@@ -147,9 +147,9 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
   const machine = await cluster.containerIdOf('machine-2');
   await docker('network', 'disconnect', cluster.network, machine);
   await docker('network', 'connect', cluster.network, machine);
-  const advice = async () =>
+  const findSuggestedCommand = async () =>
     /unexpected IP address.*: '(docker .*)'/.exec((await cluster.wrapper(['status'])).stdout)?.[1];
-  const remedy = await until('status names the cause', advice, { timeoutMs: waitTimeoutMs });
+  const remedy = await until('status names the cause', findSuggestedCommand, { timeoutMs: waitTimeoutMs });
   await mustRun('sh', ['-c', remedy], onlyDocker);
   await t.resolves(cluster.untilReady());
 });
@@ -175,16 +175,16 @@ t.test('the state is the same after all containers have exited and started', asy
   const configMapsBefore = await namesOf(cluster.kubectl, 'configmaps');
   const lastIncident = async () => (await incidentsOf(cluster)).at(-1)?.title;
   const incident = await lastIncident();
-  const client = curlLoad('http://127.0.0.1:30080/', 150);
+  const client = startHttpLoad('http://127.0.0.1:30080/', 150);
   t.teardown(client.stop);
   // A brief run tests only `down`, which also stops the containers.
   const restartCommands = [
     ['down', 'up', '--detach'],
     ['stop', 'start'],
   ] as const;
-  for (const [stopCommand, ...begin] of restartCommands.slice(0, isBrief ? 1 : 2)) {
+  for (const [stopCommand, ...startCommand] of restartCommands.slice(0, isBrief ? 1 : 2)) {
     await cluster.compose(stopCommand);
-    await cluster.compose(...(begin as [string]));
+    await cluster.compose(...(startCommand as [string]));
     await cluster.untilReady();
     t.strictSame(await namesOf(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${stopCommand}`);
     await untilEchoRuns(cluster);
@@ -212,7 +212,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
   const composeFileArgs = ['compose-file', '--nodes=3', '--members=5', 'large.yml'];
   t.match(await run('./kubelab', composeFileArgs, { ...onlyDocker, env }), { code: 0 });
   await mustRun('docker', ['compose', '--profile=tools', 'down', '--volumes'], { ...onlyDocker, env });
-  const secondCluster = await composeCluster({
+  const secondCluster = await createComposeCluster({
     project: 'kubelab-e2e-large',
     checkout: checkout.path,
     version: '1.29',
@@ -225,10 +225,10 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
   t.strictSame([status.match(/^etcd-raft-/gm)?.length, status.match(/^node-/gm)?.length], [5, 3]);
   t.match(await cluster.untilReady(), '6443 is ready', 'the first cluster keeps running');
   await cluster.compose('stop');
-  const auditLog = (service: string) =>
+  const readAuditLog = (service: string) =>
     secondCluster.compose('exec', '-T', service, 'head', '-1', '/data/audit.log');
   t.match(
-    `${await auditLog('apiserver-0')}${await auditLog('apiserver-1')}`,
+    `${await readAuditLog('apiserver-0')}${await readAuditLog('apiserver-1')}`,
     '"verb":"create"',
     'the second cluster has an audit log',
   );

@@ -4,8 +4,8 @@
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
 import { isBrief } from '../src/brief.js';
-import { credentialsOf, sendRequest } from '../src/direct.js';
-import { curlLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
+import { readCredentials, sendRequest } from '../src/direct.js';
+import { startHttpLoad, type Load, namesOf, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
@@ -38,37 +38,37 @@ async function dockerFaultsFor(
   victims: readonly ResolvedVictim[],
 ): Promise<DockerFault[]> {
   const services = victims.map(({ service }) => service);
-  const compose = (command: string) => () => cluster.compose(command, ...services);
+  const composeAction = (command: string) => () => cluster.compose(command, ...services);
   const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
   const ids = await Promise.all(services.map(cluster.containerIdOf));
   // Use `docker start`, because `docker compose start` would first rerun the set-up container.
   const start = () => docker('start', ...ids);
   const faults: DockerFault[] = [
-    { title: 'kill', harm: compose('kill'), heal: start },
-    { title: 'pause', harm: pauseAll, heal: compose('unpause') },
+    { title: 'kill', harm: composeAction('kill'), heal: start },
+    { title: 'pause', harm: pauseAll, heal: composeAction('unpause') },
   ];
   // A brief run tests `stop` only for etcd members and apiservers, which hand over their work on shutdown.
   // For other components, a stop has the same effect as a kill.
   if (!isBrief || services.some((service) => /^(etcd-raft|apiserver)-/.test(service)))
-    faults.push({ title: 'stop', harm: compose('stop'), heal: start });
+    faults.push({ title: 'stop', harm: composeAction('stop'), heal: start });
   // A restart differs from stop and start only for services whose peers must notice a brief outage.
   if (services.some((service) => (isBrief ? /^machine-/ : /^(etcd-raft|machine|node)-/).test(service)))
-    faults.push({ title: 'restart', harm: compose('restart'), heal: async () => undefined });
-  const connected = await Promise.all(
-    victims.filter(({ ownNetwork }) => ownNetwork).map(({ service }) => addressOf(cluster, service)),
+    faults.push({ title: 'restart', harm: composeAction('restart'), heal: async () => undefined });
+  const networkEndpoints = await Promise.all(
+    victims.filter(({ ownNetwork }) => ownNetwork).map(({ service }) => inspectAddress(cluster, service)),
   );
-  if (connected.length === 0) return faults;
+  if (networkEndpoints.length === 0) return faults;
   const { network } = cluster;
   const disconnect = {
     title: 'disconnect',
-    harm: () => Promise.all(connected.map(({ id }) => docker('network', 'disconnect', network, id))),
+    harm: () => Promise.all(networkEndpoints.map(({ id }) => docker('network', 'disconnect', network, id))),
     heal: () =>
-      Promise.all(connected.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id))),
+      Promise.all(networkEndpoints.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id))),
   };
   return [...faults, disconnect];
 }
 
-export async function addressOf(
+export async function inspectAddress(
   cluster: ComposeCluster,
   service: string,
 ): Promise<{ id: string; ip: string }> {
@@ -114,8 +114,8 @@ const victims: readonly Victim[] = [
 ];
 
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
-const bystanders = [/^active /, /^(dns|chaos|history|dashboard)-/];
-const groupedKinds = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
+const nonCriticalKinds = [/^active /, /^(dns|chaos|history|dashboard)-/];
+const groupedKinds = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : nonCriticalKinds;
 /** services.ts and nodes.ts also pause and kill these components, so a brief run skips them here. */
 const testedElsewhere = isBrief ? [/^(node|kube-proxy)-/] : [];
 const victimGroups: readonly (readonly Victim[])[] = [
@@ -128,7 +128,7 @@ const isRole = ({ target }: Victim) => target === 'leader' || target.startsWith(
 
 /** Returns a function that creates a ConfigMap. */
 export function configMapWriter(cluster: ComposeCluster): (name: string) => Promise<void> {
-  const credentials = credentialsOf(cluster.kubeconfig);
+  const credentials = readCredentials(cluster.kubeconfig);
   return async (name: string) => {
     const json = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { name } };
     const url = `${credentials.server}/api/v1/namespaces/default/configmaps`;
@@ -140,7 +140,7 @@ export function configMapWriter(cluster: ComposeCluster): (name: string) => Prom
 export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
   return {
     writes: writeLoad(configMapWriter(cluster), prefix, loadPauseMs),
-    requests: curlLoad(`http://127.0.0.1:${cluster.port(30_080)}/`, loadPauseMs),
+    requests: startHttpLoad(`http://127.0.0.1:${cluster.port(30_080)}/`, loadPauseMs),
   };
 }
 
@@ -212,8 +212,8 @@ const longPartition: ClusterTest = {
     await kubectl('rollout', 'restart', 'deployment/echo');
     await kubectl('rollout', 'status', 'deployment/echo');
     // Old pods that are still terminating would be counted below.
-    const areThree = async () => (await namesOf(kubectl, 'pods', '-l', 'app=echo')).size === 3;
-    await until('the old pods are gone', areThree, { timeoutMs: waitTimeoutMs });
+    const hasThreePods = async () => (await namesOf(kubectl, 'pods', '-l', 'app=echo')).size === 3;
+    await until('the old pods are gone', hasThreePods, { timeoutMs: waitTimeoutMs });
     const podsOn = (node: string) =>
       namesOf(kubectl, 'pods', '-l', 'app=echo', `--field-selector=spec.nodeName=${node}`);
     t.not((await podsOn('node-2')).size, 0);

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { openDashboard } from '../src/browser.js';
-import { curlLoad } from '../src/load.js';
+import { startHttpLoad } from '../src/load.js';
 import { type RunOptions, sleep } from '../src/run.js';
 import { takeSteps } from '../src/take-steps.js';
 import { dockerTour } from '../src/tours.js';
@@ -40,14 +40,14 @@ export async function takeTourWithDashboard(
   cluster: ComposeCluster,
   shell: RunOptions,
 ): Promise<void> {
-  const afterKills = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
+  const afterKillsIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
   const restart = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose start'));
-  await takeSteps(t, dockerTour.slice(0, afterKills), shell);
+  await takeSteps(t, dockerTour.slice(0, afterKillsIndex), shell);
   const minute = sleep(afterKillsMs);
-  await takeSteps(t, dockerTour.slice(afterKills, restart), shell);
+  await takeSteps(t, dockerTour.slice(afterKillsIndex, restart), shell);
   const { page, close } = await openDashboard(cluster);
   await minute;
-  const client = curlLoad('http://127.0.0.1:30081/', 500);
+  const client = startHttpLoad('http://127.0.0.1:30081/', 500);
   try {
     await page.reload();
     await t.resolves(

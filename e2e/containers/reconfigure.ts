@@ -92,7 +92,7 @@ const losesTwoDisks: ClusterTest = {
     t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
     const hasWritten = async () => writes.attempts.some(({ ok }) => ok);
     await until('a write is acknowledged', hasWritten, { timeoutMs: waitTimeoutMs });
-    const acknowledged = writes.attempts.filter(({ ok }) => ok);
+    const acknowledgedWrites = writes.attempts.filter(({ ok }) => ok);
     t.match(await cluster.wrapper(['backup', 'lab.tar']), { code: 0 });
     await untilClean(cluster);
     await kubelab('verdict', 'stop');
@@ -110,7 +110,7 @@ const losesTwoDisks: ClusterTest = {
     await cluster.untilReady();
     const stored = await namesOf(kubectl, 'configmaps');
     t.strictSame(
-      acknowledged.filter(({ what }) => !stored.has(what)),
+      acknowledgedWrites.filter(({ what }) => !stored.has(what)),
       [],
       'no write from before the backup is lost',
     );

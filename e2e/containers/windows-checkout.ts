@@ -46,12 +46,12 @@ export async function windowsCheckout(): Promise<WindowsCheckout> {
   };
 }
 
-function linkProgramsExcept(excluded: RegExp, bin: string): string {
+function linkProgramsExcept(excluded: RegExp, binFolder: string): string {
   const programs = new Map<string, string>();
   const folders = (process.env.PATH ?? '').split(':').filter((folder) => existsSync(folder));
   for (const folder of folders.reverse())
     for (const name of readdirSync(folder)) if (!excluded.test(name)) programs.set(name, join(folder, name));
-  mkdirSync(bin);
-  for (const [name, target] of programs) symlinkSync(target, join(bin, name));
-  return bin;
+  mkdirSync(binFolder);
+  for (const [name, target] of programs) symlinkSync(target, join(binFolder, name));
+  return binFolder;
 }

@@ -13,21 +13,21 @@ const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 const filters = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
 const isSelected = (name: string) => filters.some((word) => name.includes(word));
 const exampleNames = Object.keys(expectedFailures).filter(isSelected);
-const corpus = mistakes.filter(({ name }) => isSelected(`corpus/${name}`));
+const selectedMistakes = mistakes.filter(({ name }) => isSelected(`corpus/${name}`));
 const { KUBELAB_REPORTS: reportsFolder } = process.env;
-const archive = join(failoverExamples, 'databases.tar');
+const imageArchive = join(failoverExamples, 'databases.tar');
 const timeout = 1_000_000;
 
 t.setTimeout(0);
-if (exampleNames.some((name) => !name.startsWith('web/')) && !existsSync(archive)) {
+if (exampleNames.some((name) => !name.startsWith('web/')) && !existsSync(imageArchive)) {
   const script = join(failoverExamples, '../../e2e/failover/build-image.sh');
-  await mustRun('bash', [script, join(failoverExamples, 'Dockerfile'), archive], { timeoutMs: timeout });
+  await mustRun('bash', [script, join(failoverExamples, 'Dockerfile'), imageArchive], { timeoutMs: timeout });
 }
 for (let round = 1; round <= repetitions; round += 1) {
   for (const name of exampleNames) await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
-  if (corpus.length > 0)
+  if (selectedMistakes.length > 0)
     await t.test(`corpus, run ${round}`, { timeout: 2 * timeout }, (t) =>
-      checkCorpus(t, corpus, reportsFolder && join(reportsFolder, String(round))),
+      checkCorpus(t, selectedMistakes, reportsFolder && join(reportsFolder, String(round))),
     );
 }
 if (isSelected('guards')) await t.test('guards', { timeout }, checkGuards);

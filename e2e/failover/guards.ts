@@ -20,7 +20,7 @@ const job = (code: string) => ({
   },
 });
 const harmless = { patch: { object: 'service/web', merge: { metadata: { labels: { touched: 'yes' } } } } };
-const base = {
+const baseScenario = {
   workload: 'deployment/web',
   client: { http: 'http://web/healthz' },
   timeout: '15s',
@@ -66,7 +66,7 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
     1,
     /hit nothing/,
   ],
-  ['cannot start', { client: { ...base.client, node: 'node-9' } }, 3, /setup failed.*node-9/],
+  ['cannot start', { client: { ...baseScenario.client, node: 'node-9' } }, 3, /setup failed.*node-9/],
 ];
 
 export async function checkGuards(t: Test): Promise<void> {
@@ -78,7 +78,7 @@ export async function checkGuards(t: Test): Promise<void> {
     client: scriptContainer(''),
     timeout: '2m',
   };
-  await writeFile(scenarioFile, JSON.stringify({ ...base, ...setupScenario }));
+  await writeFile(scenarioFile, JSON.stringify({ ...baseScenario, ...setupScenario }));
   const kept = runInBackground(process.execPath, [
     kubelabEntry,
     'test',
@@ -96,7 +96,7 @@ export async function checkGuards(t: Test): Promise<void> {
     );
     const kubelab = [kubelabEntry, '--data', dataDirectory];
     for (const [name, fields, code, output] of cases) {
-      await writeFile(scenarioFile, JSON.stringify({ ...base, ...fields }));
+      await writeFile(scenarioFile, JSON.stringify({ ...baseScenario, ...fields }));
       const result = await run(process.execPath, [...kubelab, 'scenario', 'run', scenarioFile], {
         timeoutMs: 120_000,
       });

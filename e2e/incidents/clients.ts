@@ -1,7 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { ComposeCluster } from '../containers/compose-cluster.js';
-import { credentialsOf } from '../src/direct.js';
+import { readCredentials } from '../src/direct.js';
 import { type HttpResponse, responseTo } from '../src/http.js';
 import type { ClientRecord } from '../src/incident-judge.js';
 
@@ -18,7 +18,7 @@ export interface Client extends ClientRecord {
 
 /** Starts clients that write to the API and request examples/echo.yaml, through the published ports. */
 export function startClients(cluster: ComposeCluster): Client[] {
-  const { server, ...tls } = credentialsOf(cluster.kubeconfig);
+  const { server, ...tls } = readCredentials(cluster.kubeconfig);
   const writeConfigMap = (agent: http.Agent, name: string) => {
     const url = `${server}/api/v1/namespaces/default/configmaps/${name}?fieldManager=client`;
     const headers = { 'content-type': 'application/apply-patch+yaml' };

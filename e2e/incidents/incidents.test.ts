@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
-import { composeCluster, waitTimeoutMs } from '../containers/compose-cluster.js';
+import { createComposeCluster, waitTimeoutMs } from '../containers/compose-cluster.js';
 import { untilEchoRuns } from '../containers/echo-and-verdict.js';
 import { root } from '../src/cluster.js';
 import { judge } from '../src/incident-judge.js';
@@ -27,7 +27,7 @@ if (unknown !== undefined)
     `no row matches ${unknown}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
   );
 const selectedRows = matrixRows.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
-const cluster = await composeCluster({
+const cluster = await createComposeCluster({
   project: 'kubelab-incidents',
   checkout: root,
   version: 'current',

@@ -1,7 +1,7 @@
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, instancesOf, machineOf } from '@kubelab/topology';
 import { type ComposeCluster, docker } from '../containers/compose-cluster.js';
-import { addressOf, untilPausable } from '../containers/docker-faults.js';
+import { inspectAddress, untilPausable } from '../containers/docker-faults.js';
 
 /** One test case of incidents.test.ts: a fault to inject. */
 export interface MatrixRow {
@@ -41,9 +41,9 @@ const containerTypes: readonly ContainerType[] = [
   { kind: 'supervisor', services: ['supervisor'], hasOwnNetwork: true },
 ];
 
-type Action = (cluster: ComposeCluster, services: readonly string[]) => Promise<Injected['heal']>;
+type DockerAction = (cluster: ComposeCluster, services: readonly string[]) => Promise<Injected['heal']>;
 
-const actions: Readonly<Record<string, Action>> = {
+const dockerActions: Readonly<Record<string, DockerAction>> = {
   kill: async (cluster, services) => {
     const ids = await Promise.all(services.map(cluster.containerIdOf));
     await docker('kill', ...ids);
@@ -59,7 +59,7 @@ const actions: Readonly<Record<string, Action>> = {
   },
   disconnect: async (cluster, services) => {
     const { network } = cluster;
-    const containers = await Promise.all(services.map((service) => addressOf(cluster, service)));
+    const containers = await Promise.all(services.map((service) => inspectAddress(cluster, service)));
     await Promise.all(containers.map(({ id }) => docker('network', 'disconnect', network, id)));
     return () =>
       Promise.all(containers.map(({ id, ip }) => docker('network', 'connect', '--ip', ip, network, id)));
@@ -67,15 +67,15 @@ const actions: Readonly<Record<string, Action>> = {
 };
 
 function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
-  const usable = Object.entries(actions).filter(([verb]) => hasOwnNetwork || verb !== 'disconnect');
-  return usable.flatMap(([verb, act]) =>
+  const usable = Object.entries(dockerActions).filter(([verb]) => hasOwnNetwork || verb !== 'disconnect');
+  return usable.flatMap(([verb, runAction]) =>
     ['one', 'all'].slice(0, services.length).map((extent) => ({
       name: `${verb}-${kind}-${extent}`,
       inject: async (cluster) => {
         const one = role ? [(await cluster.kubelab('which', role)).trim()] : services.slice(0, 1);
         const targets = extent === 'all' ? services : one;
         const subjects = targets.map((service) => `component/${service.replace('machine', 'node')}`);
-        return { subjects, heal: await act(cluster, targets) };
+        return { subjects, heal: await runAction(cluster, targets) };
       },
     })),
   );

@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { cached, fetchFromCondaForge } from './foreign-clients.js';
+import { ensureCached, fetchFromCondaForge } from './foreign-clients.js';
 import { writeLayout } from './machine-images.js';
 
 const programOf = async (name: string, version: string) =>
@@ -10,8 +10,8 @@ const programOf = async (name: string, version: string) =>
  * Returns an OCI image layout with conda-forge's Prometheus and Traefik, under the names that the add-ons
  * pin, and with the users and paths of the official images.
  */
-export function addonImages(): Promise<string> {
-  return cached('addon-images-3.5.0-3.7.1', async (folder) => {
+export function buildAddonImages(): Promise<string> {
+  return ensureCached('addon-images-3.5.0-3.7.1', async (folder) => {
     const prometheus = await programOf('prometheus', '2.34.0');
     const traefik = await programOf('traefik', '3.7.1');
     writeLayout(folder, {

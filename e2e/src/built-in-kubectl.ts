@@ -31,10 +31,10 @@ export function startBuiltInKubectl(
   args: readonly string[],
   { server, directory, input = '', inputIsTerminal = false }: KubectlOptions,
 ) {
-  const output = { stdout: '', stderr: '', both: '' };
+  const output = { stdout: '', stderr: '', combined: '' };
   const writer = (name: 'stdout' | 'stderr') => (bytes: Uint8Array | string) => {
     output[name] += Buffer.from(bytes).toString();
-    output.both += Buffer.from(bytes).toString();
+    output.combined += Buffer.from(bytes).toString();
   };
   const [write, warn] = [writer('stdout'), writer('stderr')];
   const stdio = {

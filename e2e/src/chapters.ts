@@ -18,7 +18,7 @@ const attemptsMax = 20;
  * Returns the commands of each page (`##` section) of a chapter. Commands in `bash` blocks cannot run in the
  * browser.
  */
-function commandsByPage(file: string, languages: readonly string[]): string[][] {
+function readPageCommands(file: string, languages: readonly string[]): string[][] {
   return readCourseFile(file)
     .split(/^## /m)
     .map((page) =>
@@ -33,7 +33,7 @@ function commandsByPage(file: string, languages: readonly string[]): string[][] 
  * that are visible without scrolling.
  */
 export async function runChapterInTab(t: Test, runLine: RunLine, file: string): Promise<void> {
-  for (const commands of commandsByPage(file, ['sh'])) {
+  for (const commands of readPageCommands(file, ['sh'])) {
     t.strictSame(
       [...new Set(commands)],
       commands,
@@ -49,7 +49,7 @@ export async function runChapterInTab(t: Test, runLine: RunLine, file: string): 
 }
 
 async function runChapterOnMachine(t: Test, runLine: RunLine, file: string): Promise<void> {
-  for (const { line, comment } of commandsByPage(file, ['sh', 'bash']).flat().map(splitComment)) {
+  for (const { line, comment } of readPageCommands(file, ['sh', 'bash']).flat().map(splitComment)) {
     let printed = await runLine(line);
     const attempts = readOnlyCommand.test(line) ? attemptsMax : 1;
     for (let attempt = 1; attempt < attempts && !hasExpectedResult(comment, printed); attempt += 1)
@@ -64,8 +64,8 @@ export async function runChaptersWithProcesses(
   port: number,
   files: readonly string[],
 ): Promise<void> {
-  const clients = await fetchHelmAndKubectl();
+  const clientsFolder = await fetchHelmAndKubectl();
   const runLine = await learnerShell(t, port);
-  await runLine(`helm() { HOME="$PWD" "${clients}/helm/helm" "$@"; }`);
+  await runLine(`helm() { HOME="$PWD" "${clientsFolder}/helm/helm" "$@"; }`);
   for (const file of files) await t.test(file, (t) => runChapterOnMachine(t, runLine, file));
 }

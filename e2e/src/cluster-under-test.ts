@@ -81,7 +81,7 @@ export class ClusterUnderTest {
   }
 
   /** Lists the components that are paused, stopped or report a fault. */
-  async broken(): Promise<string[]> {
+  async faultyComponents(): Promise<string[]> {
     const faultyNames = await Promise.all(
       (await this.components()).map(async ({ name, state, address }) => {
         if (state === 'paused' || state === 'stopped') return [`${name} is ${state}`];
@@ -94,8 +94,8 @@ export class ClusterUnderTest {
 
   async untilFaultFree(): Promise<void> {
     await eventually('nothing is broken', async () => {
-      const broken = await this.broken();
-      if (broken.length > 0) throw new Error(broken.join(', '));
+      const faultyNames = await this.faultyComponents();
+      if (faultyNames.length > 0) throw new Error(faultyNames.join(', '));
       return true;
     });
   }

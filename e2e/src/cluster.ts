@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { withoutDockerHub } from '@kubelab/registry/mock';
 import { createKubectl, defaultKubectl, type Kubectl } from './kubectl.js';
 import { retryOnTimeout } from './observers.js';
-import { type Background, type Result, requireSuccess, run, runInBackground, sleep, until } from './run.js';
+import { type BackgroundCommand, type Result, requireSuccess, run, runInBackground, sleep, until } from './run.js';
 import { untilSubnetIsFree } from './turns.js';
 
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
@@ -43,7 +43,7 @@ export interface TestCluster {
   kubelab(...args: readonly string[]): Promise<string>;
   kubelabResult(...args: readonly string[]): Promise<Result>;
   /** Starts a command that runs until it is stopped. */
-  kubelabInBackground(...args: readonly string[]): Background;
+  kubelabInBackground(...args: readonly string[]): BackgroundCommand;
   components(): Promise<ComponentState[]>;
   component(name: string): Promise<ComponentState>;
   /** Waits for a component with this kind and role, such as the Raft leader or the active scheduler. */
@@ -91,7 +91,7 @@ export const minimal: ClusterConfig = {
 };
 
 /** Writes `config` to a file in `directory`, and returns the flags with which `kubelab up` reads it. */
-export function configFlags(directory: string, config: ClusterConfig): string[] {
+export function writeConfigFlags(directory: string, config: ClusterConfig): string[] {
   const file = join(directory, 'test-config.json');
   writeFileSync(file, JSON.stringify(config));
   return ['--config', file];
@@ -109,12 +109,12 @@ interface TestClusterOptions {
 }
 
 export function testCluster(options: TestClusterOptions): TestCluster {
-  const cli = join(options.root ?? root, 'dist/kubelab.mjs');
+  const cliPath = join(options.root ?? root, 'dist/kubelab.mjs');
   const dataDirectory = mkdtempSync(join(tmpdir(), 'kubelab-e2e-'));
   const kubeconfig = join(dataDirectory, 'kubeconfig');
   const kubelabResult = (...args: readonly string[]) =>
     retryOnTimeout(args, () =>
-      run(process.execPath, [cli, '--data', dataDirectory, ...args], { timeoutMs: 180_000 }),
+      run(process.execPath, [cliPath, '--data', dataDirectory, ...args], { timeoutMs: 180_000 }),
     );
   const kubelab = async (...args: readonly string[]) =>
     requireSuccess(['kubelab', ...args], await kubelabResult(...args));
@@ -141,7 +141,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     kubelab,
     kubelabResult,
     kubelabInBackground: (...args) =>
-      runInBackground(process.execPath, [cli, '--data', dataDirectory, ...args]),
+      runInBackground(process.execPath, [cliPath, '--data', dataDirectory, ...args]),
     components,
     component: (name) => find(`called ${name}`, (component) => component.name === name),
     withRole: (kind, role) => {
@@ -159,7 +159,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       const args = ['up', '--detach', '--port', String(options.port), '--nodes', String(options.nodes ?? 2)];
       // Tests must not resolve names outside of the cluster.
       args.push('--dns-upstream', 'none');
-      if (options.config !== undefined) args.push(...configFlags(dataDirectory, options.config));
+      if (options.config !== undefined) args.push(...writeConfigFlags(dataDirectory, options.config));
       withoutDockerHub(dataDirectory);
       if (!options.usesDefaultRuntime && !flags.includes('--runtime')) args.push('--runtime', 'process');
       // If the test is killed, it cannot stop its cluster. This flag lets the cluster stop itself.

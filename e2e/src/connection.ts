@@ -113,9 +113,9 @@ export class Connection {
       ...(rejectUnauthorized === undefined ? {} : { rejectUnauthorized }),
       ...(servername === undefined ? {} : { servername }),
     };
-    const basic = auth ? { Authorization: `Basic ${Buffer.from(auth).toString('base64')}` } : {};
+    const basicAuthHeader = auth ? { Authorization: `Basic ${Buffer.from(auth).toString('base64')}` } : {};
     const configHeaders = Object.entries(options.headers ?? {}).map(([name, value]) => [name, String(value)]);
-    const headers = { ...Object.fromEntries(configHeaders), ...basic };
+    const headers = { ...Object.fromEntries(configHeaders), ...basicAuthHeader };
     return new Connection(kubeconfig, new URL(server), { tls, headers });
   }
 

@@ -11,7 +11,7 @@ export interface Credentials {
 }
 
 /** Reads a kubeconfig with one cluster and one user, as kubelab writes it. */
-export function credentialsOf(kubeconfigPath: string): Credentials {
+export function readCredentials(kubeconfigPath: string): Credentials {
   const text = readFileSync(kubeconfigPath, 'utf8');
   const readField = (name: string) => new RegExp(`^\\s*${name}: (.*)$`, 'm').exec(text)?.[1] ?? '';
   const pem = (name: string) => Buffer.from(readField(name), 'base64').toString();

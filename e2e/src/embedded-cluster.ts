@@ -33,10 +33,10 @@ interface ClusterAccess {
  */
 export function embeddedCluster({ nodes }: { readonly nodes: number }): EmbeddedCluster {
   let child: ChildProcess | undefined;
-  let cluster: ClusterAccess | undefined;
+  let access: ClusterAccess | undefined;
   const requireStarted = (): ClusterAccess => {
-    if (cluster === undefined) throw new Error('the cluster has not been started');
-    return cluster;
+    if (access === undefined) throw new Error('the cluster has not been started');
+    return access;
   };
   const directory = () => dirname(requireStarted().kubeconfig);
   return {
@@ -57,7 +57,7 @@ export function embeddedCluster({ nodes }: { readonly nodes: number }): Embedded
       const main = fileURLToPath(new URL('./embedded-main.js', import.meta.url));
       const started = fork(main, [String(nodes)], { execArgv: [] });
       child = started;
-      cluster = await new Promise<ClusterAccess>((resolve, reject) => {
+      access = await new Promise<ClusterAccess>((resolve, reject) => {
         started.once('message', (message: ClusterAccess) => resolve(message));
         started.once('exit', (code) => reject(new Error(`the cluster ended with ${code} while starting`)));
       });

@@ -129,7 +129,7 @@ export function startMember(options: MemberOptions): Promise<StoreProcess> {
     ...flags,
   ];
   const endpoint = `https://127.0.0.1:${ports.client}`;
-  return spawnStore(process.execPath, args, { ETCDCTL_ENDPOINTS: endpoint, ...clientTls(pki) });
+  return spawnStore(process.execPath, args, { ETCDCTL_ENDPOINTS: endpoint, ...clientTlsEnv(pki) });
 }
 
 /**
@@ -163,7 +163,7 @@ export function startEtcd(
   options: Pick<MemberOptions, 'name' | 'dataDirectory' | 'ports' | 'flags'> & { readonly pki?: PkiFiles },
 ): Promise<StoreProcess> {
   const { name, dataDirectory, ports, pki, flags = [] } = options;
-  const client = `${pki === undefined ? 'http' : 'https'}://127.0.0.1:${ports.client}`;
+  const clientUrl = `${pki === undefined ? 'http' : 'https'}://127.0.0.1:${ports.client}`;
   const peer = etcdPeerUrl(options);
   const tls =
     pki === undefined
@@ -184,9 +184,9 @@ export function startEtcd(
     dataDirectory,
     '--unsafe-no-fsync=true',
     '--listen-client-urls',
-    client,
+    clientUrl,
     '--advertise-client-urls',
-    client,
+    clientUrl,
     '--listen-peer-urls',
     peer,
     '--initial-advertise-peer-urls',
@@ -197,12 +197,12 @@ export function startEtcd(
     ...flags,
   ];
   return spawnStore('etcd', args, {
-    ETCDCTL_ENDPOINTS: client,
-    ...(pki === undefined ? {} : clientTls(pki)),
+    ETCDCTL_ENDPOINTS: clientUrl,
+    ...(pki === undefined ? {} : clientTlsEnv(pki)),
   });
 }
 
-function clientTls(pki: PkiFiles): Readonly<Record<string, string>> {
+function clientTlsEnv(pki: PkiFiles): Readonly<Record<string, string>> {
   return { ETCDCTL_CACERT: pki.ca, ETCDCTL_CERT: pki.clientCert, ETCDCTL_KEY: pki.clientKey };
 }
 
@@ -252,14 +252,14 @@ async function killAndWait(child: ChildProcess): Promise<void> {
 
 /** Finds free ports. Another process could still take them before the caller does. */
 export async function freePorts(): Promise<{ readonly peer: number; readonly client: number }> {
-  const [peer, client] = [createServer(), createServer()];
+  const [peer, clientServer] = [createServer(), createServer()];
   const portOf = async (server: typeof peer) => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const address = server.address();
     if (address === null || typeof address === 'string') throw new Error('no free port');
     return address.port;
   };
-  const ports = { peer: await portOf(peer), client: await portOf(client) };
-  await Promise.all([peer, client].map((server) => new Promise((resolve) => server.close(resolve))));
+  const ports = { peer: await portOf(peer), client: await portOf(clientServer) };
+  await Promise.all([peer, clientServer].map((server) => new Promise((resolve) => server.close(resolve))));
   return ports;
 }

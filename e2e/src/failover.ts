@@ -70,12 +70,12 @@ export async function checkExample(
 
 function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): void {
   const faultMs = faults[0]?.fromMs ?? 0;
-  const captures = (pattern: RegExp) => Array.from(log.matchAll(pattern), ([, text = '']) => text);
-  const errors = captures(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultMs);
-  const successes = captures(/^(\S+) kubelab ok/gm).map(Date.parse);
+  const captureAll = (pattern: RegExp) => Array.from(log.matchAll(pattern), ([, text = '']) => text);
+  const errors = captureAll(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultMs);
+  const successes = captureAll(/^(\S+) kubelab ok/gm).map(Date.parse);
   const gaps = successes.map((ms, index) => (ms < faultMs ? 0 : ms - (successes[index - 1] ?? ms)));
-  const valuesRead = new Set(captures(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
-  const lost = captures(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
+  const valuesRead = new Set(captureAll(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
+  const lost = captureAll(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
   t.strictSame(
     figures && {
       errors: figures.failed + figures.unknown,

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Server } from 'node:net';
-import type { AuthorityPem } from '@kubelab/pki';
+import type { CertificateKeyPair } from '@kubelab/pki';
 import { listeningPort } from '@kubelab/world/helpers';
 
 export type Handler = (body: string, response: ServerResponse, request: IncomingMessage) => void;
@@ -27,7 +27,7 @@ export async function listen(server: Server): Promise<number> {
 
 /** Serves the webhooks and aggregated APIs for compare/ and conformance/. */
 export async function serve(
-  { certPem: cert, keyPem: key }: AuthorityPem,
+  { certPem: cert, keyPem: key }: CertificateKeyPair,
   handle: Handler,
 ): Promise<HttpsServer> {
   const server = createServer({ cert, key, keepAliveTimeout: 0 }, async (request, response) => {

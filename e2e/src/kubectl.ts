@@ -29,8 +29,8 @@ export function kubectlMinor(path: string): number {
 /** Finds the supported stock kubectls on PATH and in KUBECTL_DIRS: one for each version, oldest first. */
 export function findKubectls(): string[] {
   const folders = `${process.env.PATH ?? ''}:${process.env.KUBECTL_DIRS ?? ''}`.split(':');
-  const byMinor = new Map(folders.flatMap(kubectlsIn).map((path) => [kubectlMinor(path), path]));
-  return [...byMinor]
+  const pathByMinor = new Map(folders.flatMap(kubectlsIn).map((path) => [kubectlMinor(path), path]));
+  return [...pathByMinor]
     .filter(([minor]) => minor >= oldestMinor)
     .sort(([a], [b]) => a - b)
     .map(([, path]) => path);

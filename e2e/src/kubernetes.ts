@@ -65,7 +65,7 @@ export async function startRealControlPlane(
   hosts: readonly string[] = [],
 ): Promise<RealControlPlane> {
   await requireEtcd();
-  const apiserver = await kubernetesProgram('kube-apiserver');
+  const apiserverPath = await kubernetesProgram('kube-apiserver');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubernetes-'));
   const pathTo = (name: string) => join(directory, name);
   const ports = await freePorts();
@@ -81,7 +81,7 @@ export async function startRealControlPlane(
     await etcd.stop();
     rmSync(directory, { recursive: true, force: true });
   };
-  const output = run('kube-apiserver', apiserver, [
+  const output = run('kube-apiserver', apiserverPath, [
     `--etcd-servers=http://127.0.0.1:${ports.client}`,
     '--bind-address=127.0.0.1',
     '--advertise-address=127.0.0.1',
@@ -106,8 +106,8 @@ export async function startRealControlPlane(
     throw new Error(`${error.message}\n${logTail}`);
   });
   const startServer = async (name: Exclude<Server, 'kube-apiserver'>, extraFlags: readonly string[]) => {
-    const common = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];
-    run(name, await kubernetesProgram(name), [...common, ...extraFlags]);
+    const commonFlags = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];
+    run(name, await kubernetesProgram(name), [...commonFlags, ...extraFlags]);
   };
   const startControllers = async ({ scheduler = [], controllerManager = [] }: ControllerFlags = {}) => {
     await startServer('kube-scheduler', scheduler);
@@ -155,7 +155,7 @@ async function writeCredentials(
     writeFileSync(join(directory, `${userName}.conf`), text);
   }
   const tls = { ca: readPem('ca.crt'), cert: readPem('admin.crt'), key: readPem('admin.key') };
-  return new Client(httpsTransport({ url: server, tls, userAgent: 'e2e', broken: (error) => error }));
+  return new Client(httpsTransport({ url: server, tls, userAgent: 'e2e', toConnectionError: (error) => error }));
 }
 
 function createProcessRunner(directory: string) {

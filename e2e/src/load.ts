@@ -46,7 +46,7 @@ export function repeat(work: (round: number) => Promise<string>, pauseMs: number
 }
 
 /** Sends requests to a Service, each on a new connection. */
-export function curlLoad(url: string, pauseMs = 20): Load {
+export function startHttpLoad(url: string, pauseMs = 20): Load {
   return repeat(async () => {
     const { code, body } = await curl(url);
     if (code !== 200) throw new Error(`answered ${code}: ${body}`);

@@ -6,7 +6,7 @@ import { codeOf } from '@kubelab/world/helpers';
  * Returns the port on which a ClusterIP's port 80 is served: 80, or 61080 if the current user may not bind
  * privileged ports (docs/tasks/networking.md).
  */
-export async function clusterIpHttpPort(): Promise<number> {
+export async function detectClusterIpHttpPort(): Promise<number> {
   const server = createServer().listen(80, '127.0.0.1');
   try {
     await once(server, 'listening');

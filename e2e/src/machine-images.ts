@@ -71,11 +71,11 @@ function layerOfFiles({ files = {}, links = {} }: MachineImage): Buffer {
 
 /** Writes an OCI image layout for `kubelab image load`. The keys are the names of the images. */
 export function writeLayout(folder: string, images: Readonly<Record<string, MachineImage>>): void {
-  const blobs = join(folder, 'blobs/sha256');
-  mkdirSync(blobs, { recursive: true });
+  const blobFolder = join(folder, 'blobs/sha256');
+  mkdirSync(blobFolder, { recursive: true });
   const addBlob = (kind: string, bytes: Buffer) => {
     const digest = createHash('sha256').update(bytes).digest('hex');
-    writeFileSync(join(blobs, digest), bytes);
+    writeFileSync(join(blobFolder, digest), bytes);
     const mediaType = `application/vnd.oci.image.${kind}`;
     return { mediaType, digest: `sha256:${digest}`, size: bytes.length };
   };
@@ -101,9 +101,9 @@ export function writeLayout(folder: string, images: Readonly<Record<string, Mach
 /** Starts a registry on 127.0.0.1 with the images of a layout from writeLayout, each as `NAME:latest`. */
 export async function serveLayout(folder: string): Promise<MockRegistry> {
   const registry = await MockRegistry.start();
-  const blobs = join(folder, 'blobs/sha256');
-  for (const name of readdirSync(blobs))
-    registry.blobs.set(`sha256:${name}`, readFileSync(join(blobs, name)));
+  const blobFolder = join(folder, 'blobs/sha256');
+  for (const name of readdirSync(blobFolder))
+    registry.blobs.set(`sha256:${name}`, readFileSync(join(blobFolder, name)));
   const { manifests } = JSON.parse(readFileSync(join(folder, 'index.json'), 'utf8'));
   for (const { mediaType, digest, annotations } of manifests) {
     const manifest = JSON.parse(String(registry.blobs.get(digest)));

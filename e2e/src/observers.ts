@@ -20,17 +20,17 @@ export function reportsTimeout(output: string): boolean {
 }
 
 /**
- * Calls `attempt`, which runs `kubelab` with `args`. A read-only command is repeated while it reports a
+ * Calls `runCommand`, which runs `kubelab` with `args`. A read-only command is repeated while it reports a
  * timeout, because a busy machine can stall any component. If the timeouts persist, returns the last result.
  */
 export async function retryOnTimeout(
   args: readonly string[],
-  attempt: () => Promise<Result>,
+  runCommand: () => Promise<Result>,
 ): Promise<Result> {
-  if (!readOnlyCommand.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg))) return attempt();
+  if (!readOnlyCommand.test(args.join(' ')) || args.some((arg) => liveFlags.includes(arg))) return runCommand();
   const deadlineMs = performance.now() + retryTimeoutMs;
   for (;;) {
-    const result = await attempt();
+    const result = await runCommand();
     // `kubelab why` reports timeouts on stdout. For other commands, only stderr counts, because their stdout
     // can quote timeouts from the cluster's history.
     const messages = args[0] === 'why' ? result.stdout + result.stderr : result.stderr;

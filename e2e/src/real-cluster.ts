@@ -8,7 +8,7 @@ import { mustRun, until } from './run.js';
 
 const planeIp = '192.168.78.254';
 const podRange = '10.244.0.0/16';
-const busybox = '/bin/busybox';
+const busyboxPath = '/bin/busybox';
 
 /** Lists the prerequisites of `startRealCluster` that this machine lacks. */
 export function missingForRealCluster(): string[] {
@@ -82,8 +82,8 @@ export async function startRealCluster(
     await writeImages(join(plane.directory, 'images'));
     for (let index = 1; index <= nodeCount; index += 1)
       nodes.push(await startRealNode(`real-${index}`, [programs]));
-    const connected = await Promise.all(nodes.map((node, index) => connect(node, index + 1, plane, kubelet)));
-    return { kubeconfig: plane.kubeconfig('admin'), plane, nodes: connected, stop };
+    const joinedNodes = await Promise.all(nodes.map((node, index) => joinNode(node, index + 1, plane, kubelet)));
+    return { kubeconfig: plane.kubeconfig('admin'), plane, nodes: joinedNodes, stop };
   } catch (error) {
     await stop();
     throw error;
@@ -96,26 +96,26 @@ function shell(...lines: readonly string[]): Promise<string> {
 
 /** Builds substitutes for the busybox and node images from this machine's programs. */
 async function writeImages(folder: string): Promise<void> {
-  const applets = (await mustRun(busybox, ['--list']))
+  const applets = (await mustRun(busyboxPath, ['--list']))
     .trim()
     .split('\n')
     .filter((name) => name !== 'busybox');
-  const links = Object.fromEntries(applets.map((applet) => [`bin/${applet}`, busybox]));
+  const links = Object.fromEntries(applets.map((applet) => [`bin/${applet}`, busyboxPath]));
   const files = { 'etc/passwd': 'root:x:0:0::/:/bin/sh\n', 'etc/group': 'root:x:0:\n', 'tmp/.keep': '' };
-  const base = { programs: [busybox], links, files, config: { Env: ['PATH=/bin'], Cmd: ['sh'] } };
+  const busyboxImage = { programs: [busyboxPath], links, files, config: { Env: ['PATH=/bin'], Cmd: ['sh'] } };
   writeLayout(folder, {
-    ...Object.fromEntries(['1.36', '1.37'].map((tag) => [`docker.io/library/busybox:${tag}`, base])),
+    ...Object.fromEntries(['1.36', '1.37'].map((tag) => [`docker.io/library/busybox:${tag}`, busyboxImage])),
     'docker.io/library/node:22-alpine': {
-      ...base,
-      programs: [busybox, process.execPath],
+      ...busyboxImage,
+      programs: [busyboxPath, process.execPath],
       links: { ...links, 'bin/node': process.execPath },
-      config: { Env: base.config.Env, Entrypoint: ['node'] },
+      config: { Env: busyboxImage.config.Env, Entrypoint: ['node'] },
     },
   });
 }
 
 /** Attaches the node to the bridge, registers and boots it, and waits until it is schedulable. */
-async function connect(
+async function joinNode(
   node: RealNode,
   index: number,
   plane: RealControlPlane,

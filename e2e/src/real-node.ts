@@ -5,17 +5,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from './cluster.js';
 import { writeLayout } from './machine-images.js';
-import { type Background, mustRun, runInBackground, until } from './run.js';
+import { type BackgroundCommand, mustRun, runInBackground, until } from './run.js';
 
 const timeoutMs = 120_000;
-const busybox = '/bin/busybox';
+const busyboxPath = '/bin/busybox';
 const plugins = '/usr/lib/cni';
 /** Files that the node needs, with the Debian package or the feature that provides each file. */
 const requiredFiles = {
   '/usr/bin/containerd': 'containerd',
   '/usr/sbin/iptables': 'iptables',
   [`${plugins}/ptp`]: 'containernetworking-plugins',
-  [busybox]: 'busybox-static',
+  [busyboxPath]: 'busybox-static',
   '/sys/fs/cgroup/memory/tasks': 'cgroup v1',
 };
 
@@ -60,7 +60,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   const exited = once(holder, 'exit');
   await Promise.race([once(holder.stdout, 'data'), exited]);
   if (holder.exitCode !== null) throw new Error('the namespaces of the node could not be made');
-  const pid = childOf(childOf(holder.pid ?? 0));
+  const pid = childPidOf(childPidOf(holder.pid ?? 0));
   const nsenterArgs = (command: string) => [
     '--target',
     String(pid),
@@ -79,7 +79,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
     '-ec',
     `for file in /sys/fs/cgroup/*/cgroup.procs; do echo 0 >$file; done; ${command}`,
   ];
-  const daemons: Background[] = [];
+  const daemons: BackgroundCommand[] = [];
   const shell = (command: string) => mustRun('nsenter', nsenterArgs(command), { timeoutMs });
   const daemon = (log: string, command: string) =>
     void daemons.push(
@@ -105,7 +105,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
   return node;
 }
 
-const childOf = (pid: number) => Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+const childPidOf = (pid: number) => Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
 
 /** A kubelet needs these flags on a `RealNode`, which has no systemd and shares this machine's disk. */
 export const kubeletFlags = `--cgroup-driver cgroupfs --volume-plugin-dir /var/lib/kubelet/volume-plugins \\
@@ -119,13 +119,13 @@ const kubeletScript = `
     ${kubeletFlags}`;
 
 async function startContainerd(node: RealNode, folder: string): Promise<void> {
-  const cri = 'plugins."io.containerd.grpc.v1.cri"';
-  const config = [
+  const criSection = 'plugins."io.containerd.grpc.v1.cri"';
+  const configSections = [
     'version = 2\n[plugins."io.containerd.internal.v1.opt"]\npath = "/var/lib/containerd-opt"',
-    `[${cri}]\nsandbox_image = "${nodeImage}"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
-    `[${cri}.cni]\nbin_dir = "${plugins}"\nconf_template = "${join(root, 'examples/real-kubelet/cni.template')}"`,
+    `[${criSection}]\nsandbox_image = "${nodeImage}"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
+    `[${criSection}.cni]\nbin_dir = "${plugins}"\nconf_template = "${join(root, 'examples/real-kubelet/cni.template')}"`,
   ];
-  writeFileSync(join(folder, 'containerd.toml'), `${config.join('\n')}\n`);
+  writeFileSync(join(folder, 'containerd.toml'), `${configSections.join('\n')}\n`);
   node.daemon('containerd', `rm -rf /etc/cni; exec containerd --config ${folder}/containerd.toml`);
   await writeBusybox(join(folder, 'image'));
   await until('containerd answers', () => node.shell('ctr version'), { timeoutMs });
@@ -134,8 +134,8 @@ async function startContainerd(node: RealNode, folder: string): Promise<void> {
 
 /** Writes `nodeImage` as an OCI layout. */
 export async function writeBusybox(folder: string): Promise<void> {
-  const applets = (await mustRun(busybox, ['--list'])).trim().split('\n');
-  const links = Object.fromEntries(applets.map((applet) => [`sbin/${applet}`, busybox]));
+  const applets = (await mustRun(busyboxPath, ['--list'])).trim().split('\n');
+  const links = Object.fromEntries(applets.map((applet) => [`sbin/${applet}`, busyboxPath]));
   const config = { Env: ['PATH=/sbin'], Cmd: ['sleep', '1000000'] };
-  writeLayout(folder, { [nodeImage]: { programs: [busybox], links, config } });
+  writeLayout(folder, { [nodeImage]: { programs: [busyboxPath], links, config } });
 }

@@ -3,7 +3,7 @@
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import type { LogLine } from '@kubelab/history/logs';
 import type { UsageResponse } from '@kubelab/history/usage';
-import { credentialsOf, sendRequest } from './direct.js';
+import { readCredentials, sendRequest } from './direct.js';
 import { until } from './run.js';
 
 const dashboardPortOffset = 55;
@@ -75,7 +75,7 @@ export async function nodeLossRecords(cluster: Cluster, id: number) {
   const [, , pod] = incident.steps.find(({ kind }) => kind === 'pod.evicted')?.subject.split('/') ?? [];
   const output = await cluster.kubelab('logs', `pod/${pod}`, '-o', 'json');
   const lines: LogLine[] = output.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));
-  const credentials = credentialsOf(cluster.kubeconfig);
+  const credentials = readCredentials(cluster.kubeconfig);
   const url = `https://127.0.0.1:${Number(new URL(credentials.server).port) + dashboardPortOffset}/dashboard/past/usage`;
   const json = { scope: 'nodes', sinceMs: incident.startMs - 60_000, untilMs: incident.startMs };
   const usage: UsageResponse = JSON.parse(

@@ -55,7 +55,7 @@ export function requireSuccess(command: readonly string[], { code, stdout, stder
 }
 
 /** A command that runs in the background. */
-export interface Background {
+export interface BackgroundCommand {
   output(): Omit<Result, 'code'>;
   /** Sends SIGINT, like Ctrl-C, and waits until the command exits. */
   interrupt(): Promise<void>;
@@ -67,7 +67,7 @@ export function runInBackground(
   command: string,
   args: readonly string[],
   options: RunOptions = {},
-): Background {
+): BackgroundCommand {
   const child = spawn(command, args, { env: { ...process.env, ...options.env }, cwd: options.cwd });
   const output = collectOutput(child);
   const closed = new Promise<void>((resolve) => child.on('close', () => resolve()));

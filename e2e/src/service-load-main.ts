@@ -10,7 +10,7 @@ const responseTimeoutMs = 10_000;
 const reportEveryMs = 100;
 
 let isStopping = false;
-let answered = 0;
+let responseCount = 0;
 /** Wall time, so that the test's process can compare it with its own clock. */
 const nowMs = () => performance.timeOrigin + performance.now();
 const sendToParent = (message: LoadMessage) => process.send?.(message);
@@ -22,7 +22,7 @@ async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void>
   process.on('message', () => {
     isStopping = true;
   });
-  const timer = setInterval(() => sendToParent({ answered }), reportEveryMs);
+  const timer = setInterval(() => sendToParent({ answered: responseCount }), reportEveryMs);
   const clientCount = urls.length * clients;
   await Promise.all(
     Array.from({ length: clientCount }, async (_, index) => {
@@ -35,7 +35,7 @@ async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void>
     }),
   );
   clearInterval(timer);
-  process.send?.({ answered }, () => process.disconnect());
+  process.send?.({ answered: responseCount }, () => process.disconnect());
 }
 
 async function runClient(url: string, agent: Agent, pauseMs: number): Promise<void> {
@@ -43,7 +43,7 @@ async function runClient(url: string, agent: Agent, pauseMs: number): Promise<vo
     const startedMs = nowMs();
     try {
       await sendRequest(url, agent);
-      answered += 1;
+      responseCount += 1;
     } catch (error) {
       const what = `${url}: ${messageOf(error)}`;
       sendToParent({ failed: { startedMs, endedMs: nowMs(), ok: false, what } });

@@ -22,7 +22,7 @@ export type LoadMessage = { readonly answered: number } | { readonly failed: Att
 export interface ServiceLoad {
   /** The failed attempts that are known so far, in the order in which they started. */
   failures(): Attempt[];
-  answered(): number;
+  responseCount(): number;
   /** Stops the clients. Afterwards, all failures are known. */
   stop(): Promise<void>;
 }
@@ -53,7 +53,7 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, '
   child.channel?.unref();
   return {
     failures: () => [...failures].sort((a, b) => a.startedMs - b.startedMs),
-    answered: () => responseCount,
+    responseCount: () => responseCount,
     stop: async () => {
       child.ref();
       child.channel?.ref();
@@ -66,5 +66,5 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, '
 
 export function expectNoFailures(t: Test, load: ServiceLoad, during: string): void {
   const errors = load.failures().map(({ what }) => what);
-  t.strictSame(errors, [], `no request failed ${during} (${load.answered()} were answered)`);
+  t.strictSame(errors, [], `no request failed ${during} (${load.responseCount()} were answered)`);
 }

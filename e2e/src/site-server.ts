@@ -35,11 +35,11 @@ export interface SiteServer {
 export async function serveSite(extraFiles: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
   const files = await siteFiles();
   for (const [name, text] of Object.entries(extraFiles)) files.set(name, Buffer.from(text));
-  const compressed = new Map([...files].map(([name, bytes]) => [prefix + name, gzipSync(bytes)]));
+  const compressedFiles = new Map([...files].map(([name, bytes]) => [prefix + name, gzipSync(bytes)]));
   const requests: SiteServer['requests'] = [];
   const server = createServer(({ url = '' }, response) => {
     const path = url === prefix ? `${prefix}index.html` : url;
-    const body = compressed.get(path);
+    const body = compressedFiles.get(path);
     requests.push({ url, bytes: body?.length ?? 0 });
     const headers = {
       'content-type': contentTypes.get(extname(path)) ?? 'text/plain',

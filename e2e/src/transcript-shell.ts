@@ -37,22 +37,22 @@ export function transcriptShell(options: {
 }): TranscriptShell {
   const { namespace } = options;
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-transcript-'));
-  const [bin, work] = [join(folder, 'bin'), join(folder, 'work')];
-  for (const directory of [bin, work]) mkdirSync(directory);
-  symlinkSync(options.path, join(bin, 'kubectl'));
+  const [binFolder, work] = [join(folder, 'bin'), join(folder, 'work')];
+  for (const directory of [binFolder, work]) mkdirSync(directory);
+  symlinkSync(options.path, join(binFolder, 'kubectl'));
   const kubeconfig = join(folder, 'kubeconfig');
   writeFileSync(kubeconfig, readFileSync(options.kubeconfig), { mode: 0o600 });
   const env = {
     HOME: folder,
     KUBECONFIG: kubeconfig,
     NS: namespace,
-    PATH: `${bin}:${process.env.PATH ?? ''}`,
+    PATH: `${binFolder}:${process.env.PATH ?? ''}`,
     KUBE_EDITOR: 'false',
   };
-  const bash = (script: string) =>
+  const runBash = (script: string) =>
     run('bash', ['-c', `exec 2>&1\n${script}`], { env, cwd: work, timeoutMs: stepMs });
   const runOnce = async (step: Step): Promise<Outcome> => {
-    const { stdout, code } = await bash(step.command);
+    const { stdout, code } = await runBash(step.command);
     const printed = printedLines(stdout, code);
     return { step, printed, wrong: mismatch(step.expected, printed, namespace) };
   };
@@ -72,7 +72,7 @@ export function transcriptShell(options: {
     minor,
     play: async function* (name) {
       const text = readFileSync(join(root, 'e2e/test/kubectl/transcripts', `${name}.txt`), 'utf8');
-      await bash('kubectl create namespace $NS; kubectl config set-context --current --namespace=$NS');
+      await runBash('kubectl create namespace $NS; kubectl config set-context --current --namespace=$NS');
       for (const step of parseTranscript(text))
         if (step.versions.from <= minor && minor <= step.versions.to) yield await runStep(step);
     },

@@ -24,7 +24,7 @@ function listenWhenFree(description: string, address: Address): Promise<Server> 
  */
 export async function untilSubnetIsFree(port: number): Promise<void> {
   const server = await listenWhenFree(`the subnet of port ${port}`, subnetClaimAddress(subnetOf(port)));
-  await new Promise((closed) => server.close(closed));
+  await new Promise((resolve) => server.close(resolve));
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { TestCluster } from './cluster.js';
 import { echoUrl, waitTimeoutMs } from './echo.js';
-import { curlLoad, namesOf, outageMs, writeLoad } from './load.js';
+import { startHttpLoad, namesOf, outageMs, writeLoad } from './load.js';
 import { sleep, until } from './run.js';
 
 /**
@@ -22,13 +22,13 @@ export async function underLoad(cluster: TestCluster, prefix: string, injectFaul
     if (code !== 0 && !stderr.includes('AlreadyExists')) throw new Error(stderr);
   };
   const writes = writeLoad(createConfigMap, prefix);
-  const requests = curlLoad(echoUrl);
+  const requests = startHttpLoad(echoUrl);
   await sleep(500);
-  const atMs = await injectFault();
-  await until('writes go on', async () => outageMs(writes, atMs) < waitTimeoutMs, {
+  const faultAtMs = await injectFault();
+  await until('writes go on', async () => outageMs(writes, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
-  await until('requests go on', async () => outageMs(requests, atMs) < waitTimeoutMs, {
+  await until('requests go on', async () => outageMs(requests, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
   await sleep(500);
@@ -39,7 +39,7 @@ export async function underLoad(cluster: TestCluster, prefix: string, injectFaul
   const lost = writes.attempts
     .filter((attempt) => attempt.ok && !stored.has(attempt.what))
     .map((attempt) => attempt.what);
-  return { writeOutageMs: outageMs(writes, atMs), requestOutageMs: outageMs(requests, atMs), lost };
+  return { writeOutageMs: outageMs(writes, faultAtMs), requestOutageMs: outageMs(requests, faultAtMs), lost };
 }
 
 /** Kills a component, and returns a time by which it was certainly dead. */

@@ -16,7 +16,7 @@ export class Machine {
   readonly address: string;
   readonly #workDirectory: string;
   #process: ChildProcess | undefined;
-  #boots = 0;
+  #bootCount = 0;
   #log = '';
 
   constructor(number: number, workDirectory: string) {
@@ -26,7 +26,7 @@ export class Machine {
   }
 
   /** The latest warnings and errors of the machine's Docker engine. */
-  get complaints(): string[] {
+  get dockerWarnings(): string[] {
     return this.#log.split('\n').filter((line) => !line.includes('level=info'));
   }
 
@@ -36,12 +36,12 @@ export class Machine {
 
   /** Each boot gets a new link name, because Linux removes the previous boot's namespace with a delay. */
   get #link(): string {
-    return `m${this.number}-${this.#boots}`;
+    return `m${this.number}-${this.#bootCount}`;
   }
 
   /** Resolves when the machine's Docker engine responds. */
   async boot(): Promise<void> {
-    this.#boots += 1;
+    this.#bootCount += 1;
     const { KUBELAB_SWARM_DIRECTORY, KUBELAB_SWARM_CGROUP } = process.env;
     const args = [join(root, 'e2e/swarm/machine.sh'), String(this.number), this.#link];
     const child = spawn('bash', args, {
@@ -84,8 +84,8 @@ export class Machine {
       `--pid=${namespaces}/pid_for_children`,
     ];
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    const clean = ['env', '--ignore-environment', `--chdir=${this.#workDirectory}`, ...variables];
-    return mustRun('nsenter', [...enter, ...clean, ...command], { timeoutMs: commandTimeoutMs });
+    const cleanEnvCommand = ['env', '--ignore-environment', `--chdir=${this.#workDirectory}`, ...variables];
+    return mustRun('nsenter', [...enter, ...cleanEnvCommand, ...command], { timeoutMs: commandTimeoutMs });
   }
 
   /** Runs shell commands on the machine, and stops at the first failure. */

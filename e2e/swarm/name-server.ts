@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 
 /** The address of the bridge that connects the simulated Swarm machines (see isolate.sh). */
-const address = '192.0.2.254';
+const bridgeAddress = '192.0.2.254';
 /** DNS header flags (RFC 1035, 4.1.1): a response, recursion desired and available, no such name. */
 const noSuchName = 0x8183;
 
@@ -15,6 +15,6 @@ export async function startNameServer(): Promise<() => void> {
     message.writeUInt16BE(noSuchName, 2);
     socket.send(message, sender.port, sender.address);
   });
-  await once(socket.bind(53, address), 'listening');
+  await once(socket.bind(53, bridgeAddress), 'listening');
   return () => socket.close();
 }

@@ -4,10 +4,10 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../src/cluster.js';
-import { credentialsOf, sendRequest } from '../src/direct.js';
+import { readCredentials, sendRequest } from '../src/direct.js';
 import { type KubeJson, kubeJson } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
-import { commandsWith } from './guide.js';
+import { findGuideCommands } from './guide.js';
 import { Machine } from './machine.js';
 
 function requireEnv(variable: string): string {
@@ -46,7 +46,7 @@ export async function prepareMachines(): Promise<void> {
 }
 
 export async function formSwarm(): Promise<void> {
-  const output = await firstMachine.type(commandsWith('docker swarm init'));
+  const output = await firstMachine.type(findGuideCommands('docker swarm init'));
   const join = output.match(/docker swarm join --token .*/g)?.at(-1);
   if (join === undefined) throw new Error(`Docker printed no command to join:\n${output}`);
   for (const machine of machines.slice(1)) await machine.type(join);
@@ -60,7 +60,7 @@ export function kubectl(machine: Machine, ...args: readonly string[]): Promise<s
 export async function callApi(machine: Machine, path: string, json?: object): Promise<KubeJson> {
   const url = `https://${machine.address}:6443${path}`;
   const request = json === undefined ? {} : { method: 'POST', json };
-  const { code, body } = await sendRequest(credentialsOf(kubeconfig), url, {
+  const { code, body } = await sendRequest(readCredentials(kubeconfig), url, {
     servername: 'localhost',
     ...request,
   });
@@ -79,7 +79,7 @@ export async function describeMachines(): Promise<string> {
   const parts = [(await run('uptime', [])).stdout];
   for (const machine of machines.filter(({ isRunning }) => isRunning)) {
     const state = await machine.run('bash', join(root, 'e2e/swarm/describe.sh'), kubeconfig).catch(String);
-    parts.push(`=== machine ${machine.number}`, state, ...machine.complaints.slice(-15));
+    parts.push(`=== machine ${machine.number}`, state, ...machine.dockerWarnings.slice(-15));
   }
   return parts.join('\n');
 }

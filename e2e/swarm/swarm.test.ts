@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
-import { credentialsOf, sendRequest } from '../src/direct.js';
+import { readCredentials, sendRequest } from '../src/direct.js';
 import { installLeakCounter } from '../src/leak-counter.js';
 import { type Load, outageMs, writeLoad } from '../src/load.js';
 import { until } from '../src/run.js';
-import { commandsWith } from './guide.js';
+import { findGuideCommands } from './guide.js';
 import type { Machine } from './machine.js';
 import { startNameServer } from './name-server.js';
 import {
@@ -27,7 +27,7 @@ import {
 const waitOptions = { timeoutMs: 180_000, everyMs: 500 };
 /** The pause between writes is long, so that the containers get enough CPU time. */
 const loadPauseMs = 200;
-const configMaps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const replicas = 3;
 
 const nodeOf = ({ number }: Machine) => `node-${number}`;
@@ -113,8 +113,8 @@ async function untilClusterReady(): Promise<void> {
   };
   await until('all services run', areRunning, waitOptions);
   for (const machine of machines) {
-    const check = () => machine.run('bash', join(root, 'e2e/swarm/ready.sh'));
-    await until(`the components of machine ${machine.number} are ready`, check, waitOptions);
+    const checkReadiness = () => machine.run('bash', join(root, 'e2e/swarm/ready.sh'));
+    await until(`the components of machine ${machine.number} are ready`, checkReadiness, waitOptions);
     const isReady = async () => (await kubectl(machine, 'get', 'node', nodeOf(machine))).includes(' Ready ');
     await until(`${nodeOf(machine)} is Ready`, isReady, waitOptions);
   }
@@ -123,7 +123,7 @@ async function untilClusterReady(): Promise<void> {
 /** One writer for each machine, which uses only that machine's port. */
 function startWriters(prefix: string): Map<Machine, Load> {
   const writer = (machine: Machine) => {
-    const createConfigMap = async (name: string) => void (await callApi(machine, configMaps, { metadata: { name } }));
+    const createConfigMap = async (name: string) => void (await callApi(machine, configMapsPath, { metadata: { name } }));
     return writeLoad(createConfigMap, `${prefix}-through-${machine.number}`, loadPauseMs);
   };
   return new Map(machines.map((machine) => [machine, writer(machine)]));
@@ -142,10 +142,10 @@ async function untilWriting(writers: ReadonlyMap<Machine, Load>, runningMachines
 }
 
 async function lostWrites(writers: ReadonlyMap<Machine, Load>, machine: Machine): Promise<string[]> {
-  const acknowledged = [...writers.values()].flatMap(({ attempts }) => attempts.filter(({ ok }) => ok));
-  const list = await until('the list is answered', () => callApi(machine, configMaps), waitOptions);
+  const acknowledgedWrites = [...writers.values()].flatMap(({ attempts }) => attempts.filter(({ ok }) => ok));
+  const list = await until('the list is answered', () => callApi(machine, configMapsPath), waitOptions);
   const stored = new Set(list.items().map((item) => item.at('metadata.name')));
-  return acknowledged.map(({ what }) => what).filter((name) => !stored.has(name));
+  return acknowledgedWrites.map(({ what }) => what).filter((name) => !stored.has(name));
 }
 
 function longestPauseMs({ attempts }: Load): number {
@@ -166,7 +166,7 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
   await prepareMachines();
   await formSwarm();
   const startMs = performance.now();
-  await firstMachine.type(commandsWith('kubelab=1 HOST-1'));
+  await firstMachine.type(findGuideCommands('kubelab=1 HOST-1'));
   await untilClusterReady();
   t.comment(`the cluster is ready after ${secondsSince(startMs)}`);
   await kubectl(firstMachine, 'apply', '--filename', 'examples/echo.yaml');
@@ -176,14 +176,14 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
 });
 
 testStep('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
-  const link = (await firstMachine.type(commandsWith('kubelab.mjs dashboard'))).trim();
+  const link = (await firstMachine.type(findGuideCommands('kubelab.mjs dashboard'))).trim();
   t.match(link, /^https:\/\/127.0.0.1:6498\/login\?token=/);
   const page = `https://${firstMachine.address}:6498/`;
-  const requestDashboard = () => sendRequest(credentialsOf(kubeconfig), page, { servername: 'localhost' });
+  const requestDashboard = () => sendRequest(readCredentials(kubeconfig), page, { servername: 'localhost' });
   await t.resolves(requestDashboard(), 'the dashboard responds');
-  await firstMachine.type(commandsWith('DOCKER-USER'));
+  await firstMachine.type(findGuideCommands('DOCKER-USER'));
   await Promise.all([t.rejects(requestDashboard(), /no answer/), t.rejects(callApi(firstMachine, '/version'), /no answer/)]);
-  t.match(await firstMachine.type(commandsWith('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
+  t.match(await firstMachine.type(findGuideCommands('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
   await firstMachine.run('iptables', '--flush', 'DOCKER-USER');
 });
 
@@ -209,13 +209,13 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     const listNodes = () => survivor.run('docker', 'node', 'ls');
     t.match(await until('Swarm answers', listNodes, waitOptions), /Leader/, 'Swarm has a leader');
 
-    const bootedMs = performance.now();
+    const bootedAtMs = performance.now();
     await victim.boot();
     await untilWriting(writers, machines);
-    t.comment(`the victim's port accepts writes ${secondsSince(bootedMs)} after the boot`);
+    t.comment(`the victim's port accepts writes ${secondsSince(bootedAtMs)} after the boot`);
     await untilClusterReady();
     await untilServed(machines);
-    t.comment(`the cluster is ready ${secondsSince(bootedMs)} after the boot`);
+    t.comment(`the cluster is ready ${secondsSince(bootedAtMs)} after the boot`);
     t.strictSame(await lostWrites(writers, victim), [], 'no acknowledged write is lost');
     const pausesMs = [...writers].filter(([machine]) => machine !== victim).map(([, load]) => longestPauseMs(load));
     t.comment(`the longest pause between writes on the survivors: ${Math.round(Math.max(...pausesMs))} ms`);
@@ -223,7 +223,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
 }
 
 testStep('with namespace.yml, pods are containers', async (t) => {
-  await firstMachine.type(commandsWith('namespace.yml'));
+  await firstMachine.type(findGuideCommands('namespace.yml'));
   const haveSwitched = async () => {
     const nodes = (await callApi(firstMachine, '/api/v1/nodes')).items();
     return nodes.every((node) =>

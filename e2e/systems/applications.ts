@@ -131,7 +131,7 @@ async function assertNginx(t: Test, session: Session): Promise<void> {
   t.strictSame(response, { code: 200, body: 'Welcome to nginx!\n' }, 'nginx behind its Service');
 }
 
-async function assertLister(t: Test, { kubectl }: Session): Promise<void> {
+async function assertPodLister(t: Test, { kubectl }: Session): Promise<void> {
   const podArgs = ['--namespace=restricted', 'pod/lister'];
   const terminalPhase = async () =>
     /Succeeded|Failed/.exec(await kubectl('get', ...podArgs, '-o=jsonpath={.status.phase}'))?.[0];
@@ -154,7 +154,7 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
     t.equal(await query(session, name, encrypted), 't\n', `postgres ${name} speaks TLS`);
     await query(session, name, `create table notes as select 'kept by ${name}' as note`);
   }
-  await assertLister(t, session);
+  await assertPodLister(t, session);
 
   await session.kubelab('down');
   await session.up();

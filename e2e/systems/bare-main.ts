@@ -11,14 +11,14 @@ import { mustRun } from '../src/run.js';
 import { accountOf, installDebian } from './install.js';
 import { bareSystem } from './table.js';
 
-const copyMs = 600_000;
+const copyTimeoutMs = 600_000;
 const { name, id, home } = accountOf(bareSystem);
 
 /** Copies the contents of a folder. Keeps modification times, so that the copy is not compiled again. */
 async function copyEntries(from: string, to: string, excluded: RegExp): Promise<void> {
   mkdirSync(to, { recursive: true });
   const entries = readdirSync(from).filter((entry) => !excluded.test(entry));
-  await mustRun('cp', ['--archive', '--', ...entries, to], { cwd: from, timeoutMs: copyMs });
+  await mustRun('cp', ['--archive', '--', ...entries, to], { cwd: from, timeoutMs: copyTimeoutMs });
 }
 
 async function installNodeAndCheckout(root: string): Promise<void> {
@@ -29,12 +29,12 @@ async function installNodeAndCheckout(root: string): Promise<void> {
   for (const program of ['npm', 'npx']) {
     symlinkSync(`../lib/node_modules/npm/bin/${program}-cli.js`, join(root, 'usr/local/bin', program));
   }
-  const copy = join(root, home, 'kubelab');
-  await copyEntries(checkout, copy, /^(node_modules|coverage|\.tap|\.env|\.compose|\.kubelab.*)$/);
-  await copyEntries(join(checkout, 'node_modules'), join(copy, 'node_modules'), /^\.cache$/);
+  const checkoutCopy = join(root, home, 'kubelab');
+  await copyEntries(checkout, checkoutCopy, /^(node_modules|coverage|\.tap|\.env|\.compose|\.kubelab.*)$/);
+  await copyEntries(join(checkout, 'node_modules'), join(checkoutCopy, 'node_modules'), /^\.cache$/);
   // V8's code cache contains the paths of the original checkout.
-  await mustRun('find', [join(copy, 'dist'), '-name', '*.cache', '-delete']);
-  await mustRun('chown', ['--recursive', `${id}:${id}`, copy], { timeoutMs: copyMs });
+  await mustRun('find', [join(checkoutCopy, 'dist'), '-name', '*.cache', '-delete']);
+  await mustRun('chown', ['--recursive', `${id}:${id}`, checkoutCopy], { timeoutMs: copyTimeoutMs });
 }
 
 // The root file system is built inside the cache folder, because it hard-links cached files, and hard links

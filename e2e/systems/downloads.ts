@@ -1,20 +1,20 @@
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cached, fetchFromCondaForge } from '../src/foreign-clients.js';
+import { ensureCached, fetchFromCondaForge } from '../src/foreign-clients.js';
 import { mustRun } from '../src/run.js';
 import type { System } from './table.js';
 
 const debootstrapMs = 1_800_000;
-const common = ['libstdc++6', 'iproute2', 'nftables', 'uidmap', 'crun', 'runc'];
+const commonPackages = ['libstdc++6', 'iproute2', 'nftables', 'uidmap', 'crun', 'runc'];
 const releases = {
-  12: { suite: 'bookworm', packages: common },
-  13: { suite: 'trixie', packages: [...common, 'rust-coreutils', 'git'] },
+  12: { suite: 'bookworm', packages: commonPackages },
+  13: { suite: 'trixie', packages: [...commonPackages, 'rust-coreutils', 'git'] },
 };
 
 /** Returns the path of a cached, minimal Debian root file system. Callers must not modify its files. */
 export async function fetchDebian(version: System['debian']): Promise<string> {
   const { suite, packages } = releases[version];
-  const cachePath = await cached([suite, ...packages].join('-'), async (directory) => {
+  const cachePath = await ensureCached([suite, ...packages].join('-'), async (directory) => {
     const root = join(directory, 'root');
     const settings = join(root, 'etc/dpkg/dpkg.cfg.d');
     mkdirSync(settings, { recursive: true });
@@ -43,7 +43,7 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
  */
 export async function fetchNode(major: System['node']): Promise<string> {
   if (!process.version.startsWith(`v${major}.`)) return fetchFromCondaForge(`nodejs=${major}`);
-  return cached(`node-${process.version}`, async (directory) =>
+  return ensureCached(`node-${process.version}`, async (directory) =>
     cpSync(process.execPath, join(directory, 'bin/node')),
   );
 }

@@ -10,14 +10,14 @@ const applets = ['sh', 'cat', 'chown', 'id', 'mkdir', 'readlink', 'sleep', 'stat
 const shell = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
 const pathVariable = 'PATH=/usr/sbin:/usr/bin:/bin';
 
-const accounts = (name: string, id: number) => ({
+const accountFiles = (name: string, id: number) => ({
   'etc/passwd': `root:x:0:0::/:/bin/sh\n${name}:x:${id}:${id}::/:/bin/sh\n`,
   'etc/group': `root:x:0:\n${name}:x:${id}:\n`,
 });
 
 export const greeterImage: MachineImage = {
   programs: [busybox],
-  files: { ...accounts('app', 1_000), 'etc/greeting': 'hello from the image\n' },
+  files: { ...accountFiles('app', 1_000), 'etc/greeting': 'hello from the image\n' },
   links: shell,
   config: {
     User: 'app',
@@ -36,7 +36,7 @@ http { access_log /dev/stdout; server { listen 80; root /var/www; } }
 export const nginxImage: MachineImage = {
   programs: ['/usr/sbin/nginx'],
   files: {
-    ...accounts('nginx', 101),
+    ...accountFiles('nginx', 101),
     'etc/nginx/nginx.conf': nginxConfiguration,
     'var/www/index.html': 'Welcome to nginx!\n',
     'var/lib/nginx/.keep': '',
@@ -45,9 +45,9 @@ export const nginxImage: MachineImage = {
   config: { Env: [pathVariable], Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' },
 };
 
-const curl: MachineImage = {
+const curlImage: MachineImage = {
   programs: [busybox, '/usr/bin/curl'],
-  files: accounts('curl', 100),
+  files: accountFiles('curl', 100),
   links: shell,
   config: { User: '100:100', Env: [pathVariable], Entrypoint: ['curl'] },
 };
@@ -76,7 +76,7 @@ function postgres(): MachineImage {
   return {
     programs: [busybox, '/usr/bin/setpriv', ...binaries.map((file) => `${versions}/${version}/${file}`)],
     folders: [`/usr/share/postgresql/${version}`, '/usr/share/zoneinfo/Etc'],
-    files: { ...accounts('postgres', 999), 'entrypoint.sh': postgresEntrypoint },
+    files: { ...accountFiles('postgres', 999), 'entrypoint.sh': postgresEntrypoint },
     links: shell,
     config: {
       Env: [`${pathVariable}:${versions}/${version}/bin`, `PGDATA=${dataFolder}/pgdata`],
@@ -87,4 +87,4 @@ function postgres(): MachineImage {
   };
 }
 
-export const applicationImages = () => ({ nginx: nginxImage, curl, postgres: postgres() });
+export const applicationImages = () => ({ nginx: nginxImage, curl: curlImage, postgres: postgres() });

@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { configFlags, unreplicated } from '../src/cluster.js';
+import { writeConfigFlags, unreplicated } from '../src/cluster.js';
 import { createKubectl } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
 import { checkoutFolder, suppliesFolder } from './paths.js';
@@ -9,7 +9,7 @@ import type { System } from './table.js';
 
 export const timeoutMs = 120_000;
 const folder = join(homedir(), 'kubelab');
-const cli = join(folder, 'cli/bin/kubelab.mjs');
+const cliPath = join(folder, 'cli/bin/kubelab.mjs');
 
 /** Runs kubelab and kubectl as a user would, inside one of the Linux test systems of table.ts. */
 export class Session {
@@ -39,7 +39,7 @@ export class Session {
 
   /** Returns stderr followed by stdout, and rejects if the command fails. */
   async kubelab(...args: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await run('node', [cli, ...args], { cwd: folder, timeoutMs });
+    const { code, stdout, stderr } = await run('node', [cliPath, ...args], { cwd: folder, timeoutMs });
     if (code !== 0) throw new Error(`kubelab ${args.join(' ')} ended with ${code}:\n${stderr}${stdout}`);
     return stderr + stdout;
   }
@@ -47,8 +47,8 @@ export class Session {
   /** Returns the notes that `up` prints about this system. */
   async up(): Promise<string> {
     // Replication works the same on every system, so only one system starts a replicated control plane.
-    const config = this.system.hasApplications ? [] : configFlags(homedir(), unreplicated);
-    const output = await this.kubelab('up', '--detach', ...config, ...this.system.flags);
+    const configArgs = this.system.hasApplications ? [] : writeConfigFlags(homedir(), unreplicated);
+    const output = await this.kubelab('up', '--detach', ...configArgs, ...this.system.flags);
     return (output.match(/^(note|warning):.*$/gm) ?? []).join('\n');
   }
 

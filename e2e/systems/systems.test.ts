@@ -13,11 +13,11 @@ import { packKubelab } from '../src/package.js';
 import { applicationImages, greeterImage } from './images.js';
 import { accountOf, install } from './install.js';
 import { checkoutFolder } from './paths.js';
-import { briefNames, describe, type System, systems } from './table.js';
+import { briefSystemNames, describe, type System, systems } from './table.js';
 
 const sessionSeconds = 600;
 const requestedNames = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
-const selectedNames = requestedNames.length === 0 && isBrief ? briefNames : requestedNames;
+const selectedNames = requestedNames.length === 0 && isBrief ? briefSystemNames : requestedNames;
 const selectedSystems = systems.filter(({ name }) => selectedNames.length === 0 || selectedNames.includes(name));
 const unknown = selectedNames.filter((name) => !systems.some((system) => system.name === name));
 if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);
@@ -36,8 +36,8 @@ t.before(async () => {
   mkdirSync(supplies);
   copyFileSync(kubectl, join(supplies, 'kubectl'));
   await packKubelab(join(supplies, 'kubelab.tgz'));
-  const applications = selectedSystems.some(({ hasApplications }) => hasApplications) ? applicationImages() : {};
-  writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...applications });
+  const extraImages = selectedSystems.some(({ hasApplications }) => hasApplications) ? applicationImages() : {};
+  writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...extraImages });
 });
 
 /** Returns the arguments of bash that run session-main.ts in the system. */

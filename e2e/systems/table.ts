@@ -148,7 +148,7 @@ export const bareSystem: RootFileSystem = {
  * The systems of a shortened test run. Together they cover each Debian version, each kind of ordinary user
  * and each runtime.
  */
-export const briefNames: readonly string[] = ['applications', 'like-wsl', 'without-cgroups'];
+export const briefSystemNames: readonly string[] = ['applications', 'like-wsl', 'without-cgroups'];
 
 export function describe({ name, debian, node, user, traits, without, runtime }: System): string {
   const facts = [`Debian ${debian}`, `Node.js ${node}`, user === 'root' ? user : `a user ${user}`, runtime];

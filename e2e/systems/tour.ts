@@ -56,7 +56,7 @@ export async function takeTour(t: Test, session: Session): Promise<void> {
   );
   t.match(await execWithTty(session), /\/dev\/pts\/\d+\r\n/, 'exec at a terminal');
 
-  for (const pod of ['greeter', 'deployment/echo']) await assertContainer(t, session, pod);
+  for (const pod of ['greeter', 'deployment/echo']) await assertContainerIsolation(t, session, pod);
   await assertRuntime(t, session);
 }
 
@@ -83,7 +83,7 @@ function execWithTty({ kubectl, kubeconfig }: Session): Promise<string> {
   return mustRun(join(programsFolder, 'script'), args, { env });
 }
 
-async function assertContainer(t: Test, session: Session, pod: string): Promise<void> {
+async function assertContainerIsolation(t: Test, session: Session, pod: string): Promise<void> {
   const links = ['mnt', 'pid', 'net', 'uts', 'ipc'].map((kind) => `/proc/self/ns/${kind}`);
   const script = `for link; do readlink "$link"; done; [ -e ${programsFolder} ] || echo own files`;
   const lines = (await session.exec(pod, 'sh', '-c', script, 'sh', ...links)).trim().split('\n');

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { addonImages } from '../src/addon-images.js';
+import { buildAddonImages } from '../src/addon-images.js';
 import { root, testCluster, unreplicated } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
@@ -18,7 +18,7 @@ const waitOptions = { timeoutMs: 60_000, everyMs: 500 };
 const group = 'gateway.networking.k8s.io';
 
 t.before(async () => {
-  const images = await addonImages();
+  const images = await buildAddonImages();
   await cluster.up('--runtime', 'namespace');
   await cluster.kubelab('image', 'load', images);
 });
@@ -68,7 +68,7 @@ const route = {
 /** Enables an add-on and returns its URL. */
 const enable = async (...args: readonly string[]) =>
   /is ready: (http\S+)/.exec(await cluster.kubelab('addons', 'enable', ...args, '--timeout=2m'))?.[1];
-const addons = async () => JSON.parse(await cluster.kubelab('addons', 'list', '-o', 'json'));
+const listAddons = async () => JSON.parse(await cluster.kubelab('addons', 'list', '-o', 'json'));
 const objectNames = async (...args: readonly string[]) => (await kubectl('get', ...args, '-o=name')).trim();
 
 t.test("`addons enable` and `addons disable` leave a user's object with the same name alone", async (t) => {
@@ -110,13 +110,13 @@ t.test('`addons enable` says why an add-on is not ready', async (t) => {
   await cluster.kubelab('addons', 'enable', 'grafana', '--no-wait');
   await until(
     'the pull has failed',
-    async () => /failed to pull/.test((await addons())[1].reasons),
+    async () => /failed to pull/.test((await listAddons())[1].reasons),
     waitOptions,
   );
   const { code, stderr } = await cluster.kubelabResult('addons', 'enable', 'grafana', '--timeout=0s');
   t.equal(code, 1);
   t.match(stderr, /grafana is not ready .* 0 of 1 pods ready: grafana-.*failed to pull.*grafana\/grafana/);
-  t.match(await addons(), [
+  t.match(await listAddons(), [
     { name: 'prometheus', state: 'ready', everRun: true },
     { name: 'grafana', state: 'not ready', everRun: false },
     { name: 'logs', state: 'disabled' },

@@ -27,7 +27,7 @@ const nginxConfiguration = `user nobody nogroup;
 events {}
 http { server { listen 80; root /var/www; } }
 `;
-const accounts = {
+const accountFiles = {
   'etc/passwd': 'root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n',
   'etc/group': 'root:x:0:\nnogroup:x:65534:\n',
 };
@@ -36,7 +36,7 @@ const images = {
   'docker.io/library/nginx:1.16.0': {
     programs: ['/usr/sbin/nginx'],
     files: {
-      ...accounts,
+      ...accountFiles,
       'etc/nginx.conf': nginxConfiguration,
       'var/www/index.html': 'welcome\n',
       'var/lib/nginx/.keep': '',
@@ -54,7 +54,7 @@ const images = {
   // redis-server and its check tools are one binary, which selects its mode by its name.
   'docker.io/library/redis:latest': {
     programs: ['/usr/bin/redis-check-rdb'],
-    files: accounts,
+    files: accountFiles,
     links: { 'usr/bin/redis-server': 'redis-check-rdb' },
     config: { Entrypoint: ['redis-server', '--protected-mode', 'no'], Env: ['PATH=/usr/bin'] },
   },

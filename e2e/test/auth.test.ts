@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
  */
 const cluster = testCluster({ port: 17_640, nodes: 1, config: unreplicated });
 const waitTimeoutMs = 60_000;
-const admin = cluster.kubectl();
+const kubectl = cluster.kubectl();
 
 t.teardown(() => cluster.remove());
 
@@ -22,7 +22,7 @@ function listPodsWith(token: string): Promise<HttpResponse> {
   return responseTo(get(url, { ca: cluster.certificate('admin').ca, headers, agent: false }), url);
 }
 
-const apply = (manifest: string) => admin.applyText(manifest);
+const apply = (manifest: string) => kubectl.applyText(manifest);
 
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** A pod that declares the same token volume that the ServiceAccount admission plugin adds. */
@@ -67,21 +67,21 @@ get({ host, port, path, ca: read('ca.crt'), headers }, (answer) => {
 t.test('the cluster starts', async (t) => {
   await cluster.up();
   await cluster.untilReady();
-  await admin('create', 'serviceaccount', 'robot');
+  await kubectl('create', 'serviceaccount', 'robot');
 
   t.test('a program in a pod can call the API with its mounted token', async () => {
-    await admin('create', 'role', 'reader', '--verb=get,list', '--resource=configmaps');
-    await admin('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
+    await kubectl('create', 'role', 'reader', '--verb=get,list', '--resource=configmaps');
+    await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--serviceaccount=default:robot');
     await apply(inCluster);
-    await admin('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
-    const requestFromPod = async () => (await admin('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
+    await kubectl('wait', 'pod/in-cluster', '--for=condition=Ready', '--timeout=60s');
+    const requestFromPod = async () => (await kubectl('exec', 'in-cluster', '--', 'node', '-e', program)).trim();
     await until('the binding grants access', async () => (await requestFromPod()) === '200', {
       timeoutMs: waitTimeoutMs,
     });
-    await admin('delete', 'rolebinding', 'reader');
+    await kubectl('delete', 'rolebinding', 'reader');
     await until('access is revoked', async () => (await requestFromPod()) === '403', { timeoutMs: waitTimeoutMs });
-    await admin('delete', 'pod', 'in-cluster');
-    await admin('delete', 'role', 'reader');
+    await kubectl('delete', 'pod', 'in-cluster');
+    await kubectl('delete', 'role', 'reader');
   });
 
   t.test('token Secrets get a token, or are removed if their service account does not exist', async (t) => {
@@ -92,15 +92,15 @@ metadata: { name: ${name}, annotations: { kubernetes.io/service-account.name: ${
 type: kubernetes.io/service-account-token
 ---`;
     await apply(`${secret('kept', 'robot')}${secret('orphan', 'ghost')}`);
-    const readToken = async () => (await admin.json('get', 'secret', 'kept')).at('data.token');
+    const readToken = async () => (await kubectl.json('get', 'secret', 'kept')).at('data.token');
     const filled = await until('the Secret has a token', readToken, { timeoutMs: waitTimeoutMs });
     const token = Buffer.from(String(filled), 'base64').toString();
     t.match(await listPodsWith(token), { code: 403, body: 'system:serviceaccount:default:robot' });
-    const listSecretNames = async () => admin('get', 'secrets', '-o', 'name');
+    const listSecretNames = async () => kubectl('get', 'secrets', '-o', 'name');
     await until('the Secret without an account is deleted', async () => !(await listSecretNames()).includes('orphan'), {
       timeoutMs: waitTimeoutMs,
     });
-    await admin('delete', 'secret', 'kept');
+    await kubectl('delete', 'secret', 'kept');
     const gone = async () => (await listPodsWith(token)).code === 401;
     await until('the token of the deleted Secret is rejected', gone, { timeoutMs: waitTimeoutMs });
   });
@@ -118,7 +118,7 @@ stringData:
   expiration: "${expiration}"
 ---`;
     await apply(`${token('aaaaaa', '2020-01-01T00:00:00Z')}${token('bbbbbb', '2099-01-01T00:00:00Z')}`);
-    const listSecretNames = () => admin('get', 'secrets', '-n', 'kube-system', '-o', 'name');
+    const listSecretNames = () => kubectl('get', 'secrets', '-n', 'kube-system', '-o', 'name');
     const isExpiredTokenGone = async () => !(await listSecretNames()).includes('aaaaaa');
     await until('the expired token is deleted', isExpiredTokenGone, { timeoutMs: waitTimeoutMs });
     t.match(await listSecretNames(), 'bootstrap-token-bbbbbb');

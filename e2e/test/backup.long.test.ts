@@ -19,7 +19,7 @@ const waitOptions = { timeoutMs: waitTimeoutMs };
 const timeout = 300_000;
 const minimalFlags = ['--without', 'dashboard,chaos,dns'];
 const fileOf = (name: string) => join(cluster.dataDirectory, name);
-const backup = fileOf('lab.tar');
+const backupPath = fileOf('lab.tar');
 const snapshot = fileOf('snapshot.db');
 
 t.teardown(() => Promise.all([cluster.remove(), newCluster.remove()]));
@@ -68,9 +68,9 @@ const hasConfigMap = async (name: string) =>
 /**
  * Runs a shell block from the etcdctl section of docs/tasks/backup.md, with this cluster's folder and ports.
  */
-function runGuide(block: number): Promise<string> {
+function runGuide(blockIndex: number): Promise<string> {
   const [, section = ''] = readFileSync(join(root, 'docs/tasks/backup.md'), 'utf8').split('## With etcdctl');
-  const script = [...section.matchAll(/```sh\n(.*?)```/gs)][block]?.[1]
+  const script = [...section.matchAll(/```sh\n(.*?)```/gs)][blockIndex]?.[1]
     ?.replaceAll('.kubelab/', './')
     .replaceAll(/:(64\d\d)/g, (_, port) => `:${Number(port) - 6443 + cluster.port}`)
     .replaceAll('up --detach', `up --detach --until-exit-of ${process.pid}`)
@@ -92,20 +92,20 @@ t.test(
     await Promise.all([untilPods(kubectl, 3), untilReady(cluster, 'notes'), untilReady(cluster, 'early')]);
     writeFileSync(notePath(cluster), 'saved', { mode: 0o640 });
     writeFileSync(notePath(cluster, 'volumes/disks'), 'on a disk');
-    t.match(await cluster.kubelab('backup', '--volumes', backup), /^saved revision \d+ and 2 volumes/);
-    t.equal(statSync(backup).mode & 0o777, 0o600);
+    t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
+    t.equal(statSync(backupPath).mode & 0o777, 0o600);
     await runGuide(0);
     writeFileSync(notePath(cluster), 'changed');
     await kubectl('create', 'configmap', 'lost');
 
-    for (const file of [backup, snapshot]) {
+    for (const file of [backupPath, snapshot]) {
       writeFileSync(fileOf('cut'), readFileSync(file).subarray(0, -4_096));
       t.match(await cluster.kubelabResult('restore', fileOf('cut'), '--yes'), {
         code: 1,
         stderr: /cut is damaged/,
       });
     }
-    t.match(await cluster.kubelabResult('restore', backup), {
+    t.match(await cluster.kubelabResult('restore', backupPath), {
       code: 1,
       stderr: /without a terminal; add --yes/,
     });
@@ -123,7 +123,7 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
   const highest = await versionOf('lost');
   const podsBeforeRestore = await untilPods(kubectl, 3);
 
-  await cluster.kubelab('restore', backup, '--no-volumes', '--yes');
+  await cluster.kubelab('restore', backupPath, '--no-volumes', '--yes');
   t.notOk(await hasConfigMap('lost'));
   t.ok((await versionOf('kept')) > highest, 'resourceVersions grow, even for restored objects');
   await until(
@@ -146,16 +146,16 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
 
 t.test('concurrent restores are rejected, and a killed restore can be run again', { timeout }, async (t) => {
   const highest = await versionOf('kept');
-  const killed = cluster.kubelabInBackground('restore', backup, '--yes');
+  const killed = cluster.kubelabInBackground('restore', backupPath, '--yes');
   t.teardown(() => killed.stop());
   await until('the old store has ended', async () => killed.output().stderr.includes('replace the data'), {
     ...waitOptions,
     everyMs: 5,
   });
   killed.signal('SIGSTOP');
-  t.match(await cluster.kubelabResult('restore', backup, '--yes'), { code: 1, stderr: /is in use by/ });
+  t.match(await cluster.kubelabResult('restore', backupPath, '--yes'), { code: 1, stderr: /is in use by/ });
   await killed.stop();
-  await cluster.kubelab('restore', backup, '--yes');
+  await cluster.kubelab('restore', backupPath, '--yes');
   t.equal(readFileSync(notePath(cluster), 'utf8'), 'saved');
   t.ok((await versionOf('kept')) > highest);
   await untilPods(kubectl, 3);
@@ -196,7 +196,7 @@ t.test(
   'a new cluster with other addresses and fewer components runs the workloads',
   { timeout },
   async (t) => {
-    await newCluster.kubelab('restore', backup, '--yes');
+    await newCluster.kubelab('restore', backupPath, '--yes');
     writeFileSync(fileOf('small.yaml'), '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}');
     await newCluster.up('--config', fileOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
     const kubectl = newCluster.kubectl();

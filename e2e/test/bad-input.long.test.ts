@@ -55,16 +55,16 @@ t.test('invalid manifests get the same errors as in Kubernetes, and are not stor
   await cluster.up();
   const kubectl = cluster.kubectl();
   const createFromText = (text: string) => kubectl.result(['create', '-f', '-'], text);
-  const configMap = (extraFields: string) =>
+  const configMapJson = (extraFields: string) =>
     `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"bad"},${extraFields}}`;
   const cases: readonly (readonly [string, RegExp])[] = [
     ['{"apiVersion": "v1", "kind": ', /error (parsing|converting)|unexpected/],
     ['apiVersion: v1\nkind: ConfigMap\n  metadata: [', /error (parsing|converting)/],
     ['{"apiVersion":"v1","kind":"Unicorn","metadata":{"name":"bad"}}', /no matches for kind "Unicorn"/],
-    [configMap('"data":{"a":1}'), /cannot be handled as a ConfigMap|unmarshal number/],
-    [configMap('"dota":{"a":"b"}'), /unknown field "dota"/],
-    [configMap(`"data":{"a":"${'x'.repeat(1_100_000)}"}`), /Too long: may not be more than 1048576 bytes/],
-    [configMap(`"data":{"a":"${'x'.repeat(3_300_000)}"}`), /Request entity too large|too large/],
+    [configMapJson('"data":{"a":1}'), /cannot be handled as a ConfigMap|unmarshal number/],
+    [configMapJson('"dota":{"a":"b"}'), /unknown field "dota"/],
+    [configMapJson(`"data":{"a":"${'x'.repeat(1_100_000)}"}`), /Too long: may not be more than 1048576 bytes/],
+    [configMapJson(`"data":{"a":"${'x'.repeat(3_300_000)}"}`), /Request entity too large|too large/],
     [
       '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"Not A Name"}}',
       /a lowercase RFC 1123 subdomain must consist of/,

@@ -33,21 +33,21 @@ const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
  * The test runs in a copy of the package, because the guide creates a folder there, and the user "nobody"
  * needs read access.
  */
-const copy = mkdtempSync(join(tmpdir(), 'kubelab-by-hand-'));
+const packageCopy = mkdtempSync(join(tmpdir(), 'kubelab-by-hand-'));
 const { files }: { files: string[] } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const folders = files.filter((name) => !name.startsWith('!')).map((name) => name.replace(/\/\*.*/, ''));
 for (const name of new Set(['package.json', ...folders]))
-  cpSync(join(root, name), join(copy, name), {
+  cpSync(join(root, name), join(packageCopy, name), {
     recursive: true,
     filter: (path) => !/\.map$|\/node_modules$/.test(path),
   });
-if (user.uid !== undefined) chownSync(copy, user.uid, user.gid);
+if (user.uid !== undefined) chownSync(packageCopy, user.uid, user.gid);
 
 /**
  * `programs` links to every program on PATH except kubectl, so that kubelab uses its built-in kubectl.
  * `stock` holds the upstream kubectl.
  */
-const [programs, stock] = [join(copy, 'programs'), join(copy, 'stock')];
+const [programs, stock] = [join(packageCopy, 'programs'), join(packageCopy, 'stock')];
 for (const folder of [programs, stock]) mkdirSync(folder);
 const searched = [dirname(process.execPath), ...(process.env.PATH ?? '').split(':')].filter(existsSync);
 const programPaths = new Map(
@@ -57,7 +57,7 @@ const programPaths = new Map(
 );
 for (const [name, path] of programPaths) if (name !== 'kubectl') symlinkSync(path, join(programs, name));
 
-const shell = guideShell('/bin/sh', [], { cwd: copy, env: { PATH: programs, HOME: copy }, ...user });
+const shell = guideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programs, HOME: packageCopy }, ...user });
 const servers: Server[] = [];
 const listen = (address: { host: string; port: number }) =>
   new Promise<Server>((resolve, reject) => {
@@ -69,7 +69,7 @@ const listen = (address: { host: string; port: number }) =>
 t.teardown(async () => {
   await shell.close();
   for (const server of servers) server.close();
-  rmSync(copy, { recursive: true, force: true });
+  rmSync(packageCopy, { recursive: true, force: true });
 });
 
 async function expectRefused(t: Test, command: string, reason: RegExp): Promise<void> {
@@ -117,6 +117,6 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
     mistakesByCommand.delete(step.command);
   }
   t.strictSame([...mistakesByCommand.keys()], [], 'each mistake follows a command of the guide');
-  const remainingProcesses = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
+  const remainingProcesses = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${packageCopy}*`]);
   t.equal(remainingProcesses.stdout.trim().split('\n').length, 1, `only the shell is left:\n${remainingProcesses.stdout}`);
 });

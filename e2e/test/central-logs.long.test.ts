@@ -14,7 +14,7 @@ import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 import { testCluster, unreplicated } from '../src/cluster.js';
-import { credentialsOf, sendRequest } from '../src/direct.js';
+import { readCredentials, sendRequest } from '../src/direct.js';
 import { until } from '../src/run.js';
 
 const port = 24_043;
@@ -56,11 +56,11 @@ async function connectAs(name: string): Promise<WireClient> {
   t.teardown(() => client.close());
   return client;
 }
-const admin = await connectAs('admin');
-const credentials = credentialsOf(cluster.kubeconfig);
+const adminClient = await connectAs('admin');
+const credentials = readCredentials(cluster.kubeconfig);
 const podsUrl = `${credentials.server}/api/v1/namespaces/default/pods`;
 
-async function queryLogLines(query: object, history = admin): Promise<string[]> {
+async function queryLogLines(query: object, history = adminClient): Promise<string[]> {
   const { payload } = await history.request('history.logs', { head: query, payload: noBytes });
   const response: LogResponse = JSON.parse(Buffer.from(payload).toString());
   return response.lines.map(({ text }) => text);

@@ -20,9 +20,9 @@ t.test('a certificate request that kubectl approves results in a working certifi
   const kubectl = cluster.kubectl();
   const pathTo = (name: string) => join(cluster.directory, name);
   const subject = ['-subj', '/O=testers/CN=jane'];
-  const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
+  const curveArgs = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
   const outputArgs = ['-keyout', pathTo('jane.key'), '-out', pathTo('jane.csr')];
-  await mustRun('openssl', ['req', '-new', ...curve, '-nodes', ...outputArgs, ...subject]);
+  await mustRun('openssl', ['req', '-new', ...curveArgs, '-nodes', ...outputArgs, ...subject]);
   const csr = {
     apiVersion: 'certificates.k8s.io/v1',
     kind: 'CertificateSigningRequest',

@@ -69,7 +69,7 @@ t.test('all kinds of faults can be active at once, and deleting their objects he
   const patch = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];
   t.match((await kubectl.result(patch)).stderr, /cannot change/);
   await kubectl('delete', 'faults', '--all', '--timeout=60s');
-  t.strictSame(await subject.broken(), []);
+  t.strictSame(await subject.faultyComponents(), []);
   await cluster.untilReady();
   await subject.untilVerdictIsClean(t);
 });
@@ -94,7 +94,7 @@ t.test('a restarted chaos engine still heals faults, and reapplies them to a res
   await eventually('the engine heals', async () => {
     return (await cluster.kubelabResult('chaos', 'heal')).code === 0;
   });
-  t.strictSame(await subject.broken(), []);
+  t.strictSame(await subject.faultyComponents(), []);
   t.match(await cluster.kubelab('chaos', 'heal'), /no fault was active/);
 });
 

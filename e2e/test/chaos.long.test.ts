@@ -27,7 +27,7 @@ async function injectAndHeal(
   );
   await eventually(`${args.join(' ')} shows`, () => effect(targets));
   await cluster.kubelab('chaos', 'heal', id);
-  t.strictSame(await subject.broken(), [], `${args.join(' ')} is healed`);
+  t.strictSame(await subject.faultyComponents(), [], `${args.join(' ')} is healed`);
 }
 
 const pidOf = async (name = '') => (await subject.component(name)).pid;
@@ -56,8 +56,8 @@ t.test('a new leader is elected when a partition isolates the leader', async () 
   for (const flags of [[], ['--one-way']])
     await injectAndHeal(['partition', 'leader', '/', 'etcd-raft', ...flags], async () => {
       const leaders = (await subject.components()).filter(({ role }) => role === 'leader');
-      const cutOff = await Promise.all(leaders.map(({ name }) => isCutOff(name)));
-      return cutOff.includes(false);
+      const isolationResults = await Promise.all(leaders.map(({ name }) => isCutOff(name)));
+      return isolationResults.includes(false);
     });
 });
 
@@ -123,8 +123,8 @@ t.test('pods', async (t) => {
 });
 
 t.test('both apiservers share the --count of an API fault, and `chaos list` shows its hits', async (t) => {
-  const conflicts = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=2'];
-  const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflicts, '-o', 'json'));
+  const conflictFaultArgs = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=2'];
+  const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflictFaultArgs, '-o', 'json'));
   const createConfigMap = async () => (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
   t.strictSame([await createConfigMap(), await createConfigMap(), await createConfigMap()], [1, 1, 0]);
   await cluster.kubelab('chaos', 'heal', id);

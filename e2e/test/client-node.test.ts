@@ -48,8 +48,8 @@ t.test('the cluster starts', async () => {
   config.loadFromFile(cluster.kubeconfig);
 });
 
-const core = () => config.makeApiClient(CoreV1Api);
-const apps = () => config.makeApiClient(AppsV1Api);
+const coreApi = () => config.makeApiClient(CoreV1Api);
+const appsApi = () => config.makeApiClient(AppsV1Api);
 
 /** Returns the error response to a request that must fail. */
 async function errorResponseOf(request: Promise<unknown>): Promise<{ code: number; status: V1Status }> {
@@ -80,7 +80,7 @@ const deployment: V1Deployment = {
 };
 
 t.test('create, read, list, replace, delete', async (t) => {
-  const createdConfigMap = await core().createNamespacedConfigMap({
+  const createdConfigMap = await coreApi().createNamespacedConfigMap({
     namespace,
     body: { metadata: { name: 'cm', labels: { set: 'one' } }, data: { a: '1' } },
   });
@@ -91,34 +91,34 @@ t.test('create, read, list, replace, delete', async (t) => {
     data: { a: '1' },
   });
   t.ok(createdConfigMap.metadata?.creationTimestamp instanceof Date);
-  const { items, metadata } = await core().listNamespacedConfigMap({ namespace, labelSelector: 'set=one' });
+  const { items, metadata } = await coreApi().listNamespacedConfigMap({ namespace, labelSelector: 'set=one' });
   t.strictSame(
     items.map((item) => item.metadata?.name),
     ['cm'],
   );
   t.match(metadata?.resourceVersion, /^\d+$/);
-  const replaced = await core().replaceNamespacedConfigMap({
+  const replaced = await coreApi().replaceNamespacedConfigMap({
     namespace,
     name: 'cm',
     body: { ...createdConfigMap, data: { a: '2' } },
   });
   t.strictSame(replaced.data, { a: '2' });
-  const firstPage = await core().listNamespacedConfigMap({ namespace, limit: 1 });
-  const secondPage = await core().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
+  const firstPage = await coreApi().listNamespacedConfigMap({ namespace, limit: 1 });
+  const secondPage = await coreApi().listNamespacedConfigMap({ namespace, _continue: firstPage.metadata?._continue });
   t.equal(firstPage.items.length, 1);
   t.equal(firstPage.metadata?.remainingItemCount, secondPage.items.length);
-  const gone = await core().deleteNamespacedConfigMap({ namespace, name: 'cm' });
+  const gone = await coreApi().deleteNamespacedConfigMap({ namespace, name: 'cm' });
   t.match(gone, { status: 'Success', details: { name: 'cm', kind: 'configmaps' } });
 });
 
 t.test('all four kinds of patch', async (t) => {
-  await apps().createNamespacedDeployment({ namespace, body: deployment });
+  await appsApi().createNamespacedDeployment({ namespace, body: deployment });
   const patch = (strategy: string, body: unknown) =>
-    apps().patchNamespacedDeployment(
-      { namespace, name: 'web', body, ...(strategy === PatchStrategy.ServerSideApply ? apply : {}) },
+    appsApi().patchNamespacedDeployment(
+      { namespace, name: 'web', body, ...(strategy === PatchStrategy.ServerSideApply ? applyOptions : {}) },
       setHeaderOptions('Content-Type', strategy),
     );
-  const apply = { fieldManager: 'me', force: true };
+  const applyOptions = { fieldManager: 'me', force: true };
   const images = (object: V1Deployment) =>
     object.spec?.template.spec?.containers.map(({ name, image }) => `${name} ${image}`);
   const json = await patch(PatchStrategy.JsonPatch, [
@@ -132,17 +132,17 @@ t.test('all four kinds of patch', async (t) => {
   t.strictSame(images(strategic)?.sort(), ['a x', 'b y'], 'containers merge by name');
   const merge = await patch(PatchStrategy.MergePatch, { spec: { template: { spec: { containers } } } });
   t.strictSame(images(merge), ['b y'], 'a list is replaced');
-  const applied = await patch(PatchStrategy.ServerSideApply, {
+  const afterApply = await patch(PatchStrategy.ServerSideApply, {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
     metadata: { name: 'web', labels: { by: 'me' } },
   });
-  t.match(applied.metadata?.managedFields?.[0], {
+  t.match(afterApply.metadata?.managedFields?.[0], {
     manager: 'me',
     operation: 'Apply',
     fieldsType: 'FieldsV1',
   });
-  await apps().deleteNamespacedDeployment({ namespace, name: 'web', propagationPolicy: 'Foreground' });
+  await appsApi().deleteNamespacedDeployment({ namespace, name: 'web', propagationPolicy: 'Foreground' });
 });
 
 t.test('the generic object client finds a resource through discovery', async (t) => {
@@ -159,28 +159,28 @@ t.test('the generic object client finds a resource through discovery', async (t)
 
 t.test('errors are Status objects with reason, code and causes', async (t) => {
   const body: V1ConfigMap = { metadata: { name: 'twice' } };
-  const createdConfigMap = await core().createNamespacedConfigMap({ namespace, body });
-  const exists = await errorResponseOf(core().createNamespacedConfigMap({ namespace, body }));
+  const createdConfigMap = await coreApi().createNamespacedConfigMap({ namespace, body });
+  const exists = await errorResponseOf(coreApi().createNamespacedConfigMap({ namespace, body }));
   t.match(exists, {
     code: 409,
     status: { reason: 'AlreadyExists', details: { name: 'twice', kind: 'configmaps' } },
   });
-  await core().replaceNamespacedConfigMap({
+  await coreApi().replaceNamespacedConfigMap({
     namespace,
     name: 'twice',
     body: { ...createdConfigMap, data: { a: '1' } },
   });
   const stale = await errorResponseOf(
-    core().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...createdConfigMap, data: { a: '2' } } }),
+    coreApi().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...createdConfigMap, data: { a: '2' } } }),
   );
   t.match(stale, { code: 409, status: { reason: 'Conflict', message: /the object has been modified/ } });
-  const notFoundError = await errorResponseOf(core().readNamespacedConfigMap({ namespace, name: 'nothing' }));
+  const notFoundError = await errorResponseOf(coreApi().readNamespacedConfigMap({ namespace, name: 'nothing' }));
   t.match(notFoundError, {
     code: 404,
     status: { reason: 'NotFound', message: 'configmaps "nothing" not found', details: { name: 'nothing' } },
   });
   const invalid = await errorResponseOf(
-    core().createNamespacedPod({
+    coreApi().createNamespacedPod({
       namespace,
       body: {
         metadata: { name: 'Bad' },
@@ -196,7 +196,7 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     'spec.containers[0].ports[0].containerPort',
   ]);
   const strict = await errorResponseOf(
-    core().createNamespacedConfigMap({
+    coreApi().createNamespacedConfigMap({
       namespace,
       fieldValidation: 'Often',
       body: { metadata: { name: 'x' } },
@@ -217,7 +217,7 @@ async function writeDuringKills(prefix: string, count: number, kill: (round: num
       `${name} is written`,
       async () => {
         try {
-          await core().createNamespacedConfigMap({
+          await coreApi().createNamespacedConfigMap({
             namespace,
             body: { metadata: { name, labels: { set: prefix } } },
           });
@@ -241,13 +241,13 @@ const killApiserverInRound = async (round: number) => {
 };
 
 t.test('an informer continues when its apiserver exits: no event is missing or repeated', async (t) => {
-  const listConfigMaps = () => core().listNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
+  const listConfigMaps = () => coreApi().listNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
   const informer = makeInformer<V1ConfigMap>(config, configMapsPath, listConfigMaps, 'set=seen');
-  const added: string[] = [];
+  const addedNames: string[] = [];
   const removed: string[] = [];
   let disconnects = 0;
   let stopped = false;
-  informer.on('add', ({ metadata }) => void added.push(metadata?.name ?? ''));
+  informer.on('add', ({ metadata }) => void addedNames.push(metadata?.name ?? ''));
   informer.on('delete', ({ metadata }) => void removed.push(metadata?.name ?? ''));
   const startInformer = (): Promise<unknown> => informer.start().catch(reconnect);
   const reconnect = async () => {
@@ -262,9 +262,9 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   const { items } = await listConfigMaps();
   t.strictSame(items.map(({ metadata }) => metadata?.name).sort(), [...expectedNames].sort());
   await until('all 30 are cached', async () => informer.list().length === 30, { timeoutMs: waitTimeoutMs });
-  t.strictSame([...added].sort(), [...expectedNames].sort(), 'each ConfigMap is added once');
+  t.strictSame([...addedNames].sort(), [...expectedNames].sort(), 'each ConfigMap is added once');
   t.strictSame(removed, []);
-  await core().deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
+  await coreApi().deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
   await until('the informer is empty', async () => informer.list().length === 0, {
     timeoutMs: waitTimeoutMs,
   });
@@ -300,7 +300,7 @@ function watchOnce(
 t.test('a watch resumes from the last seen resourceVersion, or from a new list', async (t) => {
   await cluster.untilReady();
   const labelSelector = 'set=resumed';
-  const listConfigMaps = () => core().listNamespacedConfigMap({ namespace, labelSelector });
+  const listConfigMaps = () => coreApi().listNamespacedConfigMap({ namespace, labelSelector });
   let lastVersion = (await listConfigMaps()).metadata?.resourceVersion ?? '';
   const seenNames: string[] = [];
   let stopped = false;
@@ -350,12 +350,12 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
   await cluster.untilReady();
   const leases = config.makeApiClient(CoordinationV1Api);
   const name = 'elected';
-  const body = (holderIdentity: string) => ({
+  const buildLease = (holderIdentity: string) => ({
     metadata: { name },
     spec: { holderIdentity, leaseDurationSeconds: 1, renewTime: new V1MicroTime(Date.now()) },
   });
   const tries = await Promise.allSettled(
-    ['a', 'b', 'c'].map((who) => leases.createNamespacedLease({ namespace, body: body(who) })),
+    ['a', 'b', 'c'].map((who) => leases.createNamespacedLease({ namespace, body: buildLease(who) })),
   );
   t.equal(tries.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three candidates wins');
   const initialLease = await leases.readNamespacedLease({ namespace, name });
@@ -366,13 +366,13 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
     leases.replaceNamespacedLease({
       namespace,
       name,
-      body: { ...initialLease, spec: { ...body(who).spec, leaseTransitions: 1 } },
+      body: { ...initialLease, spec: { ...buildLease(who).spec, leaseTransitions: 1 } },
     });
   const otherCandidates = ['a', 'b', 'c'].filter((who) => who !== leader);
   const taken = await Promise.allSettled(otherCandidates.map(takeOver));
   t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
   const renewal = await errorResponseOf(
-    leases.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: body(String(leader)).spec } }),
+    leases.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: buildLease(String(leader)).spec } }),
   );
   t.equal(renewal.code, 409, 'the former leader cannot renew the Lease');
   const now = await leases.readNamespacedLease({ namespace, name });
@@ -389,7 +389,7 @@ function collectText(stream: PassThrough): () => string {
 
 t.test('exec, attach, logs and port forwarding work', async (t) => {
   const script = 'while read line; do echo "got $line"; done';
-  await core().createNamespacedPod({
+  await coreApi().createNamespacedPod({
     namespace,
     body: {
       metadata: { name: 'box' },
@@ -404,7 +404,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   });
   await until(
     'the pod runs',
-    async () => (await core().readNamespacedPod({ namespace, name: 'box' })).status?.phase === 'Running',
+    async () => (await coreApi().readNamespacedPod({ namespace, name: 'box' })).status?.phase === 'Running',
     { timeoutMs: waitTimeoutMs },
   );
   const [stdout, stderr, stdin] = [new PassThrough(), new PassThrough(), new PassThrough()];
@@ -424,7 +424,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   await until('the log begins', async () => logText().includes('begin'), { timeoutMs: waitTimeoutMs });
   const [attachOutput, attachInput] = [new PassThrough(), new PassThrough()];
   const attachText = collectText(attachOutput);
-  const attached = await new Attach(config).attach(
+  const attachSocket = await new Attach(config).attach(
     namespace,
     'box',
     'side',
@@ -440,7 +440,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   await until('the line is logged', async () => logText().includes('got hello'), {
     timeoutMs: waitTimeoutMs,
   });
-  attached.close();
+  attachSocket.close();
   following.abort();
 
   const forward = new PortForward(config);
@@ -455,5 +455,5 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
   t.equal(response.code, 200);
   t.equal(JSON.parse(response.body).pod, 'box');
   server.close();
-  await core().deleteNamespacedPod({ namespace, name: 'box', gracePeriodSeconds: 0 });
+  await coreApi().deleteNamespacedPod({ namespace, name: 'box', gracePeriodSeconds: 0 });
 });

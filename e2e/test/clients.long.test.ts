@@ -25,7 +25,7 @@ function writeTempFile(name: string, text: string): string {
   return path;
 }
 
-const chart = {
+const chartFiles = {
   'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 0.1.0\nappVersion: "1"\n',
   'values.yaml': 'replicas: 1\ngreeting: hello\n',
   'templates/deployment.yaml': `
@@ -72,7 +72,7 @@ t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', asyn
   const program = join(await fetchHelmAndKubectl(), 'helm/helm');
   const env = { KUBECONFIG: cluster.kubeconfig, HOME: folder };
   const helm = (...args: readonly string[]) => mustRun(program, args, { env, timeoutMs: 120_000 });
-  for (const [name, text] of Object.entries(chart)) writeTempFile(`shop/${name}`, text);
+  for (const [name, text] of Object.entries(chartFiles)) writeTempFile(`shop/${name}`, text);
   const chartDirectory = join(folder, 'shop');
   const kubectl = cluster.kubectl();
   const replicas = () => kubectl('get', 'deployment', 'shop', '-o=jsonpath={.status.readyReplicas}');
@@ -187,10 +187,10 @@ t.test(
     await kubectlInNamespace('rollout', 'status', 'deployment/echo', '--timeout=60s');
     const constantCounts = { ingress: 1, node: 1, service: 1 };
     const targets = await untilTargetsDiscovered({ ...constantCounts, endpoints: 3, pod: 3 });
-    const addresses = await kubectlInNamespace('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
+    const podIps = await kubectlInNamespace('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
     t.strictSame(
       targets.flatMap((target) => (target.job === 'pod' ? [target.__address__] : [])).sort(),
-      addresses
+      podIps
         .split(' ')
         .map((ip) => `${ip}:8080`)
         .sort(),

@@ -5,7 +5,7 @@ import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { echoManifest, echoUrl, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { curl, podsBehind } from '../src/http.js';
-import { clusterIpHttpPort } from '../src/low-ports.js';
+import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 import { kill, underLoad } from '../src/under-load.js';
 
@@ -44,11 +44,11 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
   const pods = await untilPods(kubectl, 3);
   const podNames = new Set(pods.map((pod) => pod.name));
   const service = await kubectl.json('get', 'service', 'echo');
-  const clusterIp = `http://${String(service.at('spec.clusterIP'))}:${await clusterIpHttpPort()}/`;
-  await until('the Service answers', async () => (await curl(clusterIp)).code === 200, {
+  const clusterIpUrl = `http://${String(service.at('spec.clusterIP'))}:${await detectClusterIpHttpPort()}/`;
+  await until('the Service answers', async () => (await curl(clusterIpUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  t.strictSame(await podsBehind(clusterIp, 12), podNames, 'ClusterIP');
+  t.strictSame(await podsBehind(clusterIpUrl, 12), podNames, 'ClusterIP');
   await until('the NodePort answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });

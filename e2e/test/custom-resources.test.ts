@@ -137,7 +137,7 @@ spec:
                     properties: { type: { type: string }, status: { type: string } }
 `;
 
-const cronTab = (spec: string) => `
+const cronTabYaml = (spec: string) => `
 apiVersion: stable.example.com/v1
 kind: CronTab
 metadata: { name: tab }
@@ -161,7 +161,7 @@ t.test('custom resources with kubectl', async (t) => {
   for (const path of kubectlsToTest()) {
     const kubectl = cluster.kubectl(path);
     const kubectlName = path.split('/').at(-1) ?? path;
-    const applyError = async (content: string) =>
+    const getApplyError = async (content: string) =>
       (await kubectl.result(['apply', '-f', '-'], content)).stderr;
 
     await t.test(`CronTab, ${kubectlName}`, async (t) => {
@@ -178,7 +178,7 @@ t.test('custom resources with kubectl', async (t) => {
         await kubectl(
           'apply',
           '-f',
-          writeManifest('tab.yaml', cronTab('{ cronSpec: "* * * * */5", replicas: 3 }')),
+          writeManifest('tab.yaml', cronTabYaml('{ cronSpec: "* * * * */5", replicas: 3 }')),
         ),
         /tab created/,
       );
@@ -201,13 +201,13 @@ t.test('custom resources with kubectl', async (t) => {
         await kubectl(
           'apply',
           '-f',
-          writeManifest('tab.yaml', cronTab('{ cronSpec: "1 * * * *", image: i }')),
+          writeManifest('tab.yaml', cronTabYaml('{ cronSpec: "1 * * * *", image: i }')),
         ),
         /tab configured/,
       );
-      t.match(await applyError(cronTab('{ cronSpec: daily }')), 'spec.cronSpec in body should match');
+      t.match(await getApplyError(cronTabYaml('{ cronSpec: daily }')), 'spec.cronSpec in body should match');
       t.match(
-        await applyError(cronTab('{ cronSpec: "1 * * * *", imagge: i }')),
+        await getApplyError(cronTabYaml('{ cronSpec: "1 * * * *", imagge: i }')),
         'unknown field "spec.imagge"',
       );
       t.match(
@@ -267,7 +267,7 @@ t.test('custom resources with kubectl', async (t) => {
           'spec.maintenancePort in body must be of type integer,string: "boolean"',
         ],
       ];
-      for (const [spec, message] of cases) t.match(await applyError(database('small', spec)), message);
+      for (const [spec, message] of cases) t.match(await getApplyError(database('small', spec)), message);
       t.match(await kubectl('get', 'pgc', '--field-selector=spec.mode=primary', '-o', 'name'), /small/);
       const readyPatch = '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}';
       await kubectl('patch', 'pgc', 'small', '--subresource=status', '--type=merge', '-p', readyPatch);

@@ -32,7 +32,7 @@ function currentDashboard(): DashboardPage {
   return dashboard;
 }
 
-async function cookieOf(url: string): Promise<string> {
+async function fetchSessionCookie(url: string): Promise<string> {
   const response = await fetch(url, { redirect: 'manual' });
   return response.headers.get('set-cookie')?.split(';')[0] ?? '';
 }
@@ -84,8 +84,8 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
   });
   await new Promise<void>((listening) => otherServer.listen(0, '127.0.0.1', listening));
   t.teardown(() => otherServer.close().closeAllConnections());
-  const bound = otherServer.address();
-  const port = typeof bound === 'object' && bound !== null ? bound.port : 0;
+  const serverAddress = otherServer.address();
+  const port = typeof serverAddress === 'object' && serverAddress !== null ? serverAddress.port : 0;
   t.equal(new URL(page.url()).pathname, '/', 'the token is removed from the URL');
   await page.reload();
   await page.waitForSelector('[data-component=etcd-raft-0]');
@@ -107,21 +107,21 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
 t.test(
   'the dashboard sends a Content Security Policy, and proxied programs get a stricter one',
   async (t) => {
-    const cookie = await cookieOf(await signInLink());
+    const cookie = await fetchSessionCookie(await signInLink());
     const page = await fetch(`${origin}/`);
     t.match(
       page.headers.get('content-security-policy'),
       /default-src 'none'; script-src 'self'; style-src 'self'/,
     );
     t.notMatch(page.headers.get('content-security-policy'), /unsafe/);
-    const api = await fetch(`${origin}/api/v1/namespaces/default`, { headers: { cookie } });
-    t.match(api.headers.get('content-security-policy'), /^sandbox/);
-    t.match(await api.json(), { kind: 'Namespace', metadata: { name: 'default' } });
+    const apiResponse = await fetch(`${origin}/api/v1/namespaces/default`, { headers: { cookie } });
+    t.match(apiResponse.headers.get('content-security-policy'), /^sandbox/);
+    t.match(await apiResponse.json(), { kind: 'Namespace', metadata: { name: 'default' } });
   },
 );
 
 t.test('requests of the dashboard are made as the signed-in user', async (t) => {
-  const cookie = await cookieOf(await signInLink());
+  const cookie = await fetchSessionCookie(await signInLink());
   const review = await fetch(`${origin}/apis/authentication.k8s.io/v1/selfsubjectreviews`, {
     method: 'POST',
     headers: { cookie, origin, 'content-type': 'application/json' },

@@ -92,7 +92,7 @@ t.test(
     await scale(3);
     await load.stop();
     expectNoFailures(t, load, 'during the scale-down');
-    t.ok(load.answered() > 1_000, `${load.answered()} requests`);
+    t.ok(load.responseCount() > 1_000, `${load.responseCount()} requests`);
     await scale(replicas);
     load = serviceLoad(urls, { clients: 2, pauseMs: 10 });
   },
@@ -100,19 +100,19 @@ t.test(
 
 t.test('a drain waits for the disruption budget, and continues when the budget allows it', async (t) => {
   const kubectl = cluster.kubectl();
-  const allowed = '-o=jsonpath={.status.disruptionsAllowed}';
+  const disruptionsAllowedFlag = '-o=jsonpath={.status.disruptionsAllowed}';
   await until(
     'the budget allows no disruption',
-    async () => (await kubectl('get', 'pdb', 'web', allowed)) === '0',
+    async () => (await kubectl('get', 'pdb', 'web', disruptionsAllowedFlag)) === '0',
     waitOptions,
   );
-  const args = ['drain', 'node-2', '--ignore-daemonsets', '--delete-emptydir-data'];
-  const blockedDrain = await kubectl.result([...args, '--timeout=8s']);
+  const drainArgs = ['drain', 'node-2', '--ignore-daemonsets', '--delete-emptydir-data'];
+  const blockedDrain = await kubectl.result([...drainArgs, '--timeout=8s']);
   t.not(blockedDrain.code, 0);
   t.match(blockedDrain.stderr, "Cannot evict pod as it would violate the pod's disruption budget");
   t.equal((await nodesOfPods()).length, replicas, 'nothing was evicted');
 
-  const drain = kubectl.result([...args, '--timeout=90s']);
+  const drain = kubectl.result([...drainArgs, '--timeout=90s']);
   await kubectl('patch', 'pdb', 'web', '--type=merge', '-p', `{"spec":{"minAvailable":${replicas - 1}}}`);
   const drained = await drain;
   t.equal(drained.code, 0, drained.stderr);

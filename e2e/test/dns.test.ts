@@ -45,9 +45,9 @@ async function createResolver(): Promise<Resolver> {
     },
     waitOptions,
   );
-  const client = new Resolver({ timeout: 5_000, tries: 2 });
-  client.setServers([server]);
-  return client;
+  const resolver = new Resolver({ timeout: 5_000, tries: 2 });
+  resolver.setServers([server]);
+  return resolver;
 }
 
 t.test('Services have A, SRV and PTR records', async (t) => {
@@ -69,13 +69,13 @@ t.test('Services have A, SRV and PTR records', async (t) => {
 });
 
 t.test('a Node.js program in a pod reaches port 80 of a Service by its short name', async (t) => {
-  const code = "fetch('http://echo').then(async (answer) => console.log(answer.status, await answer.text()))";
+  const script = "fetch('http://echo').then(async (answer) => console.log(answer.status, await answer.text()))";
   const response = await until(
     'the Service answers',
     async () => {
       const { code: exit, stdout } = await cluster
         .kubectl()
-        .result(['exec', 'echo-0', '--', 'node', '-e', code]);
+        .result(['exec', 'echo-0', '--', 'node', '-e', script]);
       return exit === 0 && stdout;
     },
     waitOptions,

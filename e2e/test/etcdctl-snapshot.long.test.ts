@@ -166,12 +166,12 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   );
   await verifyTestData(t, await stopAtTeardown(startEtcd(etcdOptions)), testData);
 
-  const again = { ...(await memberOptions('again')), flags: ['--backend', 'lmdb'] };
-  const { stdout, stderr } = await restoreMember({ ...again, snapshot: tempPath('own.db') });
+  const restoreOptions = { ...(await memberOptions('again')), flags: ['--backend', 'lmdb'] };
+  const { stdout, stderr } = await restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') });
   t.match(stdout, /^restored revision \d+ for again/);
   t.equal(stderr, '');
-  await t.rejects(restoreMember({ ...again, snapshot: tempPath('own.db') }), /has a member in it already/);
-  const restored = await stopAtTeardown(startMember(again));
+  await t.rejects(restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') }), /has a member in it already/);
+  const restored = await stopAtTeardown(startMember(restoreOptions));
   await restored.etcdctl('snapshot', 'save', tempPath('again.db'));
   t.match(await statusOf(tempPath('again.db')), { revision: status.revision, totalKey: status.totalKey });
   await verifyTestData(t, restored, testData);
@@ -202,26 +202,26 @@ t.test('kubelab can use a snapshot that etcd saved', async (t) => {
 
   t.comment('a copy of the member directory has no trailing hash');
   copyFileSync(join(options.dataDirectory, 'member/snap/db'), tempPath('copy.db'));
-  const copied = { ...(await memberOptions('copied')), snapshot: tempPath('copy.db') };
-  await t.rejects(restoreMember(copied), /it has no hash at its end/);
-  await restoreMember({ ...copied, restoreFlags: ['--skip-hash-check'] });
-  await verifyTestData(t, await stopAtTeardown(startMember(copied)), testData);
+  const copyOptions = { ...(await memberOptions('copied')), snapshot: tempPath('copy.db') };
+  await t.rejects(restoreMember(copyOptions), /it has no hash at its end/);
+  await restoreMember({ ...copyOptions, restoreFlags: ['--skip-hash-check'] });
+  await verifyTestData(t, await stopAtTeardown(startMember(copyOptions)), testData);
 
   t.comment('a corrupt snapshot is refused');
   const bytes = readFileSync(tempPath('real.db'));
   bytes.writeUInt8(bytes.readUInt8(30_000) ^ 1, 30_000);
   writeFileSync(tempPath('spoilt.db'), bytes);
-  const corrupt = { ...(await memberOptions('spoilt')), snapshot: tempPath('spoilt.db') };
-  await t.rejects(restoreMember(corrupt), /spoilt\.db is damaged/);
+  const corruptOptions = { ...(await memberOptions('spoilt')), snapshot: tempPath('spoilt.db') };
+  await t.rejects(restoreMember(corruptOptions), /spoilt\.db is damaged/);
 });
 
 t.test('a bumped revision is compacted, and survives another snapshot', async (t) => {
-  const bumped = { ...(await memberOptions('bumped')), snapshot: tempPath('own.db') };
-  const bump = ['--bump-revision', '5000000000'];
-  for (const restoreFlags of [bump, ['--mark-compacted']])
-    await t.rejects(restoreMember({ ...bumped, restoreFlags }), /give both --mark-compacted and/);
-  await restoreMember({ ...bumped, restoreFlags: [...bump, '--mark-compacted'] });
-  const store = await stopAtTeardown(startMember(bumped));
+  const bumpOptions = { ...(await memberOptions('bumped')), snapshot: tempPath('own.db') };
+  const bumpFlags = ['--bump-revision', '5000000000'];
+  for (const restoreFlags of [bumpFlags, ['--mark-compacted']])
+    await t.rejects(restoreMember({ ...bumpOptions, restoreFlags }), /give both --mark-compacted and/);
+  await restoreMember({ ...bumpOptions, restoreFlags: [...bumpFlags, '--mark-compacted'] });
+  const store = await stopAtTeardown(startMember(bumpOptions));
   const { revision } = await statusOf(tempPath('own.db'));
   t.equal(await revisionOf(store), revision + 5e9);
   t.equal(await store.etcdctl('get', 'changed', '--print-value-only'), 'second\n');

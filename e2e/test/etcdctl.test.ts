@@ -16,7 +16,7 @@ let etcdctl: Etcdctl = createEtcdctl({});
 
 const json = async (...args: readonly string[]) => JSON.parse(await etcdctl(...args, '-w', 'json'));
 const endpoints = () => (etcdctl.environment.ETCDCTL_ENDPOINTS ?? '').split(',');
-const background = (...args: readonly string[]) =>
+const etcdctlInBackground = (...args: readonly string[]) =>
   runInBackground('etcdctl', args, { env: etcdctl.environment });
 
 interface EndpointStatus {
@@ -58,8 +58,8 @@ t.test('put, get with its flags, del', async (t) => {
   );
   t.equal(await etcdctl('get', 'k/b', '--from-key', '--limit=2', '--print-value-only'), '2\n3\n');
   t.equal(await etcdctl('get', 'k/', '--prefix', '--consistency=s', '--print-value-only'), '1\n2\n3\n');
-  const counted = await etcdctl('get', 'k/', '--prefix', '--limit=1', '-w', 'fields');
-  t.match(counted, /"More" : true\n"Count" : 3\n/);
+  const fieldsOutput = await etcdctl('get', 'k/', '--prefix', '--limit=1', '-w', 'fields');
+  t.match(fieldsOutput, /"More" : true\n"Count" : 3\n/);
   t.equal(
     await etcdctl('get', 'k/', '--prefix', '--sort-by=VALUE', '--order=ASCEND', '--keys-only', '--limit=1'),
     'k/a\n\n',
@@ -146,7 +146,7 @@ t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
   t.match((await etcdctl.result('lease', 'revoke', id)).stderr, /requested lease not found/);
   t.equal(await etcdctl('lease', 'timetolive', id), `lease ${id} already expired\n`);
   const renewedLease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
-  const keeping = background('lease', 'keep-alive', renewedLease);
+  const keeping = etcdctlInBackground('lease', 'keep-alive', renewedLease);
   await until(
     'the lease is renewed repeatedly',
     async () => keeping.output().stdout.split('keepalived with TTL(2)').length > 6,
@@ -210,8 +210,8 @@ t.test('member list, transfer of leadership, add and remove of a member that nev
     .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));
   const followerId = followerLine?.split(',')[0] ?? '';
   t.match(await etcdctl.forEndpoint(leader?.Endpoint ?? '')('move-leader', followerId), /Leadership transferred from/);
-  const added = await etcdctl('member', 'add', 'newcomer', '--learner', '--peer-urls=https://127.0.0.1:9');
-  const id = /Member\s+([0-9a-f]+) added/.exec(added)?.[1] ?? '';
+  const addOutput = await etcdctl('member', 'add', 'newcomer', '--learner', '--peer-urls=https://127.0.0.1:9');
+  const id = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
   t.match(
     (await etcdctl.result('member', 'promote', id)).stderr,
     /can only promote a learner member which is in sync with leader/,
@@ -227,17 +227,17 @@ t.test('member list, transfer of leadership, add and remove of a member that nev
 t.test('a member is added as a learner, started, promoted and removed', async (t) => {
   const ports = { peer: 13_535, client: 13_536 };
   const name = 'newcomer';
-  const added = await etcdctl(
+  const addOutput = await etcdctl(
     'member',
     'add',
     name,
     '--learner',
     `--peer-urls=https://127.0.0.1:${ports.peer}`,
   );
-  const id = /Member\s+([0-9a-f]+) added/.exec(added)?.[1] ?? '';
-  t.match(added, /ETCD_INITIAL_CLUSTER_STATE="existing"/);
+  const id = /Member\s+([0-9a-f]+) added/.exec(addOutput)?.[1] ?? '';
+  t.match(addOutput, /ETCD_INITIAL_CLUSTER_STATE="existing"/);
   // Use the value that etcdctl printed, but with addresses in the form of kubelab's flag.
-  const [, initialMembers = ''] = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added) ?? [];
+  const [, initialMembers = ''] = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(addOutput) ?? [];
   const learner = await startMember({
     name,
     ports,
@@ -273,11 +273,11 @@ t.test('a member is added as a learner, started, promoted and removed', async (t
 
 t.test('lock, elect, make-mirror', async (t) => {
   t.equal((await etcdctl('lock', 'mutex', 'echo', 'held')).trim().split('\n').at(-1), 'held');
-  const elected = background('elect', 'office', 'alice');
+  const elected = etcdctlInBackground('elect', 'office', 'alice');
   await until('alice is elected', async () => elected.output().stdout.includes('alice'), {
     timeoutMs: 10_000,
   });
-  const listening = background('elect', '--listen', 'office');
+  const listening = etcdctlInBackground('elect', '--listen', 'office');
   await until('the listener sees alice', async () => listening.output().stdout.includes('alice'), {
     timeoutMs: 10_000,
   });

@@ -23,8 +23,8 @@ t.test(
   { timeout: 500_000 },
   async (t) => {
     const planPath = join(await scratchFolder(t), 'plan.yaml');
-    const app = join(failoverExamples, 'web/naive-app.yaml');
-    await mustRun(process.execPath, [kubelabEntry, 'test', '--app', app, '--plan', planPath]);
+    const appPath = join(failoverExamples, 'web/naive-app.yaml');
+    await mustRun(process.execPath, [kubelabEntry, 'test', '--app', appPath, '--plan', planPath]);
     const plan = parse(readFileSync(planPath, 'utf8'));
     // The client timeout is long, because parallel tests keep the machine busy.
     const client = { ...plan.client, timeout: '10s' };

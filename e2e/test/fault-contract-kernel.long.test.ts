@@ -5,11 +5,11 @@
 import t from 'tap';
 import { observeOnHosts } from '../src/fault-contract/on-hosts.js';
 import { checkContract } from '../src/fault-contract/on-processes.js';
-import { contract } from '../src/fault-contract/table.js';
+import { faultContract } from '../src/fault-contract/table.js';
 
 t.test('faults on plain Linux hosts have the documented effect on connections', async (t) => {
   if (process.getuid?.() !== 0) return void t.pass(t.name, { skip: 'needs root' });
-  await Promise.all(contract.map(async (row) => t.strictSame(await observeOnHosts(row), row.peer, row.name)));
+  await Promise.all(faultContract.map(async (row) => t.strictSame(await observeOnHosts(row), row.peer, row.name)));
 });
 
 t.test('faults have the documented effect in the nftables proxy mode', (t) =>

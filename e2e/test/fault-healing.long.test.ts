@@ -25,8 +25,8 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   };
   const countFaultEffectsInCluster = async () =>
     countFaultEffects('nsenter', '--net', '--target', await pidOf('etcd-raft-0'));
-  const broken = { tables: 2, routes: 1, frozen: 1 };
-  const clean = { tables: 0, routes: 0, frozen: 0 };
+  const effectsOfAllFaults = { tables: 2, routes: 1, frozen: 1 };
+  const noEffects = { tables: 0, routes: 0, frozen: 0 };
   /** Injects three faults, checks their effects, and returns a function that heals them. */
   const injectAll = async () => {
     await until(
@@ -38,16 +38,16 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
     for (const command of ['pause pod/frozen', 'isolate server=cut', 'power-off node-of/lost']) {
       ids.push((await until(command, () => inject(cluster, command), waitOptions)).id);
     }
-    t.strictSame(await countFaultEffectsInCluster(), broken);
+    t.strictSame(await countFaultEffectsInCluster(), effectsOfAllFaults);
     return () => Promise.all(ids.map((id) => heal(cluster, id)));
   };
 
   let healAll = await injectAll();
   for (const name of ['chaos-0', 'node-1']) process.kill(Number(await pidOf(name)), 'SIGKILL');
   await until('the kubelet is back', () => kubectl('logs', 'cut'), waitOptions);
-  t.strictSame(await countFaultEffectsInCluster(), broken, 'the faults outlive the kubelet and chaos-0');
+  t.strictSame(await countFaultEffectsInCluster(), effectsOfAllFaults, 'the faults outlive the kubelet and chaos-0');
   await healAll();
-  t.strictSame(await countFaultEffectsInCluster(), clean);
+  t.strictSame(await countFaultEffectsInCluster(), noEffects);
 
   healAll = await injectAll();
   const supervisor = Number(await mustRun('ps', ['-o', 'ppid=', '-p', await pidOf('etcd-raft-0')]));
@@ -56,9 +56,9 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   await sleep(1_000);
   await cluster.up();
   await healAll();
-  t.strictSame(await countFaultEffectsInCluster(), clean, 'after a crash of the whole cluster');
+  t.strictSame(await countFaultEffectsInCluster(), noEffects, 'after a crash of the whole cluster');
 
   await injectAll();
   await kubelab('down');
-  t.strictSame(await countFaultEffects(), clean, '`kubelab down` removes all fault effects');
+  t.strictSame(await countFaultEffects(), noEffects, '`kubelab down` removes all fault effects');
 });

@@ -145,8 +145,8 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const pathTo = (name: string) => join(cluster.directory, name);
   const pair = ['-keyout', pathTo('tls.key'), '-out', pathTo('tls.crt')];
-  const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
-  await mustRun('openssl', ['req', '-x509', ...curve, ...pair, '-days', '1', '-subj', '/CN=web.example.com']);
+  const curveFlags = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
+  await mustRun('openssl', ['req', '-x509', ...curveFlags, ...pair, '-days', '1', '-subj', '/CN=web.example.com']);
   await cluster.kubectl()(
     'create',
     'secret',
@@ -199,18 +199,18 @@ t.test('WebSockets are forwarded', async (t) => {
 t.test('a LoadBalancer Service is served at its address, and follows changes of its ports', async (t) => {
   const kubectl = cluster.kubectl();
   const { port } = backend.address() as AddressInfo;
-  const balancer = (servicePort: number) =>
+  const buildLoadBalancer = (servicePort: number) =>
     buildService('balancer', { type: 'LoadBalancer', ports: [{ port: servicePort }] });
-  await apply(balancer(18_181), slice('balancer', port));
-  const address = async () =>
+  await apply(buildLoadBalancer(18_181), slice('balancer', port));
+  const getExternalIp = async () =>
     (await kubectl('get', 'service', 'balancer', '-o=jsonpath={.status.loadBalancer.ingress[0].ip}')) ||
     false;
-  const host = await until('the Service has an address', address, { timeoutMs: 20_000 });
+  const host = await until('the Service has an address', getExternalIp, { timeoutMs: 20_000 });
   const responds = (servicePort: number) => async () => (await fetch(`http://${host}:${servicePort}/`)).ok;
   t.ok(await until('the first port is served', responds(18_181), { timeoutMs: 10_000 }));
-  await apply(balancer(18_182));
+  await apply(buildLoadBalancer(18_182));
   t.ok(await until('the new port is served', responds(18_182), { timeoutMs: 10_000 }));
-  t.equal(await address(), host);
+  t.equal(await getExternalIp(), host);
 });
 
 t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', async (t) => {
@@ -238,11 +238,11 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
   await apply(policy([]));
   await waitForStatus(502);
   t.match((await get('web.example.com')).text, /a NetworkPolicy forbids connections from the ingress/);
-  const controller = {
+  const controllerPeer = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'kubelab-ingress' } },
   };
-  await apply(policy([{ from: [controller] }]));
+  await apply(policy([{ from: [controllerPeer] }]));
   await waitForStatus(200);
   await kubectl('delete', 'networkpolicy/web', 'pod/web', '--wait=false');
 });

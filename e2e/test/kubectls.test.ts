@@ -119,21 +119,21 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
     await kubectl('create', 'clusterrole', 'whole', '--aggregation-rule=acme.com/whole=true');
     await kubectl('create', 'clusterrolebinding', 'whole', '--clusterrole=whole', '--group=devs');
     await kubectl('label', 'clusterrole', 'part', 'acme.com/whole=true');
-    const can = async (...args: readonly string[]) =>
+    const canI = async (...args: readonly string[]) =>
       (await kubectl.result(['auth', 'can-i', ...args])).stdout.trim();
     const dev = ['--as', 'ann', '--as-group', 'devs'];
-    await until('the role is aggregated', async () => (await can('get', '/metrics', ...dev)) === 'yes', {
+    await until('the role is aggregated', async () => (await canI('get', '/metrics', ...dev)) === 'yes', {
       timeoutMs: waitTimeoutMs,
     });
-    t.equal(await can('get', '/metrics', '--as', 'ann'), 'no', title);
+    t.equal(await canI('get', '/metrics', '--as', 'ann'), 'no', title);
     const asNode = ['--as', 'system:node:node-1', '--as-group', 'system:nodes'];
     t.equal(
-      await can('get', 'secrets/x', ...asNode),
+      await canI('get', 'secrets/x', ...asNode),
       "no - no relationship found between node 'node-1' and this object",
       title,
     );
-    t.equal(await can('get', 'pods', '--subresource=log', '--as', 'ann'), 'no', title);
-    t.match(await can('--list', ...dev), /\[\/metrics\] +\[\] +\[get\]/, title);
+    t.equal(await canI('get', 'pods', '--subresource=log', '--as', 'ann'), 'no', title);
+    t.match(await canI('--list', ...dev), /\[\/metrics\] +\[\] +\[get\]/, title);
     const reconciled = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
     t.match(reconciled.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
     const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');

@@ -70,11 +70,11 @@ t.test("the labs' faults are recorded as resolved incidents", async (t) => {
   );
 });
 
-const applyPriorityClass = (metadata: string) =>
+const priorityClassStep = (metadata: string) =>
   `apply: { apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: { ${metadata} }, value: 5 }`;
 
 /** Writes a scenario file with these steps, and returns the command that runs it. */
-function customScenario(...steps: readonly string[]): string {
+function writeScenario(...steps: readonly string[]): string {
   simulation.cluster.user.files.set(
     'own.yaml',
     `verdict: false\nsteps:\n${steps.map((step) => `  - ${step}\n`).join('')}`,
@@ -85,8 +85,8 @@ function customScenario(...steps: readonly string[]): string {
 for (const abortCause of ['an interruption', 'a crash of chaos-0'])
   t.test(`a temporary RBAC grant is minimal, and everything is undone after ${abortCause}`, options, async (t) => {
     const scenario = await startCommand(
-      customScenario(
-        applyPriorityClass('name: lab-own, finalizers: [example.com/stay]'),
+      writeScenario(
+        priorityClassStep('name: lab-own, finalizers: [example.com/stay]'),
         'apply: { apiVersion: v1, kind: Secret, metadata: { name: own } }',
         'patch: { object: node/node-1, temporary: true, merge: { metadata: { labels: { own: mine } } } }',
         'fault: { kind: stop, target: dns-0 }',
@@ -111,7 +111,7 @@ for (const abortCause of ['an interruption', 'a crash of chaos-0'])
     await advanceTime(simulation, 12_000);
     await expectNoTemporaryGrant(t, runCommand);
     t.notMatch(await mustSucceed('kubectl get secrets,nodes --show-labels'), /own/);
-    t.match(await runCommand(customScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
+    t.match(await runCommand(writeScenario('wait: ready', 'expect: writes go on through etcd-raft-0')), {
       code: 0,
     });
   });
@@ -123,11 +123,11 @@ t.test('a scenario gets no temporary grant for objects that belong to others', o
   );
   await mustSucceed('kubectl apply -f mine.yaml');
   for (const [step, output] of [
-    [applyPriorityClass('name: mine'), /already exists/],
+    [priorityClassStep('name: mine'), /already exists/],
     ['delete: priorityclass/mine', /forbidden/],
     ['delete: clusterrole/kubelab:scenario-loan', /reserved/],
   ] as const)
-    t.match(await runCommand(customScenario(step)), { output });
+    t.match(await runCommand(writeScenario(step)), { output });
   await mustSucceed('kubectl get priorityclass mine');
   await expectNoTemporaryGrant(t, runCommand);
 });
@@ -158,16 +158,16 @@ t.test('a scenario file gets no permissions that its user lacks', options, async
   await mustSucceed('kubectl create rolebinding learner --clusterrole=admin --user=learner');
   // Each apiserver learns of the binding through its watch.
   await advanceTime(simulation, 2_000);
-  const runStep = (step: string, user = 'learner', as?: object) =>
-    runAs(user, 'scenario.run', { scenario: `verdict: false\nsteps: [{ ${step} }]`, as });
-  const apply = (type: string, namespace: string) =>
+  const runStep = (step: string, user = 'learner', impersonatedUser?: object) =>
+    runAs(user, 'scenario.run', { scenario: `verdict: false\nsteps: [{ ${step} }]`, as: impersonatedUser });
+  const applyStep = (type: string, namespace: string) =>
     `apply: { ${type}, metadata: { name: own, namespace: ${namespace} } }`;
-  const configMap = 'apiVersion: v1, kind: ConfigMap';
-  t.match(await runStep(apply(configMap, 'default')), '"passed":1,"failed":0');
+  const configMapType = 'apiVersion: v1, kind: ConfigMap';
+  t.match(await runStep(applyStep(configMapType, 'default')), '"passed":1,"failed":0');
   for (const [step, permission] of [
-    [apply(configMap, 'kube-system'), 'create configmaps/own in kube-system'],
-    [apply('apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding', 'default'), 'bind roles'],
-    [applyPriorityClass('name: lab-own'), 'create priorityclasses'],
+    [applyStep(configMapType, 'kube-system'), 'create configmaps/own in kube-system'],
+    [applyStep('apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding', 'default'), 'bind roles'],
+    [priorityClassStep('name: lab-own'), 'create priorityclasses'],
     ['delete: namespace/kube-public', 'delete namespaces'],
     ['expect: { object: configmap/a, namespace: kube-system, path: .data, absent: true }', 'get configmaps'],
   ] as const)
@@ -191,7 +191,7 @@ t.test('an exercise needs permission to create its namespace', options, async (t
 t.test('scenario cleanup keeps the objects and labels that the user created', options, async (t) => {
   await mustSucceed('kubectl create namespace kept && kubectl create configmap shared');
   const scenario = await startCommand(
-    customScenario(
+    writeScenario(
       'apply: { apiVersion: v1, kind: Namespace, metadata: { name: kept } }',
       'apply: { apiVersion: v1, kind: ConfigMap, metadata: { name: replaced } }',
       'patch: { object: configmap/shared, temporary: true, merge: { metadata: { labels: { lent: a } } } }',
@@ -212,11 +212,11 @@ t.test('scenario cleanup keeps the objects and labels that the user created', op
 
 t.test('a stopped etcd member does not block scenario cleanup', options, async (t) => {
   const scenario = await startCommand(
-    customScenario('store: leave 0 MiB', 'expect: writes stop through etcd-raft-1', 'sleep: 3s'),
+    writeScenario('store: leave 0 MiB', 'expect: writes stop through etcd-raft-1', 'sleep: 3s'),
   );
   await advanceUntil(simulation, () => scenario.output.includes('space exceeded'));
   await mustSucceed('kubelab stop etcd-raft-1');
   await advanceUntil(simulation, () => scenario.code !== undefined);
   t.match(scenario.output, 'no response from etcd-raft-1');
-  t.match(await runCommand(customScenario('wait: writes go on through etcd-raft-0')), { code: 0 });
+  t.match(await runCommand(writeScenario('wait: writes go on through etcd-raft-0')), { code: 0 });
 });

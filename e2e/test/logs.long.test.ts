@@ -7,7 +7,7 @@ import { openDashboard } from '../src/browser.js';
 import { testCluster } from '../src/cluster.js';
 import { fetchPrometheus } from '../src/foreign-clients.js';
 import { curl } from '../src/http.js';
-import { type Background, runInBackground, until } from '../src/run.js';
+import { type BackgroundCommand, runInBackground, until } from '../src/run.js';
 
 /** The ways in which users read logs and metrics: `kubelab logs`, the dashboard, and their own Prometheus. */
 const cluster = testCluster({ port: 7_243, nodes: 1 });
@@ -17,8 +17,8 @@ const prometheusAddress = '127.0.0.1:7240';
 const manyLines = 10_500;
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-logs-'));
-const config = join(folder, 'prometheus.yml');
-let prometheus: Background | undefined;
+const configPath = join(folder, 'prometheus.yml');
+let prometheus: BackgroundCommand | undefined;
 
 t.teardown(async () => {
   await prometheus?.stop();
@@ -35,9 +35,9 @@ const runPod = (name: string, script: string) =>
 t.test('the cluster starts, with two pods that write logs', async () => {
   await cluster.up();
   // Prometheus needs ten seconds to scrape everything, so it starts here and the last test queries it.
-  writeFileSync(config, await cluster.kubelab('env', 'prometheus'));
+  writeFileSync(configPath, await cluster.kubelab('env', 'prometheus'));
   prometheus = runInBackground(await fetchPrometheus(), [
-    `--config.file=${config}`,
+    `--config.file=${configPath}`,
     `--storage.tsdb.path=${join(folder, 'series')}`,
     `--web.listen-address=${prometheusAddress}`,
   ]);
@@ -109,15 +109,15 @@ t.test('the dashboard shows, searches and follows lines, and selects a period', 
 });
 
 t.test('Prometheus has accepted the configuration, and scrapes every target', async (t) => {
-  const jobs: { static_configs: object[] }[] = parse(readFileSync(config, 'utf8')).scrape_configs;
+  const jobs: { static_configs: object[] }[] = parse(readFileSync(configPath, 'utf8')).scrape_configs;
   const targetCount = jobs.flatMap((job) => job.static_configs).length;
-  const areUp = async () => {
+  const areTargetsUp = async () => {
     const { data } = JSON.parse((await curl(`http://${prometheusAddress}/api/v1/targets`)).body);
     const targets: { health: string; scrapeUrl: string; lastError: string }[] = data.activeTargets;
     const down = targets.filter(({ health }) => health !== 'up');
     if (targets.length === targetCount && down.length === 0) return true;
     throw new Error(down.map(({ scrapeUrl, lastError }) => `${scrapeUrl} ${lastError}`).join('; '));
   };
-  await until('all targets are up', areUp, waitOptions);
+  await until('all targets are up', areTargetsUp, waitOptions);
   t.ok(targetCount > (await cluster.components()).length, 'there are more targets than components');
 });

@@ -37,8 +37,8 @@ async function createMachine(t: Test, ...prefix: readonly string[]) {
   const enter = ['--target', String(holder.pid), '--net', '--mount', '--'];
   const runInside = (...command: readonly string[]) =>
     mustRun('nsenter', [...enter, ...command], { timeoutMs });
-  const cli = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', dataDirectory];
-  const kubelab = (...args: readonly string[]) => run('nsenter', [...enter, ...cli, ...args], { timeoutMs });
+  const cliCommand = [...prefix, process.execPath, join(root, 'dist/kubelab.mjs'), '--data', dataDirectory];
+  const kubelab = (...args: readonly string[]) => run('nsenter', [...enter, ...cliCommand, ...args], { timeoutMs });
   t.teardown(async () => {
     await kubelab('down', '--wipe');
     holder.stdin.end();

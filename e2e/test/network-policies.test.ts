@@ -1,7 +1,7 @@
 import t from 'tap';
 import { testCluster, unreplicated } from '../src/cluster.js';
 import { echoWithoutNodePort, untilPods, waitTimeoutMs } from '../src/echo.js';
-import { clusterIpHttpPort } from '../src/low-ports.js';
+import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 
 /**
@@ -17,7 +17,7 @@ const cluster = testCluster({
 
 t.teardown(() => cluster.remove());
 
-const client = {
+const clientPod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'client', labels: { app: 'client' } },
@@ -45,7 +45,7 @@ t.test('a policy decides which pods reach a Service, and `kubelab why` names the
   const apply = async (object: object) => {
     await kubectl.applyText(JSON.stringify(object));
   };
-  await apply(client);
+  await apply(clientPod);
   await kubectl('wait', '--for=condition=Ready', 'pod/client', `--timeout=${waitTimeoutMs / 1000}s`);
   const sendRequest = async (...envArguments: readonly string[]) =>
     (await kubectl('exec', 'client', '--', 'env', ...envArguments, 'node', '-e', requestScript)).trim();
@@ -61,17 +61,17 @@ t.test('a policy decides which pods reach a Service, and `kubelab why` names the
   // Without NODE_OPTIONS, the client connects from the machine's address, like a non-Node.js program. The
   // policy must still block it.
   t.equal(
-    await sendRequest('--unset=NODE_OPTIONS', `ECHO_SERVICE_PORT=${await clusterIpHttpPort()}`),
+    await sendRequest('--unset=NODE_OPTIONS', `ECHO_SERVICE_PORT=${await detectClusterIpHttpPort()}`),
     'ECONNRESET',
   );
-  const blocked = await runWhy();
-  t.equal(blocked.code, 1);
-  t.match(blocked.stdout, /blocked by NetworkPolicy default\/echo/);
+  const blockedResult = await runWhy();
+  t.equal(blockedResult.code, 1);
+  t.match(blockedResult.stdout, /blocked by NetworkPolicy default\/echo/);
   await apply(policyAllowing('client'));
   await waitForResult('200');
-  const allowed = await runWhy();
-  t.equal(allowed.code, 0);
-  t.match(allowed.stdout, /allowed by rule 1 of NetworkPolicy default\/echo/);
+  const allowedResult = await runWhy();
+  t.equal(allowedResult.code, 0);
+  t.match(allowedResult.stdout, /allowed by rule 1 of NetworkPolicy default\/echo/);
 });
 
 t.test('`services` prints the URL of a NodePort', async (t) => {

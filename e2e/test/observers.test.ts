@@ -3,12 +3,12 @@ import t from 'tap';
 import { retryOnTimeout } from '../src/observers.js';
 import type { Result } from '../src/run.js';
 
-const [busy = '', unresponsive = '', down = ''] = (['busy', 'unresponsive', 'down'] as const).flatMap(
+const [busyMessage = '', unresponsive = '', down = ''] = (['busy', 'unresponsive', 'down'] as const).flatMap(
   (reason) => describeMissing([{ name: 'history-0', reason }]),
 );
 
 /** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `firstResult`. */
-async function attemptsOf(commandLine: string, firstResult: Partial<Result>): Promise<number> {
+async function countAttempts(commandLine: string, firstResult: Partial<Result>): Promise<number> {
   let attempts = 0;
   await retryOnTimeout(commandLine.split(' '), async () => {
     attempts += 1;
@@ -18,10 +18,10 @@ async function attemptsOf(commandLine: string, firstResult: Partial<Result>): Pr
 }
 
 t.test('only a read-only command that reports a timeout is repeated', async (t) => {
-  t.equal(await attemptsOf('incidents', { stderr: busy }), 2);
-  t.equal(await attemptsOf('why web', { stdout: unresponsive }), 2);
-  t.equal(await attemptsOf('incidents', { stderr: down }), 1);
-  t.equal(await attemptsOf('logs', { stdout: busy }), 1);
+  t.equal(await countAttempts('incidents', { stderr: busyMessage }), 2);
+  t.equal(await countAttempts('why web', { stdout: unresponsive }), 2);
+  t.equal(await countAttempts('incidents', { stderr: down }), 1);
+  t.equal(await countAttempts('logs', { stdout: busyMessage }), 1);
   for (const commandLine of ['kill leader', 'trace apply -f web.yaml', 'trace --bodies'])
-    t.equal(await attemptsOf(commandLine, { stderr: busy }), 1, commandLine);
+    t.equal(await countAttempts(commandLine, { stderr: busyMessage }), 1, commandLine);
 });

@@ -204,10 +204,10 @@ t.test('an ordinary user can run real containers', async (t) => {
   });
   const hasSingleUid = started.stderr.includes('images that switch users');
   t.equal(response.body, hasSingleUid ? 'user 0' : 'user 33', 'the server responds as the expected user');
-  const balancer = await kubectl('get', 'service/web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}');
+  const loadBalancerIp = await kubectl('get', 'service/web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}');
   for (const [host, port] of [
     ['127.0.0.1', nodePort],
-    [balancer, 5300],
+    [loadBalancerIp, 5300],
   ] as const) {
     const echoed = await until('the datagram is echoed', () => responseTo('hello', host, port), {
       timeoutMs,
@@ -242,10 +242,10 @@ t.test('an ordinary user can run real containers', async (t) => {
   const limits = () =>
     kubectl('get', 'nodes', '-o', 'jsonpath={..conditions[?(@.type=="ResourceLimits")].status}');
   const hasCgroup = isRoot && (await delegateCgroup());
-  const again = await up();
-  t.equal(again.code, 0, 'the cluster starts again with its data');
+  const restartResult = await up();
+  t.equal(restartResult.code, 0, 'the cluster starts again with its data');
   if (hasCgroup) {
-    t.notMatch(again.stderr, 'CPU limits');
+    t.notMatch(restartResult.stderr, 'CPU limits');
     t.equal(await limits(), 'True', 'limits use the cgroup of the user');
   } else t.pass(t.name, { skip: 'needs root, to give the user a control group' });
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');

@@ -18,8 +18,8 @@ t.before(() => cluster.up());
 for (const name of outageLabs)
   t.test(`outage ${name}`, { timeout: 300_000 }, async (t) => {
     const shell = await openShell(cluster);
-    const command = [process.execPath, join(root, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
-    const lab = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...command, 'scenario', 'run', name, '--step']);
+    const kubelabCommand = [process.execPath, join(root, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
+    const lab = spawn('sh', ['-c', 'exec "$@" 2>&1', 'sh', ...kubelabCommand, 'scenario', 'run', name, '--step']);
     t.teardown(() => {
       lab.kill();
       return shell.close();

@@ -14,7 +14,7 @@ const cluster = testCluster({ port: 11_443, nodes: 2 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 90_000 };
 const kinds = ['scheduler', 'controller-manager'];
-const builtIn = kinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
+const builtInInstances = kinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
 const upstream = kinds.map((kind) => `${kind}-2`);
 const example = (name: string) => join(root, 'examples/own', name);
 
@@ -35,7 +35,7 @@ const untilActive = (kind: string, namePattern: RegExp) =>
     waitOptions,
   );
 const waitForRollout = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');
-const childrenOf = async (name: string) =>
+const childPidsOf = async (name: string) =>
   (await mustRun('pgrep', ['-P', String(await pidOf(name))])).trim().split('\n');
 /** The state in /proc: `T` is stopped, and `Z` has exited. */
 const stateOf = (pid: string) =>
@@ -86,18 +86,18 @@ t.test("upstream components join as standbys, and take over when kubelab's compo
   await until('four pods exist', async () => (await keptPodUids()).split(' ').length === 4, waitOptions);
   podsBefore = await keptPodUids();
   // Pause kubelab's instances first, so that their Leases are not released and still carry their addresses.
-  await runOnEach(builtIn, 'pause');
+  await runOnEach(builtInInstances, 'pause');
   await Promise.all(kinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(
     await until('`which` answers', () => cluster.kubelab('which', 'active', 'scheduler'), waitOptions),
     'scheduler-2\n',
   );
-  await runOnEach(builtIn, 'kill', '--no-wait');
-  for (const name of builtIn) await untilRole(name, 'standby');
+  await runOnEach(builtInInstances, 'kill', '--no-wait');
+  for (const name of builtInInstances) await untilRole(name, 'standby');
 });
 
 t.test('the example scheduler and controller work without a Lease', async (t) => {
-  const broken = cluster.kubelabResult(
+  const invalidAddResult = cluster.kubelabResult(
     'add',
     'scheduler',
     '--program',
@@ -106,7 +106,7 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
     '--no-such-flag',
   );
   await cluster.kubelab('add', 'controller-manager', '--program', example('controller.mjs'));
-  t.match(await broken, {
+  t.match(await invalidAddResult, {
     code: 1,
     stderr: /removed again: .*kube-scheduler ended with exit code 1.*no-such-flag/s,
   });
@@ -157,11 +157,11 @@ t.test('the replacement components roll out a Deployment with a local volume, in
 });
 
 t.test('`pause` stops a custom program, which exits when its wrapper process is killed', async (t) => {
-  const children = await childrenOf('scheduler-3');
+  const childPids = await childPidsOf('scheduler-3');
   await cluster.kubelab('pause', 'scheduler-3');
-  t.match(children.map(stateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');
+  t.match(childPids.map(stateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');
   process.kill(await pidOf('scheduler-3'), 'SIGKILL');
-  await until('the children exit', async () => children.every((pid) => stateOf(pid) === 'Z'), waitOptions);
+  await until('the children exit', async () => childPids.every((pid) => stateOf(pid) === 'Z'), waitOptions);
 });
 
 t.test('kubelab components take over again', async (t) => {

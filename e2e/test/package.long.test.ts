@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
-import { configFlags, root, unreplicated } from '../src/cluster.js';
+import { writeConfigFlags, root, unreplicated } from '../src/cluster.js';
 import { npm } from '../src/npm.js';
 import { packKubelab } from '../src/package.js';
 import { mustRun } from '../src/run.js';
@@ -63,10 +63,10 @@ t.test('the `npm pack` tarball contains the command, the library and its types',
     mustRun('npx', ['--no', '--', 'kubelab', ...args], { cwd: project, ...waitOptions });
   t.match(await kubelab('test', '--simulated-nodes', '1', '--', 'printenv', 'KUBECONFIG'), /kubeconfig\n$/);
   t.teardown(() => kubelab('down', '--wipe'));
-  const config = configFlags(project, unreplicated);
+  const configArgs = writeConfigFlags(project, unreplicated);
   await untilSubnetIsFree(30_443);
   t.match(
-    await kubelab('up', '--detach', '--port', '30443', '--runtime', 'process', ...config),
+    await kubelab('up', '--detach', '--port', '30443', '--runtime', 'process', ...configArgs),
     /kubelab is ready at https:\/\/127\.0\.0\.1:30443/,
   );
   const example = join('node_modules/kubelab/examples/web.yaml');

@@ -34,9 +34,9 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
 });
 
 t.test('stack traces of a bundled program point to the TypeScript sources', async (t) => {
-  const common = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'debug'];
+  const commonFlags = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'debug'];
   const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-  const { status, stderr } = runProgram('endpoint.mjs', ...common, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3');
+  const { status, stderr } = runProgram('endpoint.mjs', ...commonFlags, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3');
   t.equal(status, 1);
   t.match(stderr, /cannot start: .*\/nowhere/);
   t.match(stderr, `${join(root, 'packages/pki/src/load.ts')}:`);
@@ -59,9 +59,9 @@ t.test(
     const cacheTagAtExit = (...args: readonly string[]) =>
       spawnSync(process.execPath, ['--require', './tag.cjs', ...args], { cwd: folder, encoding: 'utf8' })
         .stdout;
-    const common = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'silent'];
+    const commonFlags = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'silent'];
     const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-    const program = ['dist/endpoint.mjs', ...common, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3'];
+    const program = ['dist/endpoint.mjs', ...commonFlags, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3'];
     const withoutFlags = cacheTagAtExit('--eval', '');
     t.match(withoutFlags, /^\d+\n$/);
     t.equal(cacheTagAtExit('--max-semi-space-size=1', ...program), withoutFlags);

@@ -10,21 +10,21 @@ import { npmStartSteps, tour } from '../src/tours.js';
 import { reserveEchoPort, untilSubnetIsFree } from '../src/turns.js';
 
 /** A copy of the checkout, because the commands use its `.kubelab` folder and the default ports. */
-const copy = mkdtempSync(join(tmpdir(), 'kubelab-readme-'));
+const checkoutCopy = mkdtempSync(join(tmpdir(), 'kubelab-readme-'));
 const env = { CI: 'true', KUBELAB_QUIET: '1' };
 
 t.before(async () => {
   for (const name of readdirSync(root))
     if (!['.git', '.kubelab', '.tap', 'node_modules'].includes(name))
-      cpSync(join(root, name), join(copy, name), { recursive: true, preserveTimestamps: true });
+      cpSync(join(root, name), join(checkoutCopy, name), { recursive: true, preserveTimestamps: true });
   // Skip .cache, because parallel tests download programs into it.
   const packages = readdirSync(join(root, 'node_modules')).filter((name) => name !== '.cache');
-  mkdirSync(join(copy, 'node_modules'));
-  await mustRun('cp', ['-al', ...packages, join(copy, 'node_modules')], { cwd: join(root, 'node_modules') });
+  mkdirSync(join(checkoutCopy, 'node_modules'));
+  await mustRun('cp', ['-al', ...packages, join(checkoutCopy, 'node_modules')], { cwd: join(root, 'node_modules') });
 });
 t.teardown(async () => {
-  await run(process.execPath, [join(copy, 'dist/kubelab.mjs'), 'down'], { timeoutMs: 60_000 });
-  rmSync(copy, { recursive: true, force: true });
+  await run(process.execPath, [join(checkoutCopy, 'dist/kubelab.mjs'), 'down'], { timeoutMs: 60_000 });
+  rmSync(checkoutCopy, { recursive: true, force: true });
 });
 
 t.test("the README's Node.js quick start and the tour work as written", async (t) => {
@@ -33,5 +33,5 @@ t.test("the README's Node.js quick start and the tour work as written", async (t
   // A shortened test run stops after the first kill, because the Docker Compose test covers the whole tour.
   const briefStepCount = tour.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
   const steps = isBrief ? tour.slice(0, briefStepCount) : tour;
-  await takeSteps(t, [...npmStartSteps, ...steps], { cwd: copy, env });
+  await takeSteps(t, [...npmStartSteps, ...steps], { cwd: checkoutCopy, env });
 });

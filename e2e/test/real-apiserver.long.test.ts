@@ -110,7 +110,7 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
       ...flags,
     ]);
   const scheduler = startComponent('scheduler');
-  const controllers = startComponent('controller-manager', '--node-monitor-grace-period-ms=600000');
+  const controllerLog = startComponent('controller-manager', '--node-monitor-grace-period-ms=600000');
   const allocatable = { cpu: '2', memory: '2Gi', pods: '20' };
   const status = { allocatable, capacity: allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
   await controlPlane.client
@@ -139,6 +139,6 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
   await until('the ReplicaSets and pods are gone', isCollected, waitOptions);
   t.match(await kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'yaml'), /BEGIN CERTIFICATE/);
   t.match(await kubectl('get', 'clusterrole', 'view', '-o', 'yaml'), /- deployments/, 'roles are aggregated');
-  t.match(controllers(), /horizontalpodautoscalers.*does not serve this kind/);
-  t.notMatch(scheduler() + controllers(), /forbidden|"level":(50|"error")/);
+  t.match(controllerLog(), /horizontalpodautoscalers.*does not serve this kind/);
+  t.notMatch(scheduler() + controllerLog(), /forbidden|"level":(50|"error")/);
 });

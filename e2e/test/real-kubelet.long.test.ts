@@ -54,7 +54,7 @@ const readField = (object: string, path: string) => kubectl('get', object, '-o',
 const fetchFromPod = (pod: string, url: string) =>
   until(`${pod} gets ${url}`, () => execInPod(pod, `timeout 5 wget -qO- ${url}`), waitOptions);
 
-async function connect(node: RealNode): Promise<void> {
+async function connectToHost(node: RealNode): Promise<void> {
   const machine = [
     'ip link set lo up',
     'sysctl -w net.ipv4.ip_forward=1',
@@ -96,7 +96,7 @@ t.teardown(async () => {
 });
 
 t.test('kubeadm joins with the printed commands', async (t) => {
-  await connect(node);
+  await connectToHost(node);
   await cluster.up('--runtime', 'namespace', '--advertise-address', machineIp);
   await writeBusybox(join(cluster.dataDirectory, 'busybox'));
   await cluster.kubelab('image', 'load', join(cluster.dataDirectory, 'busybox'));
@@ -148,8 +148,8 @@ t.test('logs, exec and attach', async (t) => {
   const following = kubectl.background('logs', '--follow', '--tail=1', 'real');
   t.teardown(() => following.stop());
   await until('the log is followed', async () => following.output().stdout === 'started\n', waitOptions);
-  const attach = ['--kubeconfig', cluster.kubeconfig, 'attach', '-i', 'real'];
-  await run(kubectl.path, attach, { input: 'attached\n' });
+  const attachArgs = ['--kubeconfig', cluster.kubeconfig, 'attach', '-i', 'real'];
+  await run(kubectl.path, attachArgs, { input: 'attached\n' });
   await until(
     'the input is in the log',
     async () => following.output().stdout.includes('attached'),
@@ -196,9 +196,9 @@ t.test('pods reach the API, DNS, and the pods and Services of the other node', a
   const [token, address] = (
     await execInPod('real', `cat ${serviceAccountPath}/token; echo; echo $KUBERNETES_SERVICE_HOST`)
   ).split('\n');
-  const curl = `curl -fsS --cacert /etc/kubernetes/pki/ca.crt -H 'Authorization: Bearer ${token}'`;
+  const curlCommand = `curl -fsS --cacert /etc/kubernetes/pki/ca.crt -H 'Authorization: Bearer ${token}'`;
   t.match(
-    await node.shell(`nsenter --net=$(ls -d /run/netns/*) ${curl} https://${address}/apis`),
+    await node.shell(`nsenter --net=$(ls -d /run/netns/*) ${curlCommand} https://${address}/apis`),
     'APIGroupList',
   );
 });

@@ -13,7 +13,7 @@ const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 90_000, everyMs: 500 };
 const timeout = 240_000;
 const fileOf = (name: string) => join(cluster.dataDirectory, name);
-let acknowledged: string[] = [];
+let acknowledgedWrites: string[] = [];
 
 t.teardown(() => cluster.remove());
 
@@ -74,9 +74,9 @@ t.test(
     await untilPods(kubectl, 3);
     t.equal(await finalVerdictState(), 'clean');
 
-    acknowledged = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
+    acknowledgedWrites = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
     await cluster.kubelab('backup', fileOf('backup.tar'));
-    t.ok(acknowledged.length > 10, `${acknowledged.length} writes`);
+    t.ok(acknowledgedWrites.length > 10, `${acknowledgedWrites.length} writes`);
   },
 );
 
@@ -94,7 +94,7 @@ t.test(
     await cluster.untilReady();
     const stored = await namesOf(kubectl, 'configmaps');
     t.strictSame(
-      acknowledged.filter((name) => !stored.has(name)),
+      acknowledgedWrites.filter((name) => !stored.has(name)),
       [],
     );
     await cluster.kubelab('verdict', 'start');

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
-import { clusterIpHttpPort } from '../src/low-ports.js';
+import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 import { expectNoFailures, type ServiceLoad, serviceLoad } from '../src/service-load.js';
 
@@ -49,7 +49,7 @@ t.test('eight replicas come up and respond at both addresses', async (t) => {
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');
   t.equal((await kubectl.json('get', 'deployment', 'web')).at('status.readyReplicas'), 8);
   const clusterIp = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIP}');
-  const urls = [`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}:${await clusterIpHttpPort()}/`];
+  const urls = [`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}:${await detectClusterIpHttpPort()}/`];
   load = serviceLoad(urls, { clients: 2, pauseMs: 30 });
 });
 
@@ -81,8 +81,8 @@ t.test('a rollout with a missing image exceeds its progress deadline, and can be
   t.match(status.stderr, 'deployment "web" exceeded its progress deadline');
   const progressing = '-o=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}';
   t.equal(await kubectl('get', 'deployment', 'web', progressing), 'ProgressDeadlineExceeded');
-  const available = await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.availableReplicas}');
-  t.equal(available, '8', 'the old pods stay available');
+  const availableReplicas = await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.availableReplicas}');
+  t.equal(availableReplicas, '8', 'the old pods stay available');
   await kubectl('patch', 'deployment', 'web', '-p={"spec":{"progressDeadlineSeconds":600}}');
   await kubectl('rollout', 'undo', 'deployment/web');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
@@ -94,5 +94,5 @@ t.test('a rollout with a missing image exceeds its progress deadline, and can be
   });
   await load.stop();
   expectNoFailures(t, load, 'while the rollout was stuck and undone');
-  t.ok(load.answered() > 300, `${load.answered()} requests`);
+  t.ok(load.responseCount() > 300, `${load.responseCount()} requests`);
 });

@@ -52,11 +52,11 @@ const cluster = await startCluster({
 });
 t.teardown(() => cluster.stop());
 const directory = dirname(cluster.kubeconfig.path);
-const client = createKubectl(defaultKubectl(), {
+const clusterKubectl = createKubectl(defaultKubectl(), {
   kubeconfig: cluster.kubeconfig.path,
   cacheDirectory: join(directory, 'cache'),
 });
-const kubectl = (...args: string[]) => client.result(['-n', 'shop', ...args]);
+const kubectl = (...args: string[]) => clusterKubectl.result(['-n', 'shop', ...args]);
 
 function waitForField(resource: string, path: string, expected: string): Promise<unknown> {
   const matches = async () => {
@@ -85,7 +85,7 @@ t.test('the library and the API change the rules for running pods', async (t) =>
   await cluster.setPodRules([{ match: { name: 'db-1' }, ready: false }]);
   await t.resolves(waitForEndpoints('db-0'));
   const data = { rules: '[{ match: { name: db-0 }, ready: false }]' };
-  await client('-n', 'kube-system', 'patch', 'configmap', 'pod-rules', '-p', JSON.stringify({ data }));
+  await clusterKubectl('-n', 'kube-system', 'patch', 'configmap', 'pod-rules', '-p', JSON.stringify({ data }));
   await t.resolves(waitForEndpoints('db-1'));
   const rulesPath = join(directory, 'rules.yaml');
   writeFileSync(rulesPath, '- ready: false\n- exitCode: -1\n');

@@ -128,26 +128,26 @@ t.test('exec -it: the terminal has the size of the local one', async (t) => {
 
 t.test('attach: shows new output', async (t) => {
   for (const { name, kubectl } of versions()) {
-    const attached = kubectl.background('attach', 'box', '-c', 'side');
+    const attachCommand = kubectl.background('attach', 'box', '-c', 'side');
     await until(
       `${name} prints three ticks`,
-      async () => (attached.output().stdout.match(/tick/g) ?? []).length >= 3,
+      async () => (attachCommand.output().stdout.match(/tick/g) ?? []).length >= 3,
       { timeoutMs: waitTimeoutMs },
     );
-    await attached.stop();
-    t.notMatch(attached.output().stderr, /error/i, name);
+    await attachCommand.stop();
+    t.notMatch(attachCommand.output().stderr, /error/i, name);
   }
 });
 
 t.test('run -i and run -it: input for a container, and its exit code', async (t) => {
   for (const { name, kubectl } of versions()) {
     const runArgs = ['run', 'asked', '--rm', '--restart=Never', '--image=busybox'];
-    const attached = await kubectl.result(
+    const runResult = await kubectl.result(
       [...runArgs, '-i', '--', '-c', 'read a; echo "got $a"; exit 4'],
       'this\n',
     );
-    t.match(attached.stdout, /got this/, name);
-    t.equal(attached.code, 4, name);
+    t.match(runResult.stdout, /got this/, name);
+    t.equal(runResult.code, 4, name);
     const script = 'read line; echo "line: $line"; stty size; exit 6';
     const { text, code } = await runInTerminal(
       kubectl,
@@ -164,12 +164,12 @@ t.test('cp: to and from a mounted directory', async (t) => {
   const skip = missingKubectl();
   if (skip !== undefined) return void t.pass(t.name, { skip });
   for (const { name, kubectl } of versions()) {
-    const [sourcePath, back] = [join(folder, `${name}.from`), join(folder, `${name}.back`)];
+    const [sourcePath, copyPath] = [join(folder, `${name}.from`), join(folder, `${name}.back`)];
     const data = randomBytes(300_000);
     writeFileSync(sourcePath, data);
     await kubectl('cp', sourcePath, `box:/data/${name}`, '-c', 'main');
-    await kubectl('cp', `box:/data/${name}`, back, '-c', 'main');
-    t.ok(readFileSync(back).equals(data), name);
+    await kubectl('cp', `box:/data/${name}`, copyPath, '-c', 'main');
+    t.ok(readFileSync(copyPath).equals(data), name);
   }
 });
 

@@ -27,8 +27,8 @@ const site = await serveSite({
 
 /** Returns the link to a run in Node.js, without the browser bundle and its shims. */
 async function recordRunInNodeJs(): Promise<string> {
-  const [, content] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
-  const simulation = await startRun(11, JSON.parse(String(content)));
+  const [, siteJson] = [...site.files].find(([name]) => /site-\w+\.json$/.test(name)) ?? [];
+  const simulation = await startRun(11, JSON.parse(String(siteJson)));
   const commands = [
     'kubectl create deployment web --image=nginx --replicas=3',
     'kubectl expose deployment web --port=80',

@@ -91,12 +91,12 @@ t.test(
     await open('#/');
     await kubectl('run', 'shop', '--image=kubelab/echo');
     await kubectl('expose', 'pod', 'shop', '--port=8080');
-    const address = await kubectl('get', 'service', 'shop', '-o=jsonpath={.spec.clusterIP}');
+    const clusterIp = await kubectl('get', 'service', 'shop', '-o=jsonpath={.spec.clusterIP}');
     const requestUntil = (selector: string) =>
       until(
         `the drawing has ${selector}`,
         async () => {
-          await fetch(`http://${address}:8080/`, { headers: { connection: 'close' } }).then(
+          await fetch(`http://${clusterIp}:8080/`, { headers: { connection: 'close' } }).then(
             (response) => response.text(),
             String,
           );

@@ -16,7 +16,7 @@ t.teardown(() => cluster.remove());
  */
 const clockSlackMs = 5;
 /** Names of calls that the caller waits for. Their spans must lie within the caller's span. */
-const awaited = /^(admission|store txn|apply )|^(GET|POST|PUT|PATCH|DELETE) /;
+const awaitedSpanName = /^(admission|store txn|apply )|^(GET|POST|PUT|PATCH|DELETE) /;
 
 function writeManifest(name: string, replicas: number): string {
   const labels = `{ app: ${name} }`;
@@ -61,19 +61,19 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   t.equal(roots.length, 1, 'one root');
   const orphanNames = orphans.map(({ span }) => `${span.name} of ${span.instance}`);
   t.strictSame(orphanNames, [], 'every span has its parent');
-  const byId = new Map(spans.map((span) => [span.spanId, span]));
+  const spansById = new Map(spans.map((span) => [span.spanId, span]));
   for (const span of spans) {
-    const parent = byId.get(span.parentSpanId);
+    const parent = spansById.get(span.parentSpanId);
     if (parent === undefined) continue;
     const spanDescription = `${span.name} (${span.instance}) below ${parent.name} (${parent.instance})`;
     if (span.endMs < span.startMs) t.fail(`${spanDescription} ends before it begins`);
     if (span.startMs < parent.startMs - clockSlackMs) t.fail(`${spanDescription} begins before its cause`);
-    const isAwaited = awaited.test(span.name) && span.component === parent.component && parent.error === '';
+    const isAwaited = awaitedSpanName.test(span.name) && span.component === parent.component && parent.error === '';
     if (isAwaited && span.endMs > parent.endMs + clockSlackMs) t.fail(`${spanDescription} outlasts its caller`);
   }
   const ancestors: SpanRecord[] = [];
   for (let ancestor = spans.find(({ name }) => name === 'first proxied byte'); ancestor !== undefined; )
-    ancestor = byId.get(ancestors[ancestors.push(ancestor) - 1]?.parentSpanId ?? '');
+    ancestor = spansById.get(ancestors[ancestors.push(ancestor) - 1]?.parentSpanId ?? '');
   const steps = ancestors.map(({ name }) => name).reverse();
   t.match(steps[0], /^kubelab trace apply/, 'the trace begins with the apply');
   const expectedSteps = [
@@ -132,8 +132,8 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
     (span) => span.name === 'raft append+fsync' && span.parentSpanId === txn?.spanId,
   );
   t.equal(new Set(durable.map(({ instance }) => instance)).size, 3, 'each member reports its own fsync');
-  const cycle = spans.find(({ name }) => name === 'scheduling cycle');
-  const timings = Object.keys(cycle?.attributes ?? {}).filter((name) => name.startsWith('scheduler.plugin.'));
+  const schedulingSpan = spans.find(({ name }) => name === 'scheduling cycle');
+  const timings = Object.keys(schedulingSpan?.attributes ?? {}).filter((name) => name.startsWith('scheduler.plugin.'));
   t.ok(timings.includes('scheduler.plugin.NodeResourcesFit/filter_ms'), 'plugins are timed');
 
   // A reconciliation has one parent even if several events caused it, so the path to the last revision
@@ -164,7 +164,7 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
   const leader = await cluster.withRole('etcd-raft', 'leader');
   // Cordon all nodes until the leader is dead, so that the kill always happens before the pod starts.
   await kubectl('cordon', 'node-1', 'node-2');
-  const apply = cluster.kubelab(
+  const pendingApply = cluster.kubelab(
     'trace',
     'apply',
     '-f',
@@ -179,7 +179,7 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
   process.kill(leader.pid ?? 0, 'SIGKILL');
   const uncordon = async () => (await kubectl.result(['uncordon', 'node-1', 'node-2'])).code === 0;
   await until('nodes take pods', uncordon, { timeoutMs: 60_000 });
-  const spans = parseSpans(await apply);
+  const spans = parseSpans(await pendingApply);
   checkConnected(t, spans);
   const terms = new Set(spans.flatMap(({ attributes }) => attributes['raft.term'] ?? []));
   t.ok(terms.size > 1, `entries of ${[...terms].join(' and ')}: the leader changed within the trace`);
@@ -295,10 +295,10 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   const isBack = async () => (await cluster.kubelabResult('trace', 'pod/own')).code === 0;
   await until('history-0 answers', isBack, { timeoutMs: 60_000 });
   const { revisions } = JSON.parse(await timeline());
-  const because = /POST pods\/binding by kubernetes-admin/;
+  const expectedCause = /POST pods\/binding by kubernetes-admin/;
   t.match(revisions.slice(0, 2), [
     { type: 'created', version: 1, user: 'kubernetes-admin', timeMs: Number },
-    { traceId: revisions[0].traceId, managers: [/\(binding\)/], because },
+    { traceId: revisions[0].traceId, managers: [/\(binding\)/], because: expectedCause },
   ]);
 
   await cluster.down();

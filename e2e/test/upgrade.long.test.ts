@@ -11,7 +11,7 @@ const cluster = testCluster({ port: 15_643, nodes: 0 });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 60_000 };
 const workloads = ['deployment/web', 'statefulset/db', 'daemonset/agent'];
-const apply = ['apply', '--server-side', '--validate=false', '-f'];
+const applyArgs = ['apply', '--server-side', '--validate=false', '-f'];
 
 t.teardown(() => cluster.remove());
 await mustRun('tar', ['xzf', join(released, 'data.tar.gz'), '--no-same-owner', '-C', cluster.dataDirectory]);
@@ -19,7 +19,7 @@ const flags = ['--timings=kubernetes', `--audit-policy-file=${join(root, 'exampl
 await cluster.up(...flags);
 
 const readField = (target: string, path: string) => kubectl('get', target, `-o=jsonpath={${path}}`);
-const auditLines = () =>
+const readAuditLines = () =>
   [0, 1].flatMap((index) =>
     readFileSync(join(cluster.dataDirectory, `apiserver-${index}/audit.log`), 'utf8').split('\n'),
   );
@@ -37,7 +37,7 @@ t.test('fields keep their managers, and components use the field manager names o
     metadata: { name: 'settings' },
     data: { colour: 'red' },
   };
-  t.match((await kubectl.result([...apply, '-'], JSON.stringify(map))).stderr, 'conflict with "installer"');
+  t.match((await kubectl.result([...applyArgs, '-'], JSON.stringify(map))).stderr, 'conflict with "installer"');
 });
 
 /**
@@ -45,7 +45,7 @@ t.test('fields keep their managers, and components use the field manager names o
  * generation of each workload.
  */
 async function expectNoRollout(t: Test, generation: number): Promise<void> {
-  await kubectl(...apply, join(released, 'objects.yaml'), '--field-manager=installer');
+  await kubectl(...applyArgs, join(released, 'objects.yaml'), '--field-manager=installer');
   for (const workload of workloads) {
     t.equal(await readField(workload, '.metadata.generation'), String(generation), workload);
     // The new generation shows that the controller has seen the workload.
@@ -78,7 +78,7 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
   ]);
   t.equal(await readField('pods', '..restartCount'), '0 0 0 0 0 0');
   t.strictSame(
-    auditLines().filter((line) => /"verb":"(create|delete)".*"resource":"pods"/.test(line)),
+    readAuditLines().filter((line) => /"verb":"(create|delete)".*"resource":"pods"/.test(line)),
     [],
   );
 }
@@ -118,7 +118,7 @@ t.test('a rollback finds the earlier ReplicaSet, and the current startup flags a
   const isBack = async () => (await readField('replicaset/web-khkmhzmcwk', '.status.readyReplicas')) === '2';
   await until('the first revision runs', isBack, waitOptions);
   t.ok(
-    auditLines().some((line) => /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line)),
+    readAuditLines().some((line) => /"verb":"create".*"kube-controller-manager\/.*"resource":"pods"/.test(line)),
   );
   t.equal(await kubectl('run', 'new', '--image=a', '-o=jsonpath={..tolerationSeconds}'), '300 300');
 });

@@ -26,7 +26,7 @@ t.teardown(async () => {
 await kubectl('create', 'deployment', 'web', '--image=kubelab/echo');
 await kubectl('rollout', 'status', 'deployment/web');
 
-const chart = (metric: string) => page.locator(`.g-chart[data-figure="${metric}"]`);
+const locateChart = (metric: string) => page.locator(`.g-chart[data-figure="${metric}"]`);
 
 t.test("Prometheus and the apiserver's proxy read cAdvisor's series", async (t) => {
   const series = /^container_cpu_usage_seconds_total\{container="echo",cpu="total",.*pod="web-.*\} \d/m;
@@ -48,21 +48,21 @@ t.test('a deleted pod keeps its chart, with the rollout and an incident on the a
   await page.getByRole('link', { name: 'Deployment/web', exact: true }).click();
   await page.locator('.g-legend a', { hasText: /^web-/ }).waitFor();
   t.match(
-    await chart('memory').getByRole('slider').getAttribute('aria-label'),
+    await locateChart('memory').getByRole('slider').getAttribute('aria-label'),
     /Highest: web-.*, [\d.]+ MiB/,
   );
-  t.match(await chart('memory').locator('.g-incident a').last().getAttribute('href'), /^#\/incidents\/\d+$/);
-  t.match(await chart('memory').locator('.g-rollout a').last().textContent(), 'Deployment default/web');
+  t.match(await locateChart('memory').locator('.g-incident a').last().getAttribute('href'), /^#\/incidents\/\d+$/);
+  t.match(await locateChart('memory').locator('.g-rollout a').last().textContent(), 'Deployment default/web');
 });
 
 t.test('component charts share the keyboard cursor, and dragging zooms the time range', async (t) => {
   await open('#/usage?of=components');
   for (const metric of ['commit', 'fsync', 'requests', 'queued', 'pending', 'connections', 'questions'])
-    await t.resolves(chart(metric).locator('canvas').waitFor(), metric);
-  await chart('cpu').getByRole('slider').press('Home');
-  await chart('cpu').getByRole('slider').press('ArrowRight');
-  await t.resolves(chart('memory').locator('[aria-valuenow="1"]').waitFor());
-  const { x = 0, y = 0, width = 0 } = (await chart('memory').locator('.u-over').boundingBox()) ?? {};
+    await t.resolves(locateChart(metric).locator('canvas').waitFor(), metric);
+  await locateChart('cpu').getByRole('slider').press('Home');
+  await locateChart('cpu').getByRole('slider').press('ArrowRight');
+  await t.resolves(locateChart('memory').locator('[aria-valuenow="1"]').waitFor());
+  const { x = 0, y = 0, width = 0 } = (await locateChart('memory').locator('.u-over').boundingBox()) ?? {};
   await page.mouse.move(x + width * 0.5, y + 50);
   await page.mouse.down();
   await page.mouse.move(x + width * 0.9, y + 50, { steps: 4 });

@@ -13,9 +13,9 @@ const apply = (apiVersion: string, kind: string, name: string, spec: object) =>
     .applyText(JSON.stringify({ apiVersion, kind, metadata: { name, labels: { app: name } }, spec }));
 const expose = (name: string) =>
   apply('v1', 'Service', name, { selector: { app: name }, ports: [{ port: 8_000, targetPort: 8_080 }] });
-const podSpec = (code: string, containerFields: object = {}) => ({
+const podSpec = (script: string, containerFields: object = {}) => ({
   terminationGracePeriodSeconds: 0,
-  containers: [{ name: 'main', image: 'kubelab/node', command: ['node', '-e', code], ...containerFields }],
+  containers: [{ name: 'main', image: 'kubelab/node', command: ['node', '-e', script], ...containerFields }],
 });
 const server = "http.createServer((_, response) => response.end('ok')).listen(8080, process.env.BIND)";
 const requestScript = (host: string) =>

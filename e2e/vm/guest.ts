@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../src/cluster.js';
-import { cached } from '../src/foreign-clients.js';
+import { ensureCached } from '../src/foreign-clients.js';
 import { writeLayout } from '../src/machine-images.js';
 import { mustRun, runInBackground, until } from '../src/run.js';
 
 const scriptsFolder = join(root, 'e2e/vm');
 const waitOptions = { timeoutMs: 900_000 };
-const checkout = '/home/ann/kubelab';
+const guestCheckout = '/home/ann/kubelab';
 const smallCluster = `apiVersion: kubelab.dev/v1
 kind: Cluster
 members: 1
@@ -34,7 +34,7 @@ export interface Guest {
 async function fetchGuest(): Promise<string> {
   const recipe = join(scriptsFolder, 'build-guest.sh');
   const hash = createHash('sha256').update(readFileSync(recipe)).digest('hex').slice(0, 12);
-  const cacheDirectory = await cached(`vm-guest-${hash}`, async (directory) => {
+  const cacheDirectory = await ensureCached(`vm-guest-${hash}`, async (directory) => {
     await mustRun('unshare', ['--mount', 'bash', recipe, join(directory, 'root')], waitOptions);
   });
   return join(cacheDirectory, 'root');
@@ -42,7 +42,7 @@ async function fetchGuest(): Promise<string> {
 
 /** Writes the files that the guest gets besides Debian: Node.js, kubelab with its image, and a pod image. */
 async function writeFiles(overlayFolder: string, image: string): Promise<void> {
-  const checkoutCopy = join(overlayFolder, checkout);
+  const checkoutCopy = join(overlayFolder, guestCheckout);
   mkdirSync(checkoutCopy, { recursive: true });
   cpSync(process.execPath, join(overlayFolder, 'usr/local/bin/node'));
   const containerId = (await mustRun('docker', ['create', '--pull=never', image], waitOptions)).trim();
@@ -71,8 +71,8 @@ export async function bootGuest({ work, image }: { work: string; image: string }
   const [debian] = await Promise.all([fetchGuest(), writeFiles(join(work, 'files'), image)]);
   mkdirSync(join(work, 'shared'));
   const consoleLog = join(work, 'console.log');
-  const boot = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
-  const machine = runInBackground('sh', ['-c', boot, join(scriptsFolder, 'boot.sh'), debian, work, consoleLog]);
+  const bootScript = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
+  const machine = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debian, work, consoleLog]);
   const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   let jobs = 0;
   return {
@@ -84,7 +84,7 @@ export async function bootGuest({ work, image }: { work: string; image: string }
         // Scripts reach the VM through a shared folder: the guest runs each .job file, and writes .out and
         // .code files.
         const job = join(work, `shared/${jobs}.${user}`);
-        writeFileSync(job, ['set -e -o pipefail', `cd ${checkout}`, prelude, script].join('\n'));
+        writeFileSync(job, ['set -e -o pipefail', `cd ${guestCheckout}`, prelude, script].join('\n'));
         renameSync(job, `${job}.job`);
         const exitCode = async () => readIfExists(`${job}.code`).trim() || undefined;
         const code = await until('the script exits', exitCode, waitOptions).catch(

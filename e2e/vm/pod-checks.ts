@@ -55,17 +55,17 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
  * and stime in proc_pid_stat(5).
  */
 async function checkCpu(t: Test, shell: Shell): Promise<void> {
-  const busy = (name: string, resources: object) =>
+  const buildBusyPod = (name: string, resources: object) =>
     buildPod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });
   await shell(
     createScript(
-      busy('small', { requests: { cpu: '100m' } }),
-      busy('large', { requests: { cpu: '800m' } }),
-      busy('capped', { requests: { cpu: '10m' }, limits: { cpu: '100m' } }),
+      buildBusyPod('small', { requests: { cpu: '100m' } }),
+      buildBusyPod('large', { requests: { cpu: '800m' } }),
+      buildBusyPod('capped', { requests: { cpu: '10m' }, limits: { cpu: '100m' } }),
     ),
   );
   await shell('wait_for --for=condition=Ready pod/small pod/large pod/capped');
-  const cpuMsInThreeSeconds = async (...names: string[]) => {
+  const measureCpuMs = async (...names: string[]) => {
     const output = await shell(`pids=$(for name in ${names.join(' ')}; do pgrep -of "^sh -c : $name;"; done)
       sample() { for pid in $pids; do awk '{ print ($14 + $15) * 10 }' /proc/$pid/stat; done; }
       for name in ${names.join(' ')}; do kubectl exec $name -- sh -c 'kill -USR1 1'; done
@@ -74,9 +74,9 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
     const samples = output.split('\n');
     return names.map((_, index) => Number(samples[index + names.length]) - Number(samples[index]));
   };
-  const [capped = 0] = await cpuMsInThreeSeconds('capped');
-  t.ok(capped > 150 && capped < 450, `a limit of 100m gives ${capped} ms in 3 s`);
-  const [small = 0, large = 0] = await cpuMsInThreeSeconds('small', 'large');
+  const [cappedCpuMs = 0] = await measureCpuMs('capped');
+  t.ok(cappedCpuMs > 150 && cappedCpuMs < 450, `a limit of 100m gives ${cappedCpuMs} ms in 3 s`);
+  const [small = 0, large = 0] = await measureCpuMs('small', 'large');
   t.ok(large > 5 * small && large < 12 * small, `requests of 100m and 800m give ${small} and ${large} ms`);
 }
 

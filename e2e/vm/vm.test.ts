@@ -7,7 +7,7 @@ import { cacheFolder } from '../src/foreign-clients.js';
 import { bootGuest, type Shell } from './guest.js';
 import { checkAppArmorProfile, checkPods, shellHelpers } from './pod-checks.js';
 
-const scenarios = { compose, rootless };
+const scenarios = { compose: testRootfulDocker, rootless };
 const selectedScenarios = process.env.KUBELAB_SCENARIOS?.split(' ').filter(Boolean) ?? [];
 if (!selectedScenarios.every((name) => Object.hasOwn(scenarios, name))) {
   throw new Error(`the scenarios are ${Object.keys(scenarios).join(', ')}`);
@@ -23,7 +23,7 @@ t.teardown(async () => {
 
 const shellPrelude = (dataDirectory: string) =>
   `export KUBELAB_DATA=${dataDirectory}\nkubelab() { node dist/kubelab.mjs --data ${dataDirectory} "$@"; }\n${shellHelpers}`;
-const asRoot = guest.shell('root');
+const rootShell = guest.shell('root');
 
 async function composeUp(t: Test, shell: Shell): Promise<void> {
   await shell('docker load --input image.tar; kubelab compose-file --config small.yaml docker-compose.yml');
@@ -32,7 +32,7 @@ async function composeUp(t: Test, shell: Shell): Promise<void> {
 }
 
 /** Rootful Docker, for a user in the docker group. */
-async function compose(t: Test): Promise<void> {
+async function testRootfulDocker(t: Test): Promise<void> {
   const shell = guest.shell('ann', shellPrelude('./.kubelab'));
   await composeUp(t, shell);
   t.match(await shell('./kubelab kubectl get nodes'), /node-1 +Ready/);
@@ -62,11 +62,11 @@ t.test(
   { bail: true, timeout: 0 },
   async (t) => {
     t.equal(
-      await asRoot('stat -fc %T /sys/fs/cgroup; cat /proc/1/comm; aa-enabled'),
+      await rootShell('stat -fc %T /sys/fs/cgroup; cat /proc/1/comm; aa-enabled'),
       'cgroup2fs\nsystemd\nYes\n',
     );
-    t.match(await asRoot('cat /sys/kernel/security/apparmor/profiles'), 'pasta (enforce)');
-    t.equal(await asRoot('find /sys/class/net -type l ! -lname "*/virtual/*"'), '');
+    t.match(await rootShell('cat /sys/kernel/security/apparmor/profiles'), 'pasta (enforce)');
+    t.equal(await rootShell('find /sys/class/net -type l ! -lname "*/virtual/*"'), '');
   },
 );
 
@@ -75,7 +75,7 @@ for (const [name, scenario] of Object.entries(scenarios)) {
 }
 
 t.test('AppArmor denied nothing', async (t) => {
-  const log = await asRoot('dmesg');
+  const log = await rootShell('dmesg');
   t.match(log, 'apparmor="STATUS"', "the kernel log has AppArmor's messages");
   t.strictSame(log.match(/apparmor="DENIED".*/g), null);
 });

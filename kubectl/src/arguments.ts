@@ -19,15 +19,15 @@ export class Arguments {
   readonly givenFlags: string[] = [];
   readonly #values = new Map<string, string[]>();
 
-  /** `advice` is appended to the error message for an unknown flag. */
-  constructor(raw: readonly string[], flags: readonly Flag[], advice: string) {
+  /** `unknownFlagHint` is appended to the error message for an unknown flag. */
+  constructor(raw: readonly string[], flags: readonly Flag[], unknownFlagHint: string) {
     const knownFlags = flags.map((flag) => {
       const [, short, name = '', value = ''] = /^(?:-(\w), )?--([\w-]+)(.*)/.exec(flag) ?? [];
       return { short, name, value, takesValue: value.startsWith('=') };
     });
     const remainingArgs = [...raw];
     for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
-      const [, long, assigned] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+      const [, long, assignedValue] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
       if (arg === '--') this.command.push(...remainingArgs.splice(0));
       else if (arg === '-' || !arg.startsWith('-')) this.positionals.push(arg);
       else {
@@ -37,17 +37,17 @@ export class Arguments {
         const displayName = long === undefined ? `'${arg[1]}' in ${arg}` : `--${long}`;
         if (flag === undefined)
           throw new KubectlError(
-            `unknown ${long === undefined ? 'shorthand ' : ''}flag: ${displayName}\n${advice}`,
+            `unknown ${long === undefined ? 'shorthand ' : ''}flag: ${displayName}\n${unknownFlagHint}`,
           );
         const tail = long === undefined ? arg.slice(2) : '';
         const hasMoreSwitches = tail !== '' && !flag.takesValue && !tail.startsWith('=');
         if (hasMoreSwitches) remainingArgs.unshift(`-${tail}`);
-        const attached = tail === '' || hasMoreSwitches ? assigned : tail.replace(/^=/, '');
-        const value = attached ?? (flag.takesValue ? remainingArgs.shift() : 'true');
+        const inlineValue = tail === '' || hasMoreSwitches ? assignedValue : tail.replace(/^=/, '');
+        const value = inlineValue ?? (flag.takesValue ? remainingArgs.shift() : 'true');
         if (value === undefined) throw new KubectlError(`flag needs an argument: ${displayName}`);
         this.add(flag.name, value);
         this.givenFlags.push(`--${flag.name}=${value}`);
-        this.#check(flag.name, flag.value);
+        this.#validateValue(flag.name, flag.value);
       }
     }
   }
@@ -56,7 +56,7 @@ export class Arguments {
     this.#values.set(name, [...this.allValues(name), value]);
   }
 
-  #check(name: string, placeholder: string): void {
+  #validateValue(name: string, placeholder: string): void {
     if (placeholder === '') this.has(name);
     else if (placeholder === '=DURATION') this.durationMs(name);
     else if (/^=(COUNT|NUMBER|SECONDS|LINES|PERCENT)$/.test(placeholder)) this.integer(name);

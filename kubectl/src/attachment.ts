@@ -2,7 +2,7 @@
 
 import { ApiError, type ContainerStatus, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from './contract.js';
-import { connectTo, podPath } from './pods.js';
+import { execOrAttach, podPath } from './pods.js';
 import type { Session } from './session.js';
 import { watchUntil } from './until.js';
 
@@ -33,7 +33,7 @@ export async function waitForContainer(
 
 export async function attachTo(session: Session, pod: Pod, container: string): Promise<void> {
   if (!session.args.has('quiet')) session.warn("If you don't see a command prompt, try pressing enter.");
-  await connectTo(session, pod, [], container);
+  await execOrAttach(session, pod, [], container);
 }
 
 /**
@@ -51,7 +51,7 @@ export async function followContainer(session: Session, pod: Pod, name: string):
   );
   const printLog = async () => {
     const query = { follow: 'true', container: name };
-    for await (const bytes of session.chunks({ method: 'GET', path: podPath(pod, 'log'), query }))
+    for await (const bytes of session.streamChunks({ method: 'GET', path: podPath(pod, 'log'), query }))
       context.terminal.write(bytes);
   };
   // Without --stdin, stream the log, because attaching would miss the container's earlier output.

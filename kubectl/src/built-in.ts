@@ -52,9 +52,9 @@ async function runCommand(context: ContextWithVerbs, raw: readonly string[], err
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
     throw unknownCommand(context, words);
   }
-  const advice = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
+  const unknownFlagHint = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const verbArgs = words.slice(verb.name.split(' ').length);
-  const args = new Arguments([...verbArgs, ...remainingArgs], [...verb.flags, ...commonFlags], advice);
+  const args = new Arguments([...verbArgs, ...remainingArgs], [...verb.flags, ...commonFlags], unknownFlagHint);
   if (wantsHelp || args.has('help')) return context.terminal.print(helpFor(context, verb));
   // For a verb that runs no command, `--` only ends the flags.
   if (!/-- [A-Z]/.test(verb.usage)) args.positionals.push(...args.command.splice(0));

@@ -42,7 +42,7 @@ export interface ServerLink {
    * Connects the user's input and output to a container, and resolves with the Status that ends the stream.
    * Rejects with ApiError if the server refuses.
    */
-  connect(request: StreamRequest): Promise<Status>;
+  openStream(request: StreamRequest): Promise<Status>;
 }
 
 export interface UserFile {

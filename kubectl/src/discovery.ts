@@ -79,8 +79,8 @@ export function preferredVersions(kinds: readonly KindInfo[]): KindInfo[] {
  * request.
  */
 export async function resolveKinds(session: Session, typeName: string): Promise<KindInfo[]> {
-  const builtIn = findResourceByName(typeName);
-  if (builtIn !== undefined) return [builtIn];
+  const builtInKind = findResourceByName(typeName);
+  if (builtInKind !== undefined) return [builtInKind];
   const served = await servedKinds(session);
   const namedKind = served.find((kind) => matchesName(kind, typeName));
   const matchingKinds =

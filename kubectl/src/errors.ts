@@ -29,13 +29,13 @@ export function upgradeError(code: number, body: Uint8Array): Error {
   return new KubectlError(`unable to upgrade connection: ${message}`);
 }
 
-/** Formats an error as kubectl does. `context` precedes the server's message. Rethrows unexpected errors. */
-export function toKubectlError(error: unknown, context = ''): KubectlError {
+/** Formats an error as kubectl does. `messagePrefix` precedes the server's message. Rethrows unexpected errors. */
+export function toKubectlError(error: unknown, messagePrefix = ''): KubectlError {
   if (error instanceof KubectlError) return error;
   if (error instanceof JsonPathError) return new KubectlError(error.message);
   if (!(error instanceof ApiError)) throw error;
   const reason = error.reason === '' ? '' : ` (${error.reason})`;
-  const plain = new KubectlError(`${context}${error.message}`, { prefix: `Error from server${reason}: ` });
+  const plain = new KubectlError(`${messagePrefix}${error.message}`, { prefix: `Error from server${reason}: ` });
   if (error.reason !== 'Invalid') return plain;
   const { kind, name = '', causes = [] } = error.status.details ?? {};
   const causeLines = [...new Set(causes.map(({ field = '', message }) => `${field}: ${message}`))];

@@ -29,12 +29,12 @@ export function createHttpsLink(server: Server, stdio: Stdio = process): ServerL
     url: server.url,
     tls: tlsOptions(server),
     userAgent: 'kubectl/kubelab',
-    broken: (error) => toConnectionError(server, error),
+    toConnectionError: (error) => toConnectionError(server, error),
   });
   return {
     server: server.url,
     transport,
-    connect: (request) => connect(server, stdio, request),
+    openStream: (request) => openWebSocket(server, stdio, request),
     inputIsTerminal: stdio.stdin instanceof ReadStream,
   };
 }
@@ -58,7 +58,7 @@ function toConnectionError(server: Server, error: NodeJS.ErrnoException): Connec
 }
 
 /** Speaks v5.channel.k8s.io: the first byte of each message is its channel. */
-function connect(server: Server, stdio: Stdio, stream: StreamRequest): Promise<Status> {
+function openWebSocket(server: Server, stdio: Stdio, stream: StreamRequest): Promise<Status> {
   const options = { ...tlsOptions(server), headers: stream.headers, handshakeTimeout: requestTimeoutMs };
   const socket = new WebSocket(`${server.url}${stream.url}`, 'v5.channel.k8s.io', options);
   stream.signal?.addEventListener('abort', () => socket.terminate(), { once: true });

@@ -3,8 +3,8 @@ import { KubectlError } from './contract.js';
 
 /** Adds the braces and the first dot, which are optional in columns, `--sort-by` and `--for`. */
 export function fullPath(text: string): string {
-  const [, braced, bare] = /^\{\.?([^{}]+)\}$|^\.?([^{}]+)$/.exec(text) ?? [];
-  if (text === '' || (braced ?? bare) !== undefined) return text && `{.${braced ?? bare}}`;
+  const [, bracedPath, barePath] = /^\{\.?([^{}]+)\}$|^\.?([^{}]+)$/.exec(text) ?? [];
+  if (text === '' || (bracedPath ?? barePath) !== undefined) return text && `{.${bracedPath ?? barePath}}`;
   throw new KubectlError(
     "unexpected path string, expected a 'name1.name2' or '.name1.name2' or '{name1.name2}' or '{.name1.name2}'",
   );

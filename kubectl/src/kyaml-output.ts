@@ -2,7 +2,7 @@
 import { isObject, jsonPathText } from '@kubelab/api';
 import { doubleQuoted, looksLikeNonString } from './yaml-output.js';
 
-const bareKey = /^[\p{L}\p{N}_]([\p{L}\p{N}_./-]*[\p{L}\p{N}_])?$/u;
+const bareKeyPattern = /^[\p{L}\p{N}_]([\p{L}\p{N}_./-]*[\p{L}\p{N}_])?$/u;
 /** Go reads these words as booleans, null or numbers. */
 const reservedKey = /^([tfyn]|true|false|yes|no|on|off|null|nan|inf|infinity)$/i;
 const unprintable = /["\\]|[^ \t\p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
@@ -14,21 +14,21 @@ export function kyamlOutput(value: unknown): string {
 
 function render(value: unknown, indent: string): string {
   const innerIndent = `${indent}  `;
-  const block = (lines: readonly string[]) =>
+  const renderBlock = (lines: readonly string[]) =>
     lines.length === 0 ? '' : `\n${lines.map((line) => `${innerIndent}${line},\n`).join('')}${indent}`;
   if (typeof value === 'string') return value.includes('\n') ? multiline(value, innerIndent) : quote(value);
   if (Array.isArray(value)) {
     const hasScalars = value.some((item) => !isObject(item) && !Array.isArray(item));
     const items = value.map((item) => render(item, hasScalars ? innerIndent : indent));
-    return `[${hasScalars ? block(items) : items.join(', ')}]`;
+    return `[${hasScalars ? renderBlock(items) : items.join(', ')}]`;
   }
   if (!isObject(value)) return jsonPathText(value);
   const keys = Object.keys(value).filter((key) => value[key] !== undefined);
-  return `{${block(keys.sort().map((key) => `${renderKey(key)}: ${render(value[key], innerIndent)}`))}}`;
+  return `{${renderBlock(keys.sort().map((key) => `${renderKey(key)}: ${render(value[key], innerIndent)}`))}}`;
 }
 
 function renderKey(key: string): string {
-  return bareKey.test(key) && !reservedKey.test(key) && !looksLikeNonString(key) ? key : quote(key);
+  return bareKeyPattern.test(key) && !reservedKey.test(key) && !looksLikeNonString(key) ? key : quote(key);
 }
 
 function quote(text: string): string {

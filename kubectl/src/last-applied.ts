@@ -23,11 +23,11 @@ const serverSideManager = 'kubelab-kubectl';
 export function withLastApplied(object: KubeObject): KubeObject {
   const { [lastAppliedAnnotation]: _old, ...declaredAnnotations } = object.metadata.annotations ?? {};
   const otherAnnotations = Object.fromEntries(Object.entries(declaredAnnotations).map(([key, value]) => [key, value ?? '']));
-  const annotated = (annotations: Record<string, string>) => ({
+  const withAnnotations = (annotations: Record<string, string>) => ({
     ...object,
     metadata: { ...object.metadata, annotations },
   });
-  return annotated({ ...otherAnnotations, [lastAppliedAnnotation]: `${goJson(annotated(otherAnnotations))}\n` });
+  return withAnnotations({ ...otherAnnotations, [lastAppliedAnnotation]: `${goJson(withAnnotations(otherAnnotations))}\n` });
 }
 
 /** `create` and `replace` update the annotation if the manifest has one. */

@@ -74,14 +74,14 @@ export async function resolvePods(
  * Returns the container name given with `-c`. Defaults to the pod's default-container annotation, and then to
  * its first container.
  */
-export function containerOf(session: Session, pod: Pod): string {
+export function selectContainer(session: Session, pod: Pod): string {
   const requestedName = session.args.text('container');
   if (requestedName !== undefined) return requestedName;
   const { containers = [], initContainers = [] } = pod.spec ?? {};
-  const annotated = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
-  if (annotated && [...containers, ...initContainers].some(({ name }) => name === annotated))
-    return annotated;
-  if (annotated) session.warn(`Default container name "${annotated}" not found in pod ${pod.metadata.name}`);
+  const defaultName = pod.metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+  if (defaultName && [...containers, ...initContainers].some(({ name }) => name === defaultName))
+    return defaultName;
+  if (defaultName) session.warn(`Default container name "${defaultName}" not found in pod ${pod.metadata.name}`);
   const containerNames = [
     ...containers.map(({ name }) => name),
     ...initContainers.map(({ name }) => `${name} (init)`),
@@ -98,11 +98,11 @@ export function podPath({ metadata }: Pod, subresource: string): string {
 /**
  * Runs a command in a container, or attaches to the container if `command` is empty. Returns the exit code.
  */
-export async function connectTo(
+export async function execOrAttach(
   session: Session,
   pod: Pod,
   command: readonly string[],
-  container = containerOf(session, pod),
+  container = selectContainer(session, pod),
 ): Promise<number> {
   const { args, link } = session;
   const query = new URLSearchParams({ container });
@@ -114,7 +114,7 @@ export async function connectTo(
     if (isOpen) query.set(name, 'true');
   for (const reference of command) query.append('command', reference);
   const url = `${podPath(pod, command.length > 0 ? 'exec' : 'attach')}?${query}`;
-  const { status, message, details } = await link.connect({
+  const { status, message, details } = await link.openStream({
     url,
     headers: session.impersonation,
     stdin,

@@ -62,7 +62,7 @@ export function listPrinter(terminal: Terminal, args: Arguments): Printer | unde
       args,
       'custom-columns,go-template,json,jsonpath,jsonpath-as-json,kyaml,name,wide,yaml',
     );
-  const { header, cellsOf } = customColumns(output.slice('custom-columns='.length));
+  const { header, cellsOf } = parseCustomColumns(output.slice('custom-columns='.length));
   const table = createTableFormatter(args);
   return (value) => {
     for (const line of table(header, itemsOf(value).map(cellsOf))) terminal.print(line);
@@ -136,7 +136,7 @@ function itemsOf(value: KubeObject | ObjectList): readonly KubeObject[] {
   return isList(value) ? value.items : [value];
 }
 
-function customColumns(text: string) {
+function parseCustomColumns(text: string) {
   if (text === '') throw new KubectlError('custom-columns format specified but no custom columns given');
   const columnSpecs = text.split(',').map((part) => {
     const [, title, path] = /^([^:]*):(.*)$/.exec(part) ?? [];

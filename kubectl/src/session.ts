@@ -138,7 +138,7 @@ export class Session {
   }
 
   /** Yields a response as it arrives. Throws ApiError if the server refuses. */
-  async *chunks(request: ApiRequest): AsyncGenerator<Uint8Array> {
+  async *streamChunks(request: ApiRequest): AsyncGenerator<Uint8Array> {
     const stream = await this.link.transport.stream(request);
     const errorBody: number[] = [];
     for await (const { bytes } of stream) {
@@ -152,7 +152,7 @@ export class Session {
   async *streamLines(request: ApiRequest): AsyncGenerator<string> {
     const streamDecoder = new TextDecoder();
     let partialLine = '';
-    for await (const bytes of this.chunks(request)) {
+    for await (const bytes of this.streamChunks(request)) {
       const lines = `${partialLine}${streamDecoder.decode(bytes, { stream: true })}`.split('\n');
       partialLine = lines.pop() ?? '';
       yield* lines.map((line) => `${line}\n`);

@@ -15,11 +15,11 @@ export function sortedBy<T extends { readonly object: KubeObject }>(
     throw new KubectlError(
       `couldn't find any field with path ${JSON.stringify(fullPath(path))} in the list of objects`,
     );
-  const absent = keyed.filter(({ key }) => key === undefined).reverse();
-  return [...absent, ...present.sort((a, b) => compare(a.key, b.key, path))].map(({ item }) => item);
+  const itemsWithoutField = keyed.filter(({ key }) => key === undefined).reverse();
+  return [...itemsWithoutField, ...present.sort((a, b) => compareKeys(a.key, b.key, path))].map(({ item }) => item);
 }
 
-function compare(a: unknown, b: unknown, path: string): number {
+function compareKeys(a: unknown, b: unknown, path: string): number {
   const sign = <T>(left: T, right: T) => Number(left > right) - Number(left < right);
   const isNumber = (value: unknown) => typeof value === 'number' || typeof value === 'bigint';
   if (a === null || b === null) return sign(a !== null, b !== null);

@@ -33,7 +33,7 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
     ...(args.has('show-labels') ? [labels] : []),
   ];
   let definitions: NonNullable<Table['columnDefinitions']> = [];
-  const aligned = createTableFormatter(args);
+  const alignRows = createTableFormatter(args);
   return (table) => {
     if (table.columnDefinitions?.length) definitions = table.columnDefinitions;
     if (table.rows.length === 0) return [];
@@ -55,7 +55,7 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
       ...definitions.filter(isShown).map(({ name }) => name),
       ...labelKeys.map((key) => key.replace(/.*\//, '')),
     ];
-    return aligned(
+    return alignRows(
       buildRow(
         'NAMESPACE',
         titles.map((title) => title.toUpperCase()),

@@ -95,12 +95,12 @@ function diffNestedMap(field: Field | undefined, versions: Versions<JsonObject>)
 function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
   const { name, mergeKey } = field;
   const [earlier, wanted, live] = [
-    byKey(field, versions.earlier),
-    byKey(field, versions.desired),
-    byKey(field, versions.live),
+    indexByMergeKey(field, versions.earlier),
+    indexByMergeKey(field, versions.desired),
+    indexByMergeKey(field, versions.live),
   ];
   const pickMergeKey = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: mapOf(item)[mergeKey] });
-  const changed = [...wanted].flatMap(([key, item]) => {
+  const changedItems = [...wanted].flatMap(([key, item]) => {
     if (!live.has(key)) return [item];
     const patch = diffNestedMap(field, {
       earlier: mapOf(earlier.get(key)),
@@ -113,16 +113,16 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
     .filter((key) => !wanted.has(key))
     .sort()
     .map((key) => earlier.get(key));
-  if (changed.length + removed.length === 0 && deepEqual([...wanted.keys()], [...live.keys()])) return {};
+  if (changedItems.length + removed.length === 0 && deepEqual([...wanted.keys()], [...live.keys()])) return {};
   const entries =
     mergeKey === undefined
       ? {
-          [name]: changed,
+          [name]: changedItems,
           [`$deleteFromPrimitiveList/${name}`]: removed,
           [`$setElementOrder/${name}`]: versions.desired,
         }
       : {
-          [name]: [...changed, ...removed.map((item) => ({ ...pickMergeKey(item), $patch: 'delete' }))],
+          [name]: [...changedItems, ...removed.map((item) => ({ ...pickMergeKey(item), $patch: 'delete' }))],
           [`$setElementOrder/${name}`]: versions.desired.map(pickMergeKey),
         };
   return Object.fromEntries(Object.entries(entries).filter(([, list]) => list.length > 0));
@@ -133,7 +133,7 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
  * in their order. A strategic patch cannot tell them apart, so a change to one of them needs `--server-side`
  * or `replace`.
  */
-function byKey({ mergeKey }: Field, list: readonly unknown[]): Map<string, unknown> {
+function indexByMergeKey({ mergeKey }: Field, list: readonly unknown[]): Map<string, unknown> {
   const keyCounts = new Map<unknown, number>();
   return new Map(
     list.map((item) => {

@@ -16,15 +16,15 @@ export function unifiedHunks({
 }): string[] {
   const marked = (mark: string, text: string) =>
     (text.match(/.*\n|.+/g) ?? []).map((line) => mark + line.replace('\n', ''));
-  const [removed, added] = [marked('-', before), marked('+', after)];
+  const [removed, addedLines] = [marked('-', before), marked('+', after)];
   const hunks = structuredPatch('', '', before, after, '', '', { context: 3, maxEditLength: editsMax })
     ?.hunks ?? [
     {
       oldStart: 1,
       oldLines: removed.length,
       newStart: 1,
-      newLines: added.length,
-      lines: [...removed, ...added],
+      newLines: addedLines.length,
+      lines: [...removed, ...addedLines],
     },
   ];
   const range = (start: number, count: number) =>

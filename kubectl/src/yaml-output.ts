@@ -50,12 +50,12 @@ function compareNaturally(a: string, b: string): number {
   while (index < a.length && a[index] === b[index]) index += 1;
   if (index === a.length || index === b.length) return a.length - b.length;
   const isLetter = (key: string) => Number(/\p{L}/u.test(key.charAt(index)));
-  const byCode = a < b ? -1 : 1;
-  if (isLetter(a) || isLetter(b)) return isLetter(a) - isLetter(b) || byCode;
+  const codeUnitOrder = a < b ? -1 : 1;
+  if (isLetter(a) || isLetter(b)) return isLetter(a) - isLetter(b) || codeUnitOrder;
   const [left = '', right = ''] = [a, b].map(
     (key) => `${/\d*$/.exec(key.slice(0, index))}${/^\d*/.exec(key.slice(index))}`,
   );
-  return Number(left) - Number(right) || left.length - right.length || byCode;
+  return Number(left) - Number(right) || left.length - right.length || codeUnitOrder;
 }
 
 function scalar(text: string, indent: string, column: number): string {
@@ -76,7 +76,7 @@ export function looksLikeNonString(text: string): boolean {
 
 /** `special` matches the characters to escape. */
 export function doubleQuoted(text: string, special: RegExp = needsEscape): string {
-  const code = (character: string) => {
+  const hexEscape = (character: string) => {
     const hex = (character.codePointAt(0) ?? 0).toString(16).toUpperCase();
     return hex.length <= 2
       ? `x${hex.padStart(2, '0')}`
@@ -84,17 +84,17 @@ export function doubleQuoted(text: string, special: RegExp = needsEscape): strin
         ? `u${hex.padStart(4, '0')}`
         : `U${hex.padStart(8, '0')}`;
   };
-  return `"${text.replace(special, (character) => `\\${escapes.get(character) ?? code(character)}`)}"`;
+  return `"${text.replace(special, (character) => `\\${escapes.get(character) ?? hexEscape(character)}`)}"`;
 }
 
 function foldLines([firstWord = '', ...words]: readonly string[], indent: string, startColumn: number): string {
   let [text, column] = [firstWord, startColumn + firstWord.length];
   for (const word of words) {
-    const breaks = column > columnMax;
+    const startsNewLine = column > columnMax;
     // Only in double quotes can a word begin with a space.
-    const segment = breaks ? indent + word.replace(/^ /, '\\ ') : ` ${word}`;
-    text += breaks ? `\n${segment}` : segment;
-    column = (breaks ? 0 : column) + segment.length;
+    const segment = startsNewLine ? indent + word.replace(/^ /, '\\ ') : ` ${word}`;
+    text += startsNewLine ? `\n${segment}` : segment;
+    column = (startsNewLine ? 0 : column) + segment.length;
   }
   return text;
 }

@@ -3,7 +3,7 @@ import t from 'tap';
 import { Arguments } from '../src/arguments.js';
 import { describeSecret } from '../src/describe/config.js';
 import { eventLines, fieldLines } from '../src/describe/generic.js';
-import { aligned, labelLines } from '../src/describe/layout.js';
+import { alignColumns, labelLines } from '../src/describe/layout.js';
 
 const flags = [
   '-o, --output=FORMAT',
@@ -42,7 +42,7 @@ t.test('describe shows only the sizes of the values of a Secret', async (t) => {
     name: 'pass',
     annotations: { 'kubectl.kubernetes.io/last-applied-configuration': 'c2VjcmV0' },
   };
-  const text = aligned(
+  const text = alignColumns(
     describeSecret({ apiVersion: 'v1', kind: 'Secret', metadata, data: { key: 'c2VjcmV0' } }),
   ).join('\n');
   t.match(text, 'key:  6 bytes');
@@ -50,7 +50,7 @@ t.test('describe shows only the sizes of the values of a Secret', async (t) => {
 });
 
 t.test('describe turns the names of fields into titles, but not other keys', async (t) => {
-  t.strictSame(aligned(fieldLines({ baseUrl: 'a', 'a.b/c': 1, ports: [{ podIP: 'b' }] })), [
+  t.strictSame(alignColumns(fieldLines({ baseUrl: 'a', 'a.b/c': 1, ports: [{ podIP: 'b' }] })), [
     'a.b/c:     1',
     'Base URL:  a',
     'Ports:',
@@ -69,9 +69,9 @@ t.test('columns are as wide as their widest cell', async (t) => {
 });
 
 t.test('control characters in objects and events are displayed escaped', async (t) => {
-  const clears = '\u001b[2J\u001b]0;title\u0007';
-  const event = { type: 'Normal', reason: 'Odd', message: clears };
-  const lines = aligned([
+  const escapeSequences = '\u001b[2J\u001b]0;title\u0007';
+  const event = { type: 'Normal', reason: 'Odd', message: escapeSequences };
+  const lines = alignColumns([
     labelLines({ name: 'a', annotations: { note: 'a\u001bb' } }),
     eventLines([event], 0),
   ]);

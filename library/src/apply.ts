@@ -29,7 +29,7 @@ export interface ApplyTools {
 export async function applyAll(tools: ApplyTools, objects: readonly SourcedObject[]): Promise<void> {
   for (const { object, file } of objects) {
     try {
-      await apply(tools, object);
+      await applyObject(tools, object);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { code, reason, message } = error;
@@ -38,7 +38,7 @@ export async function applyAll(tools: ApplyTools, objects: readonly SourcedObjec
   }
 }
 
-async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
+async function applyObject(tools: ApplyTools, object: KubeObject): Promise<void> {
   const { client, until, makesServiceAccounts } = tools;
   const kind = await kindOf(client, object);
   const { name, namespace = 'default' } = object.metadata;

@@ -24,7 +24,7 @@ import { ClusterOptionError, ClusterTimeoutError } from './errors.js';
 import type { FaultObjects } from './fault-objects.js';
 import { FaultInjector, type FaultTargets } from './faults.js';
 import { type Internals, registerInternals } from './internals.js';
-import { admin, Credentials } from './kubeconfigs.js';
+import { adminUser, Credentials } from './kubeconfigs.js';
 import { readCrds, readManifests, type SourcedObject } from './manifest-files.js';
 import type { ComponentConfigFactory } from './nodes.js';
 import { type CheckedOptions, checkOptions, checkUser, type StartOptions } from './options.js';
@@ -53,7 +53,7 @@ export interface Host {
   readonly processInfo: DebugOptions['processInfo'];
   readonly writeLog: (line: string) => void;
   readonly claimSubnet: ClaimSubnet;
-  readonly adaptation?: ApiserverOverrides | undefined;
+  readonly apiserverOverrides?: ApiserverOverrides | undefined;
   /** Called last, when the cluster no longer uses the World. */
   readonly released: () => void;
 }
@@ -104,7 +104,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
       ...(await readManifests(world.disk, options.manifests, warn)),
     ];
     const credentials = await Credentials.create(world);
-    const tokenKeys = environment.adaptation?.tokenKeys ?? serviceAccountKeys(generateSigningKeyPem(), '');
+    const tokenKeys = environment.apiserverOverrides?.tokenKeys ?? serviceAccountKeys(generateSigningKeyPem(), '');
     const startup: StartupState = {
       ...environment,
       options,
@@ -118,9 +118,9 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
     const { server, ...internals } = await startControlPlane(startup);
     const kubeconfigFor: Cluster['kubeconfigFor'] = async (who) =>
       credentials.kubeconfig({ cluster: options.name, server, directory, ...checkUser(who) });
-    const kubeconfig = await kubeconfigFor(admin);
+    const kubeconfig = await kubeconfigFor(adminUser);
     await untilReady(startup);
-    const tools = applyTools(startup, internals.handler);
+    const tools = createApplyTools(startup, internals.handler);
     controls = createControls(startup, tools, server, internals);
     if (options.podRules !== undefined) await controls.setPodRules(options.podRules);
     await prepare(startup, tools, controls, objects);
@@ -166,7 +166,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
   const { port } = apiserver.secureAddress;
   // Waits for the apiserver. A component that started earlier would be refused and lose time in backoff.
   await untilReady(startup);
-  const common = { apiservers: [apiserver.address] };
+  const sharedConfig = { apiservers: [apiserver.address] };
   if (options.controllers.length > 0)
     runningComponents.push(
       await startControllerManager(world, {
@@ -175,7 +175,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
           'controller-manager-0',
           credentials.inProcessIdentity('system:kube-controller-manager'),
         ),
-        ...common,
+        ...sharedConfig,
         controllers: options.controllers,
         tokenKey: startup.tokenKeys.signingKey,
         signer: credentials.authority,
@@ -187,7 +187,7 @@ async function startControlPlane(startup: StartupState): Promise<Internals & { r
     runningComponents.push(
       await startScheduler(world, {
         ...componentOf('scheduler', 'scheduler-0', credentials.inProcessIdentity('system:kube-scheduler')),
-        ...common,
+        ...sharedConfig,
       }),
     );
   await startNodes(startup, componentOf, apiserver.address);
@@ -203,7 +203,7 @@ async function startApi(
   startup: StartupState,
   componentOf: ComponentConfigFactory,
 ): Promise<{ readonly apiserver: RunningApiserver } & Pick<Internals, 'store'>> {
-  const { world, credentials, options, subnet, adaptation } = startup;
+  const { world, credentials, options, subnet, apiserverOverrides } = startup;
   const name = 'apiserver-0';
   const certificateNames = ['localhost', host, 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'];
   const tls = await credentials.issue({ commonName: name, organizations: [groups.apiservers] }, [
@@ -220,8 +220,8 @@ async function startApi(
     defaultTolerationSeconds,
     tokens: defaultTokenConfig(startup.tokenKeys),
   };
-  const config = adaptation?.configure(defaults) ?? defaults;
-  const store = (await adaptation?.openStore?.(world, config)) ?? openSoloStore(world, config.telemetry);
+  const config = apiserverOverrides?.configure(defaults) ?? defaults;
+  const store = (await apiserverOverrides?.openStore?.(world, config)) ?? openSoloStore(world, config.telemetry);
   const apiserver = await serveApiserver(world, config, store).catch(async (error: unknown) => {
     await store.close();
     throw error;
@@ -256,7 +256,7 @@ async function prepare(
   await startup.faultObjects?.untilHandled();
 }
 
-function applyTools({ world, options }: StartupState, handler: ApiHandler): ApplyTools {
+function createApplyTools({ world, options }: StartupState, handler: ApiHandler): ApplyTools {
   const user = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] };
   return {
     client: new Client(createInProcessTransport(world, handler, user)),
@@ -312,7 +312,7 @@ async function addDashboard(startup: StartupState, server: string): Promise<{ li
   }
   const dashboard = await startPage({
     ...startup,
-    componentOf: componentConfigFactory(startup),
+    componentConfig: componentConfigFactory(startup),
     server,
     components,
   });
@@ -323,11 +323,11 @@ async function addDashboard(startup: StartupState, server: string): Promise<{ li
 /** Starts the nodes and a DNS server for their pods. Loads their code only if the cluster has nodes. */
 async function startNodes(
   startup: StartupState,
-  componentOf: ComponentConfigFactory,
+  componentConfig: ComponentConfigFactory,
   apiserver: Address,
 ): Promise<void> {
   const { nodes, simulatedNodes } = startup.options;
-  const nodeOptions = { ...startup, componentOf, apiserver };
+  const nodeOptions = { ...startup, componentConfig, apiserver };
   if (simulatedNodes > 0) {
     const { startSimulatedNodes } = await import('./simulated-nodes.js');
     startup.hollowKubelet = await startSimulatedNodes(nodeOptions, startup.options);

@@ -1,13 +1,13 @@
 import { type RunningDashboard, startDashboard } from '@kubelab/dashboard';
 import { groups } from '@kubelab/pki';
 import type { Address } from '@kubelab/world';
-import { admin } from './kubeconfigs.js';
+import { adminUser } from './kubeconfigs.js';
 import type { NodeOptions } from './nodes.js';
 
 const componentName = 'dashboard-0';
 const host = '127.0.0.1';
 
-export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'credentials' | 'componentOf'> {
+export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'credentials' | 'componentConfig'> {
   readonly siteDirectory: string;
   /** The apiserver's URL. */
   readonly server: string;
@@ -22,7 +22,7 @@ export async function startPage(
     host,
   ]);
   const dashboard = await startDashboard(options.world, {
-    ...options.componentOf('dashboard', componentName, tls),
+    ...options.componentConfig('dashboard', componentName, tls),
     site: options.siteDirectory,
     secureListen: { host, port: 0 },
     plainListen: `${host}:0`,
@@ -31,7 +31,7 @@ export async function startPage(
     isTestCluster: true,
   });
   const link = () => {
-    const token = dashboard.mintToken({ commonName: admin.user, organizations: admin.groups });
+    const token = dashboard.mintToken({ commonName: adminUser.user, organizations: adminUser.groups });
     return `http://${host}:${dashboard.plainPort}/login?token=${token}#/workloads`;
   };
   return { ...dashboard, link };

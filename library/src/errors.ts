@@ -55,7 +55,7 @@ export class ManifestError extends Error {
   readonly reason: string;
 
   constructor(
-    about: {
+    details: {
       readonly file: string | undefined;
       readonly object: string;
       readonly code: number;
@@ -63,10 +63,10 @@ export class ManifestError extends Error {
     },
     message: string,
   ) {
-    super(`${about.file === undefined ? '' : `${about.file}: `}${about.object}: ${message}`);
-    this.file = about.file;
-    this.object = about.object;
-    this.code = about.code;
-    this.reason = about.reason;
+    super(`${details.file === undefined ? '' : `${details.file}: `}${details.object}: ${message}`);
+    this.file = details.file;
+    this.object = details.object;
+    this.code = details.code;
+    this.reason = details.reason;
   }
 }

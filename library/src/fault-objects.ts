@@ -36,13 +36,13 @@ export function startFaultObjects(
   });
   const controller = new FaultController({ world, telemetry, client, engine });
   controller.start();
-  const areHandled = async () =>
+  const areFaultsHandled = async () =>
     controller.synced &&
     (await client.for<FaultObject>(faultKind).list()).items.every(
       ({ status }) => status?.phase !== undefined,
     );
   return {
-    untilHandled: () => until('Fault objects are handled', areHandled),
+    untilHandled: () => until('Fault objects are handled', areFaultsHandled),
     heal: () => engine.heal(),
     stop: () => {
       isStopped = true;

@@ -21,18 +21,18 @@ const siteDirectory = fileURLToPath(new URL('../../../services/dashboard/dist/si
  */
 export async function startAdaptedCluster(
   options: StartOptions,
-  adaptation?: ApiserverOverrides,
+  apiserverOverrides?: ApiserverOverrides,
 ): Promise<Cluster> {
-  const checked = checkStartOptions(options);
-  if (checked.nodes > 0 && process.platform === 'win32')
+  const checkedOptions = checkStartOptions(options);
+  if (checkedOptions.nodes > 0 && process.platform === 'win32')
     throw new NamedOptionError(
       'nodes',
       (name) =>
         `${name} must be 0 on Windows, where pods cannot run; for tests with pods, use WSL 2 or simulated nodes`,
     );
-  const real = createRealWorld({ host: checked.name });
-  const parent = resolve(checked.directory ?? tmpdir());
-  const directory = await mkdtemp(join(parent, `${checked.name}-`)).catch((error: unknown) => {
+  const real = createRealWorld({ host: checkedOptions.name });
+  const parent = resolve(checkedOptions.directory ?? tmpdir());
+  const directory = await mkdtemp(join(parent, `${checkedOptions.name}-`)).catch((error: unknown) => {
     const reason = messageOf(error);
     throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${reason}`);
   });
@@ -42,23 +42,23 @@ export async function startAdaptedCluster(
       world: {
         ...real,
         timers,
-        kubernetesVersion: checked.kubernetesVersion,
+        kubernetesVersion: checkedOptions.kubernetesVersion,
         network: createInProcessNetwork(timers),
       },
       released: cancelAll,
       directory,
-      imageDirectory: resolve(checked.imageDirectory ?? images),
+      imageDirectory: resolve(checkedOptions.imageDirectory ?? images),
       writeLog: (line) => void process.stderr.write(line),
       claimSubnet,
       siteDirectory,
       processInfo: () => ({ pid: process.pid, memoryBytes: process.memoryUsage.rss() }),
-      adaptation,
+      apiserverOverrides,
     },
-    checked,
+    checkedOptions,
   );
   return starting.catch((error: unknown) => {
     if (error instanceof NetworkError && error.code === 'addressInUse')
-      throw new PortInUseError(checked.port, { cause: error });
+      throw new PortInUseError(checkedOptions.port, { cause: error });
     throw error;
   });
 }

@@ -1,4 +1,4 @@
-import { type AuthorityPem, createAuthority, groups, issueCertificate, kubeconfig } from '@kubelab/pki';
+import { type CertificateKeyPair, createAuthority, groups, issueCertificate, kubeconfig } from '@kubelab/pki';
 import type { TlsMaterial, World } from '@kubelab/world';
 import type { Kubeconfig, KubeconfigObject } from './contract.js';
 import { ClusterOptionError } from './errors.js';
@@ -17,11 +17,11 @@ const kubeconfigsMax = 1_000;
 export class Credentials {
   readonly caPem: string;
   /** Signs the cluster's certificates and approved certificate requests. */
-  readonly authority: AuthorityPem;
+  readonly authority: CertificateKeyPair;
   readonly #world: World;
   #kubeconfigCount = 0;
 
-  private constructor(world: World, authority: AuthorityPem) {
+  private constructor(world: World, authority: CertificateKeyPair) {
     this.#world = world;
     this.authority = authority;
     this.caPem = authority.certPem;
@@ -72,23 +72,23 @@ export class Credentials {
   }
 }
 
-export const admin = { user: 'kubernetes-admin', groups: [groups.masters, groups.operators] };
+export const adminUser = { user: 'kubernetes-admin', groups: [groups.masters, groups.operators] };
 
 function toKubeconfigObject(
   tls: TlsMaterial,
   names: { readonly cluster: string; readonly server: string; readonly user: string },
 ): KubeconfigObject {
   const { cluster, server, user } = names;
-  const context = `${user}@${cluster}`;
+  const contextName = `${user}@${cluster}`;
   return {
-    clusters: [{ name: cluster, server, caData: base64(tls.caPem), skipTLSVerify: false }],
-    users: [{ name: user, certData: base64(tls.certPem), keyData: base64(tls.keyPem) }],
-    contexts: [{ name: context, cluster, user }],
-    currentContext: context,
+    clusters: [{ name: cluster, server, caData: toBase64(tls.caPem), skipTLSVerify: false }],
+    users: [{ name: user, certData: toBase64(tls.certPem), keyData: toBase64(tls.keyPem) }],
+    contexts: [{ name: contextName, cluster, user }],
+    currentContext: contextName,
   };
 }
 
-function base64(text: string): string {
+function toBase64(text: string): string {
   return Buffer.from(text).toString('base64');
 }
 

@@ -24,7 +24,7 @@ export type ComponentConfigFactory = (
 export interface NodeOptions {
   readonly world: World;
   readonly credentials: Credentials;
-  readonly componentOf: ComponentConfigFactory;
+  readonly componentConfig: ComponentConfigFactory;
   readonly apiserver: Address;
   readonly subnet: Subnet;
   readonly directory: string;
@@ -39,12 +39,12 @@ const clusterDomain = 'cluster.local';
 export function startDnsServer({
   world,
   credentials,
-  componentOf,
+  componentConfig,
   apiserver,
   subnet,
 }: NodeOptions): Promise<RunningDns> {
   return startDns(world, {
-    ...componentOf('dns', 'dns-0', credentials.inProcessIdentity('kubelab:dns')),
+    ...componentConfig('dns', 'dns-0', credentials.inProcessIdentity('kubelab:dns')),
     apiservers: [apiserver],
     clusterDomain,
     clusterIp: subnet.dnsService,
@@ -59,14 +59,14 @@ export async function startNode(
   options: NodeOptions & { readonly dns: RunningDns },
   index: number,
 ): Promise<RunningComponent & Pick<RunningKubeProxy, 'faults'>> {
-  const { world, credentials, componentOf, subnet, imageDirectory } = options;
+  const { world, credentials, componentConfig, subnet, imageDirectory } = options;
   const nodeName = `node-${index}`;
   const nodeIp = subnet.node(index);
   const dataDirectory = `${options.directory}/${nodeName}`;
-  const common = { apiservers: [options.apiserver], nodeName, nodeIp, network: 'loopback' as const };
+  const sharedConfig = { apiservers: [options.apiserver], nodeName, nodeIp, network: 'loopback' as const };
   const kubelet = await startKubelet(world, {
-    ...componentOf('kubelet', nodeName, credentials.inProcessIdentity(`system:node:${nodeName}`, [groups.nodes]), nodeIp),
-    ...common,
+    ...componentConfig('kubelet', nodeName, credentials.inProcessIdentity(`system:node:${nodeName}`, [groups.nodes]), nodeIp),
+    ...sharedConfig,
     podCidr: subnet.podCidr(index),
     dataDirectory,
     imageDirectory,
@@ -81,8 +81,8 @@ export async function startNode(
   });
   const proxyName = `kube-proxy-${index}`;
   const proxy = await startKubeProxy(world, {
-    ...componentOf('kube-proxy', proxyName, credentials.inProcessIdentity('system:kube-proxy')),
-    ...common,
+    ...componentConfig('kube-proxy', proxyName, credentials.inProcessIdentity('system:kube-proxy')),
+    ...sharedConfig,
     meetingAddress: subnet.proxyMeeting,
   });
   return {
@@ -102,10 +102,10 @@ export async function startNode(
  * nodes need it.
  */
 export function startCloudControllers(options: NodeOptions): Promise<RunningComponent> {
-  const { world, credentials, componentOf, subnet, apiserver } = options;
+  const { world, credentials, componentConfig, subnet, apiserver } = options;
   const name = 'cloud-controller-manager-0';
   return startCloudControllerManager(world, {
-    ...componentOf('cloud-controller-manager', name, credentials.inProcessIdentity('system:cloud-controller-manager')),
+    ...componentConfig('cloud-controller-manager', name, credentials.inProcessIdentity('system:cloud-controller-manager')),
     apiservers: [apiserver],
     loadBalancers: { range: subnet.loadBalancerCidr, tryPort },
     disks: { world, directory: `${options.directory}/volumes/disks`, instance: name },

@@ -19,8 +19,8 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   t.teardown(() => cluster.stop());
   const config = new KubeConfig();
   config.loadFromString(cluster.kubeconfig.text);
-  const core = config.makeApiClient(CoreV1Api);
-  const createSecret = (name: string) => core.createNamespacedSecret({ namespace, body: { metadata: { name } } });
+  const coreApi = config.makeApiClient(CoreV1Api);
+  const createSecret = (name: string) => coreApi.createNamespacedSecret({ namespace, body: { metadata: { name } } });
   const selection = { kind: 'api', user: 'kubernetes-admin', resource: 'secrets' } as const;
 
   await t.test('the retry of a write whose response was lost finds the object', async (t) => {
@@ -34,19 +34,19 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   await t.test('an informer misses an object while its watch is held, and lists again', async (t) => {
     const fault = await cluster.inject({ ...selection, effect: 'holdWatch' });
     const informer = makeInformer(config, '/api/v1/namespaces/default/secrets', () =>
-      core.listNamespacedSecret({ namespace }),
+      coreApi.listNamespacedSecret({ namespace }),
     );
-    const added: unknown[] = [];
-    informer.on('add', ({ metadata }) => added.push(metadata?.name));
+    const addedNames: unknown[] = [];
+    informer.on('add', ({ metadata }) => addedNames.push(metadata?.name));
     t.teardown(() => informer.stop());
     await informer.start();
     await eventually(() => fault.hits === 1);
     await createSecret('missed');
-    await core.deleteNamespacedSecret({ namespace, name: 'missed' });
+    await coreApi.deleteNamespacedSecret({ namespace, name: 'missed' });
     await createSecret('stays');
     await cluster.heal();
-    await eventually(() => added.includes('stays'));
-    t.strictSame(added, ['lost', 'stays']);
+    await eventually(() => addedNames.includes('stays'));
+    t.strictSame(addedNames, ['lost', 'stays']);
   });
 
   await t.test('a fault ends after its duration', async (t) => {
@@ -66,7 +66,7 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   });
 
   await t.test('network faults affect traffic between pods through a Service', (t) =>
-    testPods(t, cluster, core),
+    testPods(t, cluster, coreApi),
   );
 });
 
@@ -74,9 +74,9 @@ t.test('faults in a cluster of startCluster()', async (t) => {
  * Tests partitions and delays between two pods. The test process acts as the pod "client" by connecting from
  * that pod's IP.
  */
-async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<void> {
-  const between = { from: { name: 'client' }, to: { selector: 'app=server' } };
-  const earlyPartition = await cluster.inject({ kind: 'podPartition', ...between });
+async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<void> {
+  const clientToServer = { from: { name: 'client' }, to: { selector: 'app=server' } };
+  const earlyPartition = await cluster.inject({ kind: 'podPartition', ...clientToServer });
   t.match(earlyPartition.warnings, [
     /no pod matches default\/client/,
     /app=server/,
@@ -85,14 +85,14 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const commandByPod = { client: ['sleep', '600'], server: [process.execPath, '-e', echo] };
   for (const [name, command] of Object.entries(commandByPod)) {
     const spec = { containers: [{ name, image: 'kubelab/node', command }] };
-    await core.createNamespacedPod({ namespace, body: { metadata: { name, labels: { app: name } }, spec } });
+    await coreApi.createNamespacedPod({ namespace, body: { metadata: { name, labels: { app: name } }, spec } });
   }
   const localAddress = await eventually(
-    async () => (await core.readNamespacedPod({ namespace, name: 'client' })).status?.podIP,
+    async () => (await coreApi.readNamespacedPod({ namespace, name: 'client' })).status?.podIP,
   );
   const ports = ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, port }));
   const body = { metadata: { name: 'server' }, spec: { selector: { app: 'server' }, ports } };
-  const host = (await core.createNamespacedService({ namespace, body })).spec?.clusterIP ?? '';
+  const host = (await coreApi.createNamespacedService({ namespace, body })).spec?.clusterIP ?? '';
   // Clients outside of the selected pods are not affected.
   await eventually(() =>
     buffer(connect({ host, port }).end('ping')).then(
@@ -114,17 +114,17 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   };
   await assertStalls(earlyPartition, 'a partition also affects pods that were created after it');
   await assertStalls(
-    await cluster.inject({ kind: 'podPartition', from: between.to, to: between.from }),
+    await cluster.inject({ kind: 'podPartition', from: clientToServer.to, to: clientToServer.from }),
     'a partition stalls established connections',
   );
 
   const reverse = await cluster.inject({
     kind: 'podPartition',
-    from: between.to,
-    to: between.from,
+    from: clientToServer.to,
+    to: clientToServer.from,
     oneWay: true,
   });
-  const delay = await cluster.inject({ kind: 'podDelay', ...between, delayMs: 100 });
+  const delay = await cluster.inject({ kind: 'podDelay', ...clientToServer, delayMs: 100 });
   const data = randomBytes(600_000);
   socket.end(data);
   // Skip the two bytes that the partition checks above have sent.

@@ -114,10 +114,10 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
 
 t.test('a stopped cluster frees its memory, although its Cluster object is still referenced', async (t) => {
   setFlagsFromString('--expose-gc');
-  const collect: () => void = runInNewContext('gc');
+  const collectGarbage: () => void = runInNewContext('gc');
   const usedBytes = async () => {
     await new Promise((resolve) => setTimeout(resolve, 100));
-    collect();
+    collectGarbage();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     return heapUsed + arrayBuffers;
   };

@@ -32,8 +32,8 @@ await import('./cluster.mjs');
 const { componentKinds } = await importSource('packages/topology/src/index.ts');
 const cachedPrograms = [...componentKinds, 'kubelab'];
 await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
-const caches = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
-for (const path of [...matchFiles(files), ...extraFiles, ...caches]) copy(path);
+const cacheFiles = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
+for (const path of [...matchFiles(files), ...extraFiles, ...cacheFiles]) copyToOutput(path);
 for (const path of packagesOf(nativePackage))
   cpSync(join(root, path), join(out, path), { recursive: true, filter: (source) => !unused.test(source) });
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
@@ -51,7 +51,7 @@ function writeCodeCache(name) {
  * Copies a file to the output, and normalizes its mode and a script's line endings. A checkout from Windows
  * or from a zip file may have CRLF, which shells do not read, and may lack file modes.
  */
-function copy(path) {
+function copyToOutput(path) {
   const target = join(out, path);
   cpSync(join(root, path), target);
   const text = readFileSync(target, 'latin1');

@@ -13,10 +13,10 @@ const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
  */
 export function licensesOf(modules) {
   const packages = [...new Set(modules.flatMap(packageOf))].map(readPackageLicense);
-  const ids = new Map(packages.map((bundled) => [`${bundled.name} ${bundled.version}`, bundled]));
+  const ids = new Map(packages.map((packageInfo) => [`${packageInfo.name} ${packageInfo.version}`, packageInfo]));
   const sections = [...ids]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([id, bundled]) => formatSection(id, bundled));
+    .map(([id, packageInfo]) => formatSection(id, packageInfo));
   return `This program contains the following packages.\n\n${sections.join('\n')}`;
 }
 

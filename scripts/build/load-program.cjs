@@ -109,29 +109,29 @@ function keep(script, path, { provisional }) {
 }
 
 /** Functions that save the code cache of files that have none yet. */
-const atExit = new Set();
+const exitCallbacks = new Set();
 process.once('exit', () => {
-  for (const keepCode of atExit) keepCode();
+  for (const keepCode of exitCallbacks) keepCode();
 });
 
 /** `text` is the content of the file at `path`. */
-function compiled(path, text) {
-  const cache = `${path}.cache`;
-  const cached = readIfWhole(cache);
+function compileWithCache(path, text) {
+  const cachePath = `${path}.cache`;
+  const codeCache = readIfWhole(cachePath);
   const source = `(function (exports, require, module, __filename, __dirname) { ${text}\n})`;
   const options = {
     filename: pathToFileURL(path).href,
-    cachedData: cached?.code,
+    cachedData: codeCache?.code,
     importModuleDynamically: constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   };
   const script = withDefaultFlags(() => new Script(source, options));
-  const isMissing = cached === undefined || script.cachedDataRejected === true;
-  const keepProvisional = () => keep(script, cache, { provisional: true });
-  if (isMissing) atExit.add(keepProvisional);
-  if (isMissing || cached.provisional)
+  const isMissing = codeCache === undefined || script.cachedDataRejected === true;
+  const keepProvisional = () => keep(script, cachePath, { provisional: true });
+  if (isMissing) exitCallbacks.add(keepProvisional);
+  if (isMissing || codeCache.provisional)
     setTimeout(() => {
-      atExit.delete(keepProvisional);
-      keep(script, cache, { provisional: false });
+      exitCallbacks.delete(keepProvisional);
+      keep(script, cachePath, { provisional: false });
     }, keepAfterMs).unref();
   return script;
 }
@@ -145,7 +145,7 @@ const programParts = new Map();
 function load(module, path, pathOrDescriptor) {
   programParts.set(path, { module });
   const text = readFileSync(pathOrDescriptor, 'latin1'); // The build escapes all other characters.
-  const moduleWrapper = compiled(path, text).runInThisContext();
+  const moduleWrapper = compileWithCache(path, text).runInThisContext();
   const defaultRequire = createRequire(path);
   const requirePart = (name) => {
     const partPath = join(dirname(path), name);

@@ -105,14 +105,14 @@ const modulePaths = {
   transform: {
     filter: { id: /\.ts$/, code: 'import.meta.url' },
     handler(source, path) {
-      const compiled = compiledPath(path);
+      const compiledFile = compiledPath(path);
       const url = (projectPath) => `new URL(${JSON.stringify(rootMark + projectPath)}, import.meta.url)`;
       const code = source
         .replaceAll(siblingProgram, (text, file) => {
-          const program = programOf.get(resolve(root, dirname(compiled), file));
+          const program = programOf.get(resolve(root, dirname(compiledFile), file));
           return program === undefined ? text : url(`dist/${program}.mjs`);
         })
-        .replaceAll(/(?<!"project-root:[^"]+", )import\.meta\.url/g, `${url(compiled)}.href`);
+        .replaceAll(/(?<!"project-root:[^"]+", )import\.meta\.url/g, `${url(compiledFile)}.href`);
       return { code, map: null };
     },
   },
@@ -236,5 +236,5 @@ for (const name of stale.flatMap(programsIn)) {
     rmSync(join(output, file), { recursive: true, force: true });
 }
 await buildAll(stale);
-const bundled = bundles.flatMap((name) => recordedInputs(modulesFile(name)));
-writeFileSync(join(output, licensesFile), licensesOf(bundled));
+const bundledModules = bundles.flatMap((name) => recordedInputs(modulesFile(name)));
+writeFileSync(join(output, licensesFile), licensesOf(bundledModules));

@@ -8,8 +8,8 @@ import { root } from '../prepare.mjs';
 const readJson = (path) => JSON.parse(readFileSync(join(root, path), 'utf8'));
 
 /** Returns the absolute path of `cli/src/main.ts` for `cli/dist/src/main.js`. */
-export function sourcePath(compiled) {
-  return join(root, compiled.replace('/dist/', '/').replace(/\.js$/, '.ts'));
+export function sourcePath(compiledFile) {
+  return join(root, compiledFile.replace('/dist/', '/').replace(/\.js$/, '.ts'));
 }
 
 /** The inverse of sourcePath(). */

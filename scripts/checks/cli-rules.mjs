@@ -16,7 +16,7 @@ const forbidden = [
 ];
 
 /** Yields `[path, line, message]`. `sources` maps paths to texts. */
-export function* cliViolations(sources) {
+export function* findCliViolations(sources) {
   for (const [path, text] of sources) {
     if (!path.startsWith('cli/src/')) continue;
     const folder = path.split('/')[2];

@@ -17,7 +17,7 @@ export function* docViolations(root) {
   const files = textFiles(root);
   for (const path of files) {
     const text = readFileSync(join(root, path), 'utf8');
-    const problems = [...brokenReferences(root, path, text), ...unknownNames({ root, files }, path, text)];
+    const problems = [...findBrokenReferences(root, path, text), ...unknownNames({ root, files }, path, text)];
     for (const [index, problem] of problems) yield [path, text.slice(0, index).split('\n').length, problem];
   }
   const listed = linksOf(manualIndex, readFileSync(join(root, manualIndex), 'utf8')).map(
@@ -35,7 +35,7 @@ function linksOf(page, text) {
   }));
 }
 
-function* brokenReferences(root, path, text) {
+function* findBrokenReferences(root, path, text) {
   const links = path.endsWith('.md') ? linksOf(path, text) : [];
   const mentions = [...text.matchAll(pagePath)].map(({ 1: target, 2: anchor, index }) => ({
     target,

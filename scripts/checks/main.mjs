@@ -4,16 +4,16 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { prepare, root } from '../prepare.mjs';
 
-const bin = (name) => join(root, 'node_modules/.bin', name);
+const binPath = (name) => join(root, 'node_modules/.bin', name);
 const steps = [
-  { name: 'types', command: bin('tsc'), args: ['-b'] },
-  { name: 'types of the test runner', command: bin('tsc'), args: ['-p', 'scripts/test-runner'] },
-  { name: 'format and lint', command: bin('biome'), args: ['check', '--diagnostic-level=warn', '.'] },
-  { name: 'Markdown format', command: bin('rumdl'), args: ['check', '.'] },
+  { name: 'types', command: binPath('tsc'), args: ['-b'] },
+  { name: 'types of the test runner', command: binPath('tsc'), args: ['-p', 'scripts/test-runner'] },
+  { name: 'format and lint', command: binPath('biome'), args: ['check', '--diagnostic-level=warn', '.'] },
+  { name: 'Markdown format', command: binPath('rumdl'), args: ['check', '.'] },
   { name: 'rules', command: process.execPath, args: [join(root, 'scripts/checks/rules.mjs')] },
   {
     name: 'dead code and unused dependencies',
-    command: bin('knip'),
+    command: binPath('knip'),
     args: [
       '--no-progress',
       '--no-config-hints',

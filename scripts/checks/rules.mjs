@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cliViolations } from './cli-rules.mjs';
+import { findCliViolations } from './cli-rules.mjs';
 import { docViolations } from './docs.mjs';
 import { emptyPatternLines } from './empty-patterns.mjs';
 import { importCycles } from './import-circles.mjs';
@@ -20,7 +20,7 @@ const lineLengthMax = 140;
  */
 const commentLengthMax = 110;
 /** Comment lines, except lines with a URL, table rows and indented lines (formats and examples). */
-const comment = /^\s*(\/\/|\/?\*)(?!.*https?:)(?! *\|| {2,})/;
+const commentPattern = /^\s*(\/\/|\/?\*)(?!.*https?:)(?! *\|| {2,})/;
 
 /** The order of imports: a workspace may only import those of a lower rank. */
 const ranks = [
@@ -102,7 +102,7 @@ const typeEscapePattern = /: any\b|\bas any\b|\bas unknown as\b|@ts-(ignore|noch
  */
 const hiddenCast = /(?<![\w^])Object\(|\bReflect\.get\((?!target, )/;
 const helpersFile = 'packages/world/src/helpers.ts';
-const copiedHelper =
+const copiedHelperPattern =
   /(function |const )(isRecord|codeOf|messageOf|propertiesOf)( = )?\(\w+: unknown\)|instanceof Error \? \w+\.message : String\(/;
 
 const violations = [];
@@ -117,7 +117,7 @@ for (const workspace of [...nestedWorkspaces, ...topWorkspaces]) {
   if (!existsSync(join(root, workspace, 'package.json'))) continue;
   checkWorkspace(workspace);
 }
-for (const violation of [...cliViolations(sources), ...npxViolations(root), ...docViolations(root)])
+for (const violation of [...findCliViolations(sources), ...npxViolations(root), ...docViolations(root)])
   report(...violation);
 for (const cycle of importCycles(sources))
   report(
@@ -146,7 +146,7 @@ function checkWorkspace(workspace) {
     if (name.endsWith('.ts')) checkAssertions(name, lines);
     if (name.includes('/generated/')) continue;
     checkSizes(name, lines);
-    if (!mayBypassWorld(workspace, name)) checkWorld(name, lines);
+    if (!mayBypassWorld(workspace, name)) checkDirectIo(name, lines);
   }
 }
 
@@ -166,7 +166,7 @@ function mayBypassWorld(workspace, name) {
   return name.includes('/test/') || basename(name) === 'main.ts' || /(-main|\.adapter)\.ts$/.test(name);
 }
 
-function checkWorld(name, lines) {
+function checkDirectIo(name, lines) {
   lines.forEach((line, index) => {
     if (isComment(line) || line.includes("from './")) return;
     for (const [pattern, resource, instead] of directIoPatterns) {
@@ -232,7 +232,7 @@ function checkForbiddenPatterns(name, lines) {
       report(name, index + 1, 'bypasses the type checker: give the value its real type');
     if (hiddenCast.test(line) && !isComment(line))
       report(name, index + 1, 'casts to any: use codeOf, propertiesOf or valueAt of @kubelab/world/helpers');
-    if (copiedHelper.test(line) && name !== helpersFile)
+    if (copiedHelperPattern.test(line) && name !== helpersFile)
       report(name, index + 1, 'repeats a function of @kubelab/world/helpers: import it');
   });
 }
@@ -248,7 +248,7 @@ function checkSizes(name, lines) {
   if (lineCount > fileLinesMax)
     report(name, 1, `has ${lineCount} lines; at most ${fileLinesMax}: one thing per file`);
   lines.forEach((line, index) => {
-    const limit = comment.test(line) ? commentLengthMax : lineLengthMax;
+    const limit = commentPattern.test(line) ? commentLengthMax : lineLengthMax;
     if (line.length > limit && !longStringPattern.test(line))
       report(name, index + 1, `line of ${line.length} characters; at most ${limit}`);
   });

@@ -12,7 +12,7 @@ const unstoredKinds = [
   'io.k8s.api.authentication.v1.SelfSubjectReview',
 ];
 /** contract.ts defines ObjectMeta and its parts. */
-const byHand = ['ObjectMeta', 'OwnerReference', 'ManagedFieldsEntry'];
+const handwrittenTypes = ['ObjectMeta', 'OwnerReference', 'ManagedFieldsEntry'];
 const inheritedFields = ['apiVersion', 'kind', 'metadata'];
 const nonStrings = {
   boolean: 'boolean',
@@ -42,7 +42,7 @@ export function interfacesOf(schema, resources) {
     });
     return `export interface ${name}${isKind ? ' extends KubeObject' : ''} {\n${lines.join('\n')}\n}\n`;
   };
-  const declarations = [...interfaceNames].filter(([, name]) => !byHand.includes(name)).map(declare);
+  const declarations = [...interfaceNames].filter(([, name]) => !handwrittenTypes.includes(name)).map(declare);
   return `import type { KubeObject, ObjectMeta } from '../contract.js';\n\n${declarations.join('\n')}`;
 }
 

@@ -13,7 +13,7 @@ import { messagesOf } from './protobuf.mjs';
 import { resourcesOf } from './resources.mjs';
 import { formatField, schemaOf, sortedFields, withHistory } from './schema.mjs';
 
-const [clones, programPath] = process.argv.slice(2);
+const [clonesFolder, programPath] = process.argv.slice(2);
 const inputs = JSON.parse(readFileSync(new URL('inputs.json', import.meta.url), 'utf8'));
 const sha256 = (data) => createHash('sha256').update(data).digest('hex');
 
@@ -64,9 +64,9 @@ if (sha256(program) !== inputs.program.sha256)
 
 const versions = Object.entries(inputs.commits).map(([name, commits]) => {
   for (const [repository, commit] of Object.entries(commits))
-    if (!hasCommit(join(clones, repository), commit))
-      fail(`${join(clones, repository)} lacks ${commit} of ${name}; clone or fetch kubernetes/${repository}`);
-  const sources = readSources(clones, commits);
+    if (!hasCommit(join(clonesFolder, repository), commit))
+      fail(`${join(clonesFolder, repository)} lacks ${commit} of ${name}; clone or fetch kubernetes/${repository}`);
+  const sources = readSources(clonesFolder, commits);
   return { minor: Number(name.split('.')[1]), sources, schema: schemaOf(sources) };
 });
 const [previous, newest] = versions.slice(-2);

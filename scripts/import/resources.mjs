@@ -3,7 +3,7 @@ import { jsonFields, markerValues, packageOf, shortName } from './go-sources.mjs
 
 const allVerbs = 'create,delete,deletecollection,get,list,patch,update,watch'.split(',');
 const readWrite = 'get,patch,update';
-const connect = (name, options) => `${name}:connect:-/v1/${options}Options`;
+const connectSubresource = (name, options) => `${name}:connect:-/v1/${options}Options`;
 
 /** Verbs and subresources that kube-apiserver defines in code, and that the markers do not show. */
 const unmarked = {
@@ -12,16 +12,16 @@ const unmarked = {
   // The status of a CSINode belongs to an alpha feature.
   CSINode: { hasStatus: false },
   Namespace: { subresources: ['finalize:update'] },
-  Node: { subresources: [connect('proxy', 'NodeProxy')] },
+  Node: { subresources: [connectSubresource('proxy', 'NodeProxy')] },
   Pod: {
     subresources: [
-      ...['Attach', 'Exec', 'PortForward', 'Proxy'].map((name) => connect(name.toLowerCase(), `Pod${name}`)),
+      ...['Attach', 'Exec', 'PortForward', 'Proxy'].map((name) => connectSubresource(name.toLowerCase(), `Pod${name}`)),
       'binding:create:-/v1/Binding',
       'eviction:create:policy/v1/Eviction',
       'log:get',
     ],
   },
-  Service: { verbs: allVerbs, subresources: [connect('proxy', 'ServiceProxy')] },
+  Service: { verbs: allVerbs, subresources: [connectSubresource('proxy', 'ServiceProxy')] },
 };
 
 /** Subresources whose request body has a different kind than the parent resource. */

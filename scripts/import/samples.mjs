@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { compile } from '../prepare.mjs';
 import { git } from './go-sources.mjs';
 
-const [clones] = process.argv.slice(2);
-if (clones === undefined) {
+const [clonesFolder] = process.argv.slice(2);
+if (clonesFolder === undefined) {
   console.error('usage: npm run import:check -- CLONES (see scripts/import/README.md)');
   process.exit(2);
 }
@@ -21,7 +21,7 @@ const { commits } = JSON.parse(readFileSync(new URL('inputs.json', import.meta.u
 const ignoredFields =
   /\.(workloadRef|nodeAllocatableResourceMappings|nodeAllocatableResourceClaimStatuses\[0\]\.resources|spec\.scheduling\.\w+)$/;
 
-function check(kind, cluster, readFormat) {
+function findDifferences(kind, cluster, readFormat) {
   const decode = (value) => api.decodeObject(kind, value, cluster);
   const { object, unknownFields } = decode(JSON.parse(readFormat('json')));
   const protobuf = readFormat('pb');
@@ -41,7 +41,7 @@ function check(kind, cluster, readFormat) {
 
 for (const [version, { api: commit }] of Object.entries(commits)) {
   const cluster = { kubernetesVersion: api.parseVersion(version) };
-  const show = (name) => git(join(clones, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
+  const show = (name) => git(join(clonesFolder, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
   const sampleFiles = show('').toString().split('\n');
   const sampleNameOf = ({ group, version, kind }) => `${group || 'core'}.${version}.${kind}`;
   const served = api.groupVersions(cluster).flatMap(({ kinds }) => kinds);
@@ -49,7 +49,7 @@ for (const [version, { api: commit }] of Object.entries(commits)) {
     sampleFiles.includes(`${sampleNameOf(kind)}.json`),
   );
   const differences = kinds.flatMap((kind) =>
-    check(kind, cluster, (form) => show(`${sampleNameOf(kind)}.${form}`)).map(
+    findDifferences(kind, cluster, (form) => show(`${sampleNameOf(kind)}.${form}`)).map(
       (difference) => `${sampleNameOf(kind)}: ${difference}`,
     ),
   );

@@ -101,8 +101,8 @@ await page.waitForTimeout(4_000);
 const sample = async () => {
   const drawn = await page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
   const { metrics } = await devtools.send('Performance.getMetrics');
-  const busy = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
-  return { drawn, busyMs: busy * 1_000, atMs: performance.now() };
+  const busySeconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
+  return { drawn, busyMs: busySeconds * 1_000, atMs: performance.now() };
 };
 const startSample = await sample();
 await page.waitForTimeout(measuredMs);

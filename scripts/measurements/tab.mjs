@@ -31,12 +31,12 @@ async function measure(browser) {
   const system = await browser.newBrowserCDPSession();
   site.requests.length = 0;
   const { page, readyMs } = await openSite(browser, '#/start?seed=1');
-  const started = await cpuTimesMs(system);
+  const started = await readUsage(system);
   await page.waitForTimeout(settleMs);
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
-  const usageBefore = await cpuTimesMs(system);
+  const usageBefore = await readUsage(system);
   await page.waitForTimeout(idleMs);
-  const usageAfter = await cpuTimesMs(system);
+  const usageAfter = await readUsage(system);
   const { moment } = JSON.parse(
     await page.evaluate(() => sessionStorage.getItem(`kubelab-moment:${location.pathname}`)),
   );
@@ -44,7 +44,7 @@ async function measure(browser) {
   // Rewrites the saved replay position to a later time, in microseconds.
   const later = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
   const replay = await openSite(browser, `#/?moment=${later.join('~')}`);
-  const replayed = await cpuTimesMs(system);
+  const replayed = await readUsage(system);
   const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, system);
   return {
     'kB for the first view, with gzip': bytes / 1_000,
@@ -71,11 +71,11 @@ async function undoAndReload(page, system) {
   }
   // Waits until the spare workers have caught up, as they would have in a real session.
   for (let busyMs = Number.POSITIVE_INFINITY; busyMs > 400; ) {
-    const usageBefore = await cpuTimesMs(system);
+    const usageBefore = await readUsage(system);
     await page.waitForTimeout(3_000);
-    busyMs = (await cpuTimesMs(system)).worker - usageBefore.worker;
+    busyMs = (await readUsage(system)).worker - usageBefore.worker;
   }
-  const { megabytes } = await cpuTimesMs(system);
+  const { megabytes } = await readUsage(system);
   const timed = async (action, result) => {
     const startedAtMs = performance.now();
     await action();
@@ -99,7 +99,7 @@ async function openSite(browser, hash) {
   return { page, readyMs: await readyHandle.jsonValue() };
 }
 
-async function cpuTimesMs(system) {
+async function readUsage(system) {
   const { processInfo } = await system.send('SystemInfo.getProcessInfo');
   for (const { id, cpuTime } of processInfo.filter(({ type }) => type === 'renderer')) {
     const threads = readdirSync(`/proc/${id}/task`).map((thread) =>

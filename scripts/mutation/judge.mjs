@@ -16,13 +16,13 @@ export async function* judge(mutants, suite, omittedTests) {
         runner = new Runner();
         await mustPass('loading the tests', runner.request({ suite }));
       }
-      const covering = tests.filter(({ reached }) => reached.includes(mutant.id));
-      let verdict = await runUntilFailure(runner, mutant.id, covering, { confirm: true });
+      const coveringTests = tests.filter(({ reached }) => reached.includes(mutant.id));
+      let verdict = await runUntilFailure(runner, mutant.id, coveringTests, { confirm: true });
       // An expression that runs during an import is only mutated if the mutant is active before the modules
       // load, which needs a new process.
       if (verdict !== 'killed' && loaded.reached.includes(mutant.id))
         verdict = await runInOwnProcess(suite, mutant.id, tests);
-      else if (verdict === 'unconfirmed') verdict = await runInOwnProcess(suite, mutant.id, covering);
+      else if (verdict === 'unconfirmed') verdict = await runInOwnProcess(suite, mutant.id, coveringTests);
       yield { verdict, ...mutant };
     }
   } finally {

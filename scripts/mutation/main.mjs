@@ -22,13 +22,13 @@ prepare();
 const { compileWithSwitches, mutantsOf } = await import('./mutants.mjs');
 
 const files = filesIn('src', area.sources).filter(({ path }) => path.includes(pathFilter));
-const candidates = files
+const allMutants = files
   .flatMap(({ path, source }) =>
     mutantsOf(path, source).map((mutant, position) => ({ path, rank: rankOf(path, position), ...mutant })),
   )
   .map((mutant, id) => ({ id, ...mutant }));
-if (candidates.length === 0) exitWithUsage(`no file with mutants matches "${pathFilter}"`);
-const sample = candidates
+if (allMutants.length === 0) exitWithUsage(`no file with mutants matches "${pathFilter}"`);
+const sample = allMutants
   .sort((a, b) => a.rank - b.rank)
   .slice(0, sampleSize)
   .sort((a, b) => a.id - b.id);
@@ -45,10 +45,10 @@ const verdicts = judge(sample, { modules, testUrls }, area.omittedTests);
 for await (const { verdict, path, line, original, replacement } of verdicts) {
   verdictCounts[verdict] += 1;
   if (verdict !== 'killed')
-    console.log(`${verdict} ${path}:${line}  ${brief(original)}  →  ${brief(replacement)}`);
+    console.log(`${verdict} ${path}:${line}  ${abbreviate(original)}  →  ${abbreviate(replacement)}`);
 }
 const summary = Object.entries(verdictCounts).map(([verdict, count]) => `${count} ${verdict}`);
-console.log(`${sample.length} of ${candidates.length} mutants, seed ${seed}: ${summary.join(', ')}`);
+console.log(`${sample.length} of ${allMutants.length} mutants, seed ${seed}: ${summary.join(', ')}`);
 
 /**
  * Returns a pseudo-random sort key for sampling. The key does not depend on other files, comments or
@@ -72,7 +72,7 @@ function filesIn(folder, pattern) {
     }));
 }
 
-function brief(code) {
+function abbreviate(code) {
   return code.replace(/\s+/g, ' ').slice(0, shownCharactersMax);
 }
 

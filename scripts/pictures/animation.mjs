@@ -49,20 +49,20 @@ if (statSync(output).size > bytesMax) throw new Error(`${output} has more than $
 
 /** Adds frames until `isOver`, which gets the scene's length so far. */
 async function recordScene(isOver) {
-  const startMs = await clusterMs();
+  const startMs = await readClusterTimeMs();
   for (let nowMs = startMs; !(await isOver(nowMs - startMs)); ) {
     if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);
     const path = join(scratch, `${frames.length}.png`);
     // Crops out the time bar, because it would show the slow-motion speed.
     await page.screenshot({ path, clip: await page.locator('main').boundingBox() });
-    while ((await clusterMs()) < nowMs + frameMsMin) await page.waitForTimeout(200);
-    const endMs = await clusterMs();
+    while ((await readClusterTimeMs()) < nowMs + frameMsMin) await page.waitForTimeout(200);
+    const endMs = await readClusterTimeMs();
     frames.push(['-d', String(endMs - nowMs), path]);
     nowMs = endMs;
   }
 }
 
-async function clusterMs() {
+async function readClusterTimeMs() {
   const [minutes, seconds] = (await page.locator('.time-clock strong').textContent()).split(':').map(Number);
   return Math.round((minutes * 60 + seconds) * 1_000);
 }

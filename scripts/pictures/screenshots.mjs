@@ -184,7 +184,7 @@ await page.goto(link);
 const encoderPage = await browser.newPage();
 
 /** Converts a PNG to WebP in the browser, which makes it five times smaller. */
-async function asWebp(png) {
+async function convertToWebp(png) {
   const encode = async ([data, quality]) => {
     const image = await createImageBitmap(await (await fetch(`data:image/png;base64,${data}`)).blob());
     const size = { width: image.width, height: image.height };
@@ -203,7 +203,7 @@ for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
     await page.mouse.move(1, 1);
     await page.waitForTimeout(600);
     const png = await page.screenshot({ timeout: 60_000 });
-    writeFileSync(join(folder, `page-${name}-${colorScheme}.webp`), await asWebp(png));
+    writeFileSync(join(folder, `page-${name}-${colorScheme}.webp`), await convertToWebp(png));
     console.log(`${name} ${colorScheme}`);
   }
 }

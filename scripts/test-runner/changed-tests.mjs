@@ -50,15 +50,15 @@ export function changedFiles(root, commit) {
 }
 
 /**
- * Groups the tests that depend on the `changed` files. `near` tests run now. `long` tests and whole-cluster
+ * Groups the tests that depend on the `changedPaths` files. `near` tests run now. `long` tests and whole-cluster
  * tests (`clusters`) are left to the CI `steps`, because they take minutes and nearly every change to a
  * service or package affects them.
  * @param {import('./file-graph.mjs').FileGraph} graph
- * @param {readonly string[]} changed
+ * @param {readonly string[]} changedPaths
  * @returns {{ near: string[], clusters: string[], long: string[], steps: string[] }}
  */
-export function testsForChange(graph, changed) {
-  const paths = changed.flatMap((path) => affectedPaths(graph, path));
+export function testsForChange(graph, changedPaths) {
+  const paths = changedPaths.flatMap((path) => affectedPaths(graph, path));
   const reached = graph.usersOf(paths);
   const isPackageOrService = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
   const reachedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));

@@ -38,7 +38,7 @@ console.log('\nAnnotated sources: coverage/WORKSPACE/lcov-report/index.html');
 function measure(workspace) {
   const reportsFolder = join(root, 'coverage', workspace);
   rmSync(reportsFolder, { recursive: true, force: true });
-  const c8 = [
+  const c8Args = [
     join(root, 'node_modules/c8/bin/c8.js'),
     '--all',
     `--src=${workspace}/dist/src`,
@@ -50,7 +50,7 @@ function measure(workspace) {
   ];
   const workspaceTests = tests.filter((test) => workspaceOf(test) === workspace);
   const runner = [process.execPath, 'scripts/test-runner/main.mjs', ...workspaceTests];
-  const { status } = spawnSync(process.execPath, [...c8, ...runner], { cwd: root, stdio: 'inherit' });
+  const { status } = spawnSync(process.execPath, [...c8Args, ...runner], { cwd: root, stdio: 'inherit' });
   rmSync(join(reportsFolder, 'tmp'), { recursive: true, force: true });
   const { total } = JSON.parse(readFileSync(join(reportsFolder, 'coverage-summary.json'), 'utf8'));
   const row = formatRow(

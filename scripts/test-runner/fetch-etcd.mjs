@@ -7,11 +7,11 @@ import { delimiter, join } from 'node:path';
 import { root } from '../prepare.mjs';
 
 const packages = { etcd: 'etcd-server', etcdctl: 'etcd-client' };
-const cache = join(root, 'node_modules/.cache/programs');
+const cacheFolder = join(root, 'node_modules/.cache/programs');
 const commandTimeoutMs = 60_000;
 
 /** A PATH that includes the downloaded programs. */
-export const pathWithEtcd = [process.env.PATH, cache].join(delimiter);
+export const pathWithEtcd = [process.env.PATH, cacheFolder].join(delimiter);
 
 /** If the download fails, prints the reason. The tests that need the programs are then skipped. */
 export function fetchEtcd() {
@@ -21,9 +21,9 @@ export function fetchEtcd() {
   if (missingPrograms.length === 0 || !isInstalled('apt-get')) return;
   console.error('kubelab: downloading etcd for the tests (once) ...');
   // Uses private package lists, because the machine's own may be missing or out of date.
-  const listsFolder = join(cache, 'lists');
+  const listsFolder = join(cacheFolder, 'lists');
   mkdirSync(join(listsFolder, 'partial'), { recursive: true });
-  const cwd = mkdtempSync(join(cache, 'new-'));
+  const cwd = mkdtempSync(join(cacheFolder, 'new-'));
   /** @type {(command: string, ...args: string[]) => void} */
   const run = (command, ...args) => {
     const { status, stderr, error } = spawnSync(command, args, {
@@ -47,7 +47,7 @@ export function fetchEtcd() {
     run('apt-get', ...aptFlags, 'download', ...missingPrograms.map(([, name]) => name));
     const archives = readdirSync(cwd).filter((name) => name.endsWith('.deb'));
     for (const archive of archives) run('dpkg-deb', '--extract', archive, 'files');
-    for (const [program] of missingPrograms) renameSync(join(cwd, 'files/usr/bin', program), join(cache, program));
+    for (const [program] of missingPrograms) renameSync(join(cwd, 'files/usr/bin', program), join(cacheFolder, program));
   } catch (error) {
     console.error(`kubelab: skipping the tests that need etcd. ${error}`);
   } finally {

@@ -20,7 +20,7 @@ const isTestCode = (/** @type {string} */ path) => /^e2e\/|\/test\//.test(path);
 export const workspaceOf = (path) => /^((packages|services|examples)\/)?[^/]+/.exec(path)?.[0] ?? path;
 
 /** @type {(source: string) => string} */
-export function compiledOf(source) {
+export function compiledPathOf(source) {
   const workspace = workspaceOf(source);
   return `${workspace}/dist${source.slice(workspace.length).replace(/\.ts$/, '.js')}`;
 }
@@ -134,12 +134,12 @@ function importedPaths(file, text, exported) {
  * @type {(file: string, text: string) => string[]}
  */
 function pathsInStrings(file, text) {
-  const folder = dirname(file.endsWith('.ts') ? compiledOf(file) : file);
-  const [strings, bases] = isTestCode(file)
+  const folder = dirname(file.endsWith('.ts') ? compiledPathOf(file) : file);
+  const [strings, baseFolders] = isTestCode(file)
     ? [/(?<!from )(?:['`]|\}\/| )([\w.-]*[./][\w./-]*)(?=['` $])/g, [folder, workspaceOf(file), '']]
     : [/new URL\(['`]([\w./-]+)/g, [folder]];
   const paths = [...text.matchAll(strings)].flatMap(([, name = '']) =>
-    bases.map((base) => join(base, name).replace(/\/$/, '')),
+    baseFolders.map((base) => join(base, name).replace(/\/$/, '')),
   );
   const needsBundles =
     paths.some((path) => /^dist($|\/[\w-]+\.mjs$)/.test(path)) || /\/dist\/(site|worker)\b/.test(text);

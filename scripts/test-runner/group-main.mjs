@@ -10,8 +10,8 @@ import { root } from '../prepare.mjs';
 import { secondsOfProcess } from './process-tree.mjs';
 
 /** How long to wait for a test file's handles to close before they count as leaked. */
-const closingMs = 20_000;
-const connections = new Set(['PipeWrap', 'TCPSocketWrap', 'TLSWrap', 'TTYWrap']);
+const closeTimeoutMs = 20_000;
+const connectionKinds = new Set(['PipeWrap', 'TCPSocketWrap', 'TLSWrap', 'TTYWrap']);
 
 const [limitSeconds, ...files] = process.argv.splice(2);
 // tap is imported after the arguments are removed, because it names its root test and the testdir() folders
@@ -77,14 +77,14 @@ function redirectRootTo(test) {
 function openResources() {
   const counts = new Map();
   for (const kind of process.getActiveResourcesInfo())
-    if (!connections.has(kind)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    if (!connectionKinds.has(kind)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
   return counts;
 }
 
 async function leakedResources() {
   const extraResources = () =>
     [...openResources()].filter(([kind, count]) => count > (initialResources.get(kind) ?? 0));
-  const deadlineMs = performance.now() + closingMs;
+  const deadlineMs = performance.now() + closeTimeoutMs;
   while (extraResources().length > 0 && performance.now() < deadlineMs) await sleep(10);
   return extraResources().map(([kind]) => kind);
 }

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { compile, root } from '../prepare.mjs';
 import { changedFiles, isLong, testsForChange, testsOf } from './changed-tests.mjs';
 import { fetchEtcd, pathWithEtcd } from './fetch-etcd.mjs';
-import { bundles, compiledOf, FileGraph, workspaceOf } from './file-graph.mjs';
+import { bundles, compiledPathOf, FileGraph, workspaceOf } from './file-graph.mjs';
 import { platformAdvice } from './platform.mjs';
 import { isRedundant } from './redundant-tests.mjs';
 import { runTests, testEnvironment } from './run-tests.mjs';
@@ -46,12 +46,12 @@ const virtualTime = /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!p
 /** Enough memory for a job that runs two clusters, or a cluster and a browser. */
 const jobBytes = 2 * 1024 ** 3;
 
-const { values, positionals: words } = argumentsOrUsage();
+const { values, positionals: words } = parseArgsOrExit();
 const advice = platformAdvice(process.platform, words.length > 0 || values.changed);
 if (advice !== undefined && !values.list) fail(advice, 1);
-const changed = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
-const graph = new FileGraph(root, changed);
-const { tests: candidates, notes } = changed === undefined ? selectByWords() : selectByChange(changed);
+const changedPaths = values.changed ? changesSince(words[0] ?? 'HEAD') : undefined;
+const graph = new FileGraph(root, changedPaths);
+const { tests: candidates, notes } = changedPaths === undefined ? selectByWords() : selectByChange(changedPaths);
 const tests = candidates.filter(
   (test) => values.time === undefined || virtualTime.test(test) === (values.time === 'virtual'),
 );
@@ -65,12 +65,12 @@ async function buildAndRun(tests) {
   compile();
   if (tests.length === 0) return [];
   const users = graph.usersOf([bundles]);
-  const needBundles = new Set(tests.filter((test) => users.has(test)).map(compiledOf));
-  const bundled = needBundles.size > 0 ? bundle() : undefined;
+  const needBundles = new Set(tests.filter((test) => users.has(test)).map(compiledPathOf));
+  const bundleBuild = needBundles.size > 0 ? buildBundles() : undefined;
   const ordered = new Set([...tests.filter((test) => simulations.test(test)), ...tests]);
   const etcdUsers = graph.usersOf(['packages/store/test/etcd-process.ts', 'e2e/src/etcd.ts']);
   if (tests.some((test) => etcdUsers.has(test))) fetchEtcd();
-  return runTests([...ordered].map(compiledOf), {
+  return runTests([...ordered].map(compiledPathOf), {
     jobs: Number(values.jobs),
     again: Number(values.again),
     isolate: values.isolate,
@@ -78,13 +78,13 @@ async function buildAndRun(tests) {
     // End-to-end tests mostly wait for their cluster, so unit tests run in parallel with them.
     waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
     groupOf: sharedProcessKey,
-    setUpOf: (file) => (needBundles.has(file) ? bundled : undefined),
+    setUpOf: (file) => (needBundles.has(file) ? bundleBuild : undefined),
     env: { ...testEnvironment(), PATH: pathWithEtcd },
   });
 }
 
 /** Runs the bundlers in parallel with the unit tests. Resolves to whether they succeeded. */
-async function bundle() {
+async function buildBundles() {
   const child = spawn(process.execPath, [join(root, 'scripts/build.mjs')], { stdio: ['ignore', 2, 2] });
   const [code] = await once(child, 'exit');
   return code === 0;
@@ -98,7 +98,7 @@ function selectByWords() {
   if (words.length === 0)
     return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
   const selected = words.flatMap((word) => {
-    const matching = allTests.filter((test) => test.includes(word) || compiledOf(test).includes(word));
+    const matching = allTests.filter((test) => test.includes(word) || compiledPathOf(test).includes(word));
     const runnableTests = word.includes('.long') ? matching : matching.filter(matchesLongFlag);
     if (runnableTests.length > 0) return runnableTests;
     const advice = matching.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
@@ -108,9 +108,9 @@ function selectByWords() {
 }
 
 /** @type {(changed: string[]) => { tests: string[], notes: string[] }} */
-function selectByChange(changed) {
-  if (changed.length === 0) return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
-  const { near, clusters, long, steps } = testsForChange(graph, changed);
+function selectByChange(changedPaths) {
+  if (changedPaths.length === 0) return { tests: [], notes: [`nothing has changed since ${words[0] ?? 'HEAD'}`] };
+  const { near, clusters, long, steps } = testsForChange(graph, changedPaths);
   const [tests, skippedShortTests, skippedLongTests] = values.long
     ? [long, [...near, ...clusters], []]
     : [near, clusters, long];
@@ -152,7 +152,7 @@ function messageOf(error) {
   return error instanceof Error ? error.message : String(error);
 }
 
-function argumentsOrUsage() {
+function parseArgsOrExit() {
   const jobs = Math.max(1, Math.min(availableParallelism(), Math.round(totalmem() / jobBytes)));
   const flag = /** @type {const} */ ({ type: 'boolean', default: false });
   const options = /** @type {const} */ ({

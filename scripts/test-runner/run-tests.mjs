@@ -22,7 +22,7 @@ export function testEnvironment() {
  * @type {(files: string[], options: RunOptions) => Promise<string[]>}
  */
 export async function runTests(files, options) {
-  const { again = 0 } = options;
+  const { again: retriedFilesMax = 0 } = options;
   const startedMs = performance.now();
   console.log(`TAP version 14\n1..${files.length}`);
   /** @type {FileResult[]} */
@@ -41,9 +41,9 @@ export async function runTests(files, options) {
     if (tree.isInterrupted) await new Promise(() => {});
     return results.slice(firstResultIndex).flatMap(({ ok, file }) => (ok ? [] : [file]));
   };
-  const failedFiles = new Set(await failuresOf(grouped(files, options), again > 0));
-  const retries = failedFiles.size <= again;
-  for (const file of again > 0 ? failedFiles : []) {
+  const failedFiles = new Set(await failuresOf(grouped(files, options), retriedFilesMax > 0));
+  const retries = failedFiles.size <= retriedFilesMax;
+  for (const file of retriedFilesMax > 0 ? failedFiles : []) {
     if (!retries) {
       console.log(`not ok - ${file}, see above: too many files failed to retry them`);
     } else if ((await failuresOf([[file]], false)).length === 0) {
@@ -79,11 +79,11 @@ async function runGroups(groups, options, onResult) {
     }
   };
   const mostlyIdleGroups = groups.filter((group) => group.some(waitsMuch));
-  const cpuBound = groups.filter((group) => !group.some(waitsMuch));
+  const cpuBoundGroups = groups.filter((group) => !group.some(waitsMuch));
   await Promise.all([
     ...Array.from({ length: jobs }, () => drain(mostlyIdleGroups)),
     ...Array.from({ length: jobs }, async (_, worker) => {
-      await drain(cpuBound);
+      await drain(cpuBoundGroups);
       if (worker === 0 && jobs > 1) await drain(mostlyIdleGroups);
     }),
   ]);

@@ -6,7 +6,7 @@ const { spawnSync } = require('node:child_process');
 const { join, relative } = require('node:path');
 const { compile, prepare, root } = require('../prepare.mjs');
 const { pathWithEtcd } = require('./fetch-etcd.mjs');
-const { bundles, compiledOf, FileGraph } = require('./file-graph.mjs');
+const { bundles, compiledPathOf, FileGraph } = require('./file-graph.mjs');
 const { testEnvironment } = require('./run-tests.mjs');
 
 // tap also passes its loaders in this variable.
@@ -19,7 +19,7 @@ const isCompiled = source.endsWith('.ts') && graph.files.has(source);
 if (graph.usersOf([bundles]).has(source)) prepare();
 else if (isCompiled) compile();
 
-const entry = isCompiled ? join(root, compiledOf(source)) : file;
+const entry = isCompiled ? join(root, compiledPathOf(source)) : file;
 const env = { ...testEnvironment(), PATH: pathWithEtcd };
 const { status } = spawnSync(process.execPath, ['--enable-source-maps', entry, ...args], {
   env,

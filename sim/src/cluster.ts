@@ -76,7 +76,7 @@ export class SimulatedStore {
   readonly #startCounts = new Map<string, number>();
   #joinCount = 0;
   /** Hashes of the replicated state by applied index. They must be equal on all members. */
-  readonly #hashes = new Map<number, { readonly hash: string; readonly by: string }>();
+  readonly #hashes = new Map<number, { readonly hash: string; readonly memberName: string }>();
   /** The timeline of the run, one line per event. */
   readonly story: string[] = [];
   readonly electedAtMs: number[] = [];
@@ -183,17 +183,17 @@ export class SimulatedStore {
   }
 
   /** Whether the other voters with undamaged disks are a majority. */
-  canSpare(name: string): boolean {
+  hasQuorumWithout(name: string): boolean {
     const voters = [...this.#members.values()].filter((member) => member.votes);
     const undamaged = voters.filter((member) => member.name !== name && !member.rotten);
     return undamaged.length > voters.length / 2;
   }
 
   /**
-   * Marks a member whose log is about to be damaged, so that `canSpare` no longer counts the member towards
+   * Marks a member whose log is about to be damaged, so that `hasQuorumWithout` no longer counts the member towards
    * the quorum.
    */
-  condemn(name: string): void {
+  markCorrupt(name: string): void {
     const member = this.#members.get(name);
     if (member !== undefined) member.rotten = true;
   }
@@ -244,16 +244,16 @@ export class SimulatedStore {
   compareStates(): void {
     for (const { name, appliedIndex, hash } of this.#memberStates()) {
       const firstHash = this.#hashes.get(appliedIndex);
-      if (firstHash === undefined) this.#hashes.set(appliedIndex, { hash, by: name });
+      if (firstHash === undefined) this.#hashes.set(appliedIndex, { hash, memberName: name });
       else if (firstHash.hash !== hash) {
-        const message = `after entry ${appliedIndex} ${name} has ${hash} and ${firstHash.by} has ${firstHash.hash}`;
+        const message = `after entry ${appliedIndex} ${name} has ${hash} and ${firstHash.memberName} has ${firstHash.hash}`;
         this.fail(new Violation('same state', message));
       }
     }
   }
 
   /** Whether all members with an intact log are serving and have the same state. */
-  areEqual(): boolean {
+  haveConverged(): boolean {
     const states = this.#memberStates();
     const expected = this.members().filter((name) => !this.hasCorruptLog(name)).length;
     return (
@@ -264,8 +264,8 @@ export class SimulatedStore {
 
   describeStates(): string {
     const states = this.#memberStates().map(({ name, appliedIndex, hash }) => `${name} ${appliedIndex} ${hash}`);
-    const absent = this.members().filter((name) => !states.some((state) => state.startsWith(`${name} `)));
-    return [...states, ...absent.map((name) => `${name} does not serve`)].join(', ');
+    const downMembers = this.members().filter((name) => !states.some((state) => state.startsWith(`${name} `)));
+    return [...states, ...downMembers.map((name) => `${name} does not serve`)].join(', ');
   }
 
   /* ------------------------------------------------------------ starting */
@@ -294,16 +294,16 @@ export class SimulatedStore {
     const { name } = member;
     const { leaseReads, durableState, snapshotEntries, snapshotKeepEntries } = this.#settings;
     const world = this.#simulation.world(name);
-    const cluster = member.joined > 0 ? this.members() : this.#initialNames;
+    const memberNames = member.joined > 0 ? this.members() : this.#initialNames;
     let server: EtcdServer | undefined;
     const start = (dependencies: ComponentDependencies) =>
       this.#startEtcdRaft(world, {
         ...dependencies,
         dataDirectory: directoryOf(member),
         listen: addressOf(name),
-        openBackend: durableState ? async () => this.#backend(member, world) : undefined,
+        openBackend: durableState ? async () => this.#createBackend(member, world) : undefined,
         tls: tlsOf(name, 'kubelab:etcd-members'),
-        initialCluster: Object.fromEntries(cluster.map((host) => [host, addressOf(host)])),
+        initialCluster: Object.fromEntries(memberNames.map((host) => [host, addressOf(host)])),
         initialClusterState: member.joined > 0 ? 'existing' : 'new',
         ...this.#timing,
         leaseReads,
@@ -331,7 +331,7 @@ export class SimulatedStore {
     return server;
   }
 
-  #backend(member: Member, world: World): DurableBackend {
+  #createBackend(member: Member, world: World): DurableBackend {
     return new DurableBackend(world, member.platter, () => this.#simulation.diskFaults(member.name));
   }
 

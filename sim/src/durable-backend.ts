@@ -27,9 +27,9 @@ export function emptyDurableData(): DurableData {
 /** The changes of one commit, and the versions that compaction removed before it. */
 interface Batch {
   readonly state: BackendState | undefined;
-  readonly cleared: boolean;
+  readonly wasCleared: boolean;
   readonly removed: readonly string[];
-  readonly added: readonly (readonly [string, Buffer])[];
+  readonly addedRecords: readonly (readonly [string, Buffer])[];
   readonly meta: readonly (readonly [string, Uint8Array | undefined])[];
 }
 
@@ -51,10 +51,10 @@ export class DurableBackend implements Backend {
   readonly #durable: DurableData;
   readonly #faults: () => DiskFaults;
   #durableIndex = 0;
-  #cleared = false;
-  #added: Version[] = [];
+  #wasCleared = false;
+  #addedVersions: Version[] = [];
   #removed: string[] = [];
-  #batches: Batch[] = [];
+  #pendingBatches: Batch[] = [];
   #writing = false;
   #settleWaiters: (() => void)[] = [];
 
@@ -104,11 +104,11 @@ export class DurableBackend implements Backend {
 
   add(version: Version, parts: readonly Uint8Array[]): void {
     this.#memory.add(version, parts);
-    this.#added.push(version);
+    this.#addedVersions.push(version);
   }
 
-  body(version: Version): Uint8Array {
-    return this.#memory.body(version);
+  readBody(version: Version): Uint8Array {
+    return this.#memory.readBody(version);
   }
 
   remove(versions: readonly Version[]): void {
@@ -118,23 +118,23 @@ export class DurableBackend implements Backend {
 
   commit(state: BackendState | undefined): void {
     const meta = this.meta.takeDirty().map((key) => [key, this.meta.get(key)] as const);
-    const added = this.#added.map((version) => [keyOf(version), encodeRecord(version)] as const);
-    this.#batches.push({ state, cleared: this.#cleared, removed: this.#removed, added, meta });
-    this.#cleared = false;
-    this.#added = [];
+    const addedRecords = this.#addedVersions.map((version) => [keyOf(version), encodeRecord(version)] as const);
+    this.#pendingBatches.push({ state, wasCleared: this.#wasCleared, removed: this.#removed, addedRecords, meta });
+    this.#wasCleared = false;
+    this.#addedVersions = [];
     this.#removed = [];
     if (!this.#writing) void this.#writeBatches();
   }
 
   settled(): Promise<void> {
-    if (this.#batches.length === 0 && !this.#writing) return Promise.resolve();
+    if (this.#pendingBatches.length === 0 && !this.#writing) return Promise.resolve();
     return new Promise((resolve) => this.#settleWaiters.push(resolve));
   }
 
   clear(): void {
     this.#memory.clear();
-    this.#cleared = true;
-    this.#added = [];
+    this.#wasCleared = true;
+    this.#addedVersions = [];
     this.#removed = [];
   }
 
@@ -154,8 +154,8 @@ export class DurableBackend implements Backend {
   async #writeBatches(): Promise<void> {
     const { timers, random } = this.#world;
     this.#writing = true;
-    while (this.#batches.length > 0) {
-      const batches = this.#batches.splice(0);
+    while (this.#pendingBatches.length > 0) {
+      const batches = this.#pendingBatches.splice(0);
       await timers.sleep(random.next() * writeMsMax);
       while (this.#faults().failing || this.#faults().full) await timers.sleep(retryMs);
       for (const batch of batches) this.#persist(batch);
@@ -164,14 +164,14 @@ export class DurableBackend implements Backend {
     for (const resolve of this.#settleWaiters.splice(0)) resolve();
   }
 
-  #persist({ state, cleared, removed, added, meta }: Batch): void {
+  #persist({ state, wasCleared, removed, addedRecords, meta }: Batch): void {
     const durable = this.#durable;
-    if (cleared) {
+    if (wasCleared) {
       durable.records.clear();
       durable.meta.clear();
     }
     for (const key of removed) durable.records.delete(key);
-    for (const [key, record] of added) durable.records.set(key, record);
+    for (const [key, record] of addedRecords) durable.records.set(key, record);
     for (const [key, value] of meta) {
       if (value === undefined) durable.meta.delete(key);
       else durable.meta.set(key, value);

@@ -14,7 +14,7 @@ interface AppliedEntry {
   readonly term: number;
   readonly dataHash: string;
   /** The member that applied the entry. */
-  readonly by: string;
+  readonly appliedBy: string;
 }
 
 /**
@@ -23,7 +23,7 @@ interface AppliedEntry {
  */
 export class RaftInvariants {
   readonly #leaders = new Map<number, string>();
-  readonly #committed = new Map<number, AppliedEntry>();
+  readonly #committedEntries = new Map<number, AppliedEntry>();
   #highestCommittedIndex = 0;
   readonly #progress = new Map<
     string,
@@ -57,7 +57,7 @@ export class RaftInvariants {
       this.#checkStateMachineSafety(name, entry.index, {
         term: entry.term,
         dataHash: fingerprint(entry.data),
-        by: name,
+        appliedBy: name,
       });
     this.#checkLogMatching(name, raft);
     this.#progress.set(name, { appliedIndex: status.appliedIndex, role, term, lastIndex: status.lastIndex });
@@ -65,13 +65,13 @@ export class RaftInvariants {
 
   #checkLeaderCompleteness(name: string, term: number, raft: RaftObservation['raft']): void {
     for (let index = raft.log.firstIndex; index <= this.#highestCommittedIndex; index += 1) {
-      const committed = this.#committed.get(index);
-      if (committed === undefined || committed.term > term || raft.log.termAt(index) === committed.term)
+      const committedEntry = this.#committedEntries.get(index);
+      if (committedEntry === undefined || committedEntry.term > term || raft.log.termAt(index) === committedEntry.term)
         continue;
       const actualTerm = raft.log.termAt(index) ?? 'nothing';
       throw new Violation(
         'leader completeness',
-        `${name} leads term ${term}; entry ${index} was committed in term ${committed.term}, it has ${actualTerm}`,
+        `${name} leads term ${term}; entry ${index} was committed in term ${committedEntry.term}, it has ${actualTerm}`,
       );
     }
   }
@@ -79,26 +79,26 @@ export class RaftInvariants {
   /** A member that considers an entry committed must have it in its log. */
   #checkLogMatching(name: string, raft: RaftObservation['raft']): void {
     const index = Math.min(raft.log.commit, this.#highestCommittedIndex);
-    const committed = this.#committed.get(index);
+    const committedEntry = this.#committedEntries.get(index);
     const term = raft.log.termAt(index);
-    if (committed === undefined || term === undefined || term === committed.term) return;
+    if (committedEntry === undefined || term === undefined || term === committedEntry.term) return;
     throw new Violation(
       'log matching',
-      `${name} has entry ${index} of term ${term} as committed, ${committed.by} of term ${committed.term}`,
+      `${name} has entry ${index} of term ${term} as committed, ${committedEntry.appliedBy} of term ${committedEntry.term}`,
     );
   }
 
   #checkStateMachineSafety(name: string, index: number, entry: AppliedEntry): void {
-    const committedEntry = this.#committed.get(index);
+    const committedEntry = this.#committedEntries.get(index);
     if (committedEntry === undefined) {
-      this.#committed.set(index, entry);
+      this.#committedEntries.set(index, entry);
       this.#highestCommittedIndex = Math.max(this.#highestCommittedIndex, index);
       return;
     }
     if (committedEntry.term === entry.term && committedEntry.dataHash === entry.dataHash) return;
     throw new Violation(
       'state machine safety',
-      `entry ${index} is of term ${committedEntry.term} at ${committedEntry.by} and of term ${entry.term} at ${name}`,
+      `entry ${index} is of term ${committedEntry.term} at ${committedEntry.appliedBy} and of term ${entry.term} at ${name}`,
     );
   }
 }

@@ -140,13 +140,13 @@ function createRecording(path: string) {
 /** Finds the shortest schedule that still violates the same property. */
 async function shrinkFailure(result: RunResult, planted: StoreBug | undefined): Promise<RunResult> {
   const { seed, violation } = result;
-  let best = result;
+  let smallestFailure = result;
   await shrinkSchedule(
     result.schedule,
     async (schedule) => {
       const rerun = await runSeed({ seed, plantedBug: planted, schedule, withLogs: flags.logs });
       if (rerun.violation?.property !== violation?.property) return false;
-      best = rerun;
+      smallestFailure = rerun;
       return true;
     },
     (schedule, runs) =>
@@ -155,7 +155,7 @@ async function shrinkFailure(result: RunResult, planted: StoreBug | undefined): 
       ),
   );
   progress('');
-  return best;
+  return smallestFailure;
 }
 
 function printTimeline({ violation, story, schedule }: RunResult): void {
@@ -243,21 +243,21 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
 async function runPlantedBugs(bugs: readonly StoreBug[], from: number, count: number): Promise<boolean> {
   let missed = 0;
   for (const planted of bugs) {
-    let caught: RunResult | undefined;
+    let detectingRun: RunResult | undefined;
     const { seconds } = await runSeeds<RunResult>({ from, count, jobs, planted }, (result) => {
       progress(`${planted}: ${result.seed} `);
-      if (result.violation !== undefined) caught = result;
-      return caught === undefined;
+      if (result.violation !== undefined) detectingRun = result;
+      return detectingRun === undefined;
     });
     progress('');
-    if (json) print(JSON.stringify({ planted, seconds, caught: caught?.violation, seed: caught?.seed }));
-    else if (caught === undefined)
+    if (json) print(JSON.stringify({ planted, seconds, caught: detectingRun?.violation, seed: detectingRun?.seed }));
+    else if (detectingRun === undefined)
       print(`${planted.padEnd(bugColumnWidth)} NOT caught in ${count} seeds, ${seconds.toFixed(0)} s`);
     else
       print(
-        `${planted.padEnd(bugColumnWidth)} seed ${String(caught.seed).padEnd(5)} ${seconds.toFixed(0).padStart(4)} s  ${caught.violation?.property}`,
+        `${planted.padEnd(bugColumnWidth)} seed ${String(detectingRun.seed).padEnd(5)} ${seconds.toFixed(0).padStart(4)} s  ${detectingRun.violation?.property}`,
       );
-    if (caught === undefined) missed += 1;
+    if (detectingRun === undefined) missed += 1;
   }
   if (!json) print(`${bugs.length - missed} passed, ${missed} failed`);
   return missed === 0;

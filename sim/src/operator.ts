@@ -17,7 +17,7 @@ const attemptsMax = 60;
 export class EtcdAdmin {
   readonly #simulation: Simulation;
   readonly #store: SimulatedStore;
-  #busy = false;
+  #isBusy = false;
   #stopped = false;
 
   constructor(simulation: Simulation, store: SimulatedStore) {
@@ -31,7 +31,7 @@ export class EtcdAdmin {
   }
 
   get busy(): boolean {
-    return this.#busy;
+    return this.#isBusy;
   }
 
   transfer(to: string): void {
@@ -51,21 +51,21 @@ export class EtcdAdmin {
 
   remove(name: string): void {
     this.#startChange(async () => {
-      if (this.#store.members().length > 2 && this.#store.canSpare(name)) await this.#remove(name);
+      if (this.#store.members().length > 2 && this.#store.hasQuorumWithout(name)) await this.#remove(name);
     });
   }
 
   replace(name: string): void {
     this.#startChange(async () => {
-      if (this.#store.canSpare(name) && (await this.#remove(name))) await this.#addMember(name);
+      if (this.#store.hasQuorumWithout(name) && (await this.#remove(name))) await this.#addMember(name);
     });
   }
 
   #startChange(work: () => Promise<void>): void {
-    if (this.#busy || this.#stopped) return;
-    this.#busy = true;
+    if (this.#isBusy || this.#stopped) return;
+    this.#isBusy = true;
     void work().finally(() => {
-      this.#busy = false;
+      this.#isBusy = false;
     });
   }
 
@@ -139,12 +139,12 @@ export class EtcdAdmin {
   async #whileUp<T>(name: string, work: Promise<T>): Promise<T> {
     const incarnation = this.#store.incarnation(name);
     let settled = false;
-    const crashed = async (): Promise<never> => {
+    const waitForCrash = async (): Promise<never> => {
       while (!settled && this.#store.incarnation(name) === incarnation) await this.#wait(retryMs);
       throw new StoreError('unavailable', `${name} crashed`, { retryable: true });
     };
     try {
-      return await Promise.race([work, crashed()]);
+      return await Promise.race([work, waitForCrash()]);
     } finally {
       settled = true;
     }

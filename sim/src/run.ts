@@ -27,9 +27,9 @@ const faultsUntilMs = 9_000;
 const quietUntilMs = 10_500;
 const finishMs = 10_000;
 const settleMs = 25_000;
-const compareEveryMs = 400;
+const stateComparisonIntervalMs = 400;
 /** Interval of the checks whether all members have reached the same state. */
-const checkEveryMs = 20;
+const convergenceCheckIntervalMs = 20;
 const prefix = 'key/';
 const deadlineMs = 3_000;
 const shortDeadlineMs = 150;
@@ -111,14 +111,14 @@ class SimulationRun {
     const { seed, schedule } = this.#options;
     const drawn = drawFaults(this.#simulation.random, this.#settings.faultEveryMsMax, faultsUntilMs);
     const faults = drawn.filter((fault) => schedule?.faults?.includes(fault.id) ?? true);
-    const runners = this.#clientRunners();
+    const runners = this.#createClientRunners();
     const clients = [...runners.keys()].filter((name) => schedule?.clients?.includes(name) ?? true);
     this.#store.note(describeSettings(this.#settings));
     this.#store.start();
     const clientRuns = clients.map((name) => runners.get(name)?.(name));
     const watchers = this.#startWatchers();
     this.#faults.start(faults);
-    this.#compareStates();
+    this.#scheduleStateComparison();
     await this.#runUntil(faultsUntilMs);
     this.#operator.stop();
     this.#faults.heal();
@@ -141,7 +141,7 @@ class SimulationRun {
       seed,
       hash: this.#simulation.hash(),
       events: this.#simulation.events,
-      operations: this.#recorder.answered + this.#recorder.unknown,
+      operations: this.#recorder.completedCount + this.#recorder.unknown,
       virtualMs: this.#simulation.nowMs,
       violation:
         finalFinding === undefined
@@ -174,7 +174,7 @@ class SimulationRun {
   }
 
   /** Clients by name. Each can be omitted without changing the random numbers of the others. */
-  #clientRunners(): ReadonlyMap<string, RunClient> {
+  #createClientRunners(): ReadonlyMap<string, RunClient> {
     const stop = () => this.#stopped;
     const recorder = this.#recorder;
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
@@ -253,10 +253,10 @@ class SimulationRun {
     ];
   }
 
-  #compareStates(): void {
-    this.#simulation.schedule(compareEveryMs, () => {
+  #scheduleStateComparison(): void {
+    this.#simulation.schedule(stateComparisonIntervalMs, () => {
       this.#store.compareStates();
-      if (!this.#stopped) this.#compareStates();
+      if (!this.#stopped) this.#scheduleStateComparison();
     });
   }
 
@@ -278,23 +278,23 @@ class SimulationRun {
     // Ignores compacted watches, because each of them continued under another name.
     const laggingWatches = () =>
       this.#recorder.watches.filter(
-        (watch) => watch.compactRevision === undefined && watch.complete < revision,
+        (watch) => watch.compactRevision === undefined && watch.completeRevision < revision,
       );
     let checkedAtMs = 0;
     const hasConverged = () => {
       if (laggingWatches().length > 0) return false;
-      if (this.#simulation.nowMs - checkedAtMs < checkEveryMs) return false;
+      if (this.#simulation.nowMs - checkedAtMs < convergenceCheckIntervalMs) return false;
       checkedAtMs = this.#simulation.nowMs;
-      return this.#store.areEqual();
+      return this.#store.haveConverged();
     };
     await this.#simulation.run({ untilMs, until: () => hasConverged() || this.#hasViolation() });
     if (this.#hasViolation()) return undefined;
-    if (laggingWatches().length === 0 && this.#store.areEqual()) return this.#checkAvailability(store);
+    if (laggingWatches().length === 0 && this.#store.haveConverged()) return this.#checkAvailability(store);
     const [watch] = laggingWatches();
     if (watch !== undefined)
       return timeoutViolation(
         'watch',
-        `${watch.options.name} came to ${watch.complete}, not to ${revision},`,
+        `${watch.options.name} came to ${watch.completeRevision}, not to ${revision},`,
       );
     return timeoutViolation('convergence', `members did not converge (${this.#store.describeStates()})`);
   }
@@ -303,7 +303,7 @@ class SimulationRun {
   async #checkAvailability(store: Store): Promise<Violation | undefined> {
     const members = this.#store.members();
     const name = members[Math.floor(this.#settings.lastCrash * members.length)] ?? '';
-    if (members.some((member) => this.#store.hasCorruptLog(member)) || !this.#store.canSpare(name))
+    if (members.some((member) => this.#store.hasCorruptLog(member)) || !this.#store.hasQuorumWithout(name))
       return undefined;
     this.#store.note(`${name} crashes for good`);
     this.#store.crash(name);

@@ -41,20 +41,20 @@ export async function runSeeds<R extends { readonly violation?: object | undefin
   let failed = 0;
   let finished = false;
   const crashed: number[] = [];
-  const children = new Set<ChildProcess>();
+  const workers = new Set<ChildProcess>();
   const recordResult = (result: R) => {
     if (finished) return;
     if (result.violation === undefined) passed += 1;
     else failed += 1;
     finished = !onResult(result);
-    if (finished) for (const child of children) child.kill();
+    if (finished) for (const child of workers) child.kill();
   };
   const runWorker = async (firstSeed: number) => {
     for (let seed = firstSeed; seed < range.from + range.count && !finished; ) {
       const child = startWorker({ ...range, from: seed, count: range.from + range.count - seed, jobs });
-      children.add(child);
+      workers.add(child);
       seed = await readResults(child, seed, jobs, recordResult);
-      children.delete(child);
+      workers.delete(child);
       if (finished || seed >= range.from + range.count) return;
       crashed.push(seed);
       seed += jobs;

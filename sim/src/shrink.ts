@@ -18,21 +18,21 @@ export async function shrinkSchedule(
   fails: (schedule: Schedule) => Promise<boolean>,
   progress: (schedule: Schedule, runCount: number) => void,
 ): Promise<Schedule> {
-  let best = whole;
+  let smallestSchedule = whole;
   let runs = 0;
-  const attempt = async (schedule: Schedule): Promise<void> => {
+  const trySchedule = async (schedule: Schedule): Promise<void> => {
     if (runs >= runsMax) return;
     runs += 1;
     if (!(await fails(schedule))) return;
-    best = schedule;
-    progress(best, runs);
+    smallestSchedule = schedule;
+    progress(smallestSchedule, runs);
   };
-  for (let previousSize = -1; previousSize !== size(best); ) {
-    previousSize = size(best);
-    for (const { rest } of omissions(() => best.faults)) await attempt({ ...best, faults: rest });
-    for (const { rest } of omissions(() => best.clients)) await attempt({ ...best, clients: rest });
+  for (let previousSize = -1; previousSize !== size(smallestSchedule); ) {
+    previousSize = size(smallestSchedule);
+    for (const { rest } of omissions(() => smallestSchedule.faults)) await trySchedule({ ...smallestSchedule, faults: rest });
+    for (const { rest } of omissions(() => smallestSchedule.clients)) await trySchedule({ ...smallestSchedule, clients: rest });
   }
-  return best;
+  return smallestSchedule;
 }
 
 function size({ faults, clients }: Schedule): number {

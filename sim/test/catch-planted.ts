@@ -26,7 +26,7 @@ const triesMax = 60;
  * Runs the simulation with a deliberate etcd bug and asserts that the expected property is violated.
  * Violations of other properties do not count, because a bug in the simulation itself could cause them.
  */
-export async function catchPlanted(t: Test, plantedBug: StoreBug): Promise<void> {
+export async function assertBugDetected(t: Test, plantedBug: StoreBug): Promise<void> {
   const { seed: firstSeed, property } = exposingSeeds[plantedBug];
   for (let seed = firstSeed; seed < firstSeed + triesMax; seed += 1) {
     const { violation } = await runSeed({ seed, plantedBug });

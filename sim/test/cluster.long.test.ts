@@ -13,8 +13,8 @@ t.test('a cluster under faults keeps its invariants, converges, and replays iden
   const { faults, clients } = firstRun.schedule;
   t.ok(faults.length > 0 && clients.length > 0, 'the schedule has faults and clients');
   const lines: string[] = [];
-  const again = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
-  t.strictSame([again.hash, again.story], [firstRun.hash, firstRun.story], 'a recorded replay is identical');
+  const replay = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
+  t.strictSame([replay.hash, replay.story], [firstRun.hash, firstRun.story], 'a recorded replay is identical');
   checkRecording(t, lines.join(''), faults.length);
 });
 
@@ -34,9 +34,9 @@ function checkRecording(t: Test, text: string, faultCount: number): void {
   t.strictSame([...new Set(activeKinds)].sort(), ['controller-manager', 'scheduler']);
   const senders = new Set(entries.flatMap((entry) => ('message' in entry ? [entry.message.from] : [])));
   for (const name of ['etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-1']) t.ok(senders.has(name), name);
-  const begun = entries.flatMap((entry) =>
+  const injectedFaultIds = entries.flatMap((entry) =>
     'fault' in entry && entry.fault.state === 'active' ? entry.fault.id : [],
   );
   // An entry of the schedule may have several faults: f3, f3.1.
-  t.equal(begun.filter((id) => !id.includes('.')).length, faultCount);
+  t.equal(injectedFaultIds.filter((id) => !id.includes('.')).length, faultCount);
 }

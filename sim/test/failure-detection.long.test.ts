@@ -36,12 +36,12 @@ class Scene {
 
   static async start(t: Test, timings?: TimingsName): Promise<Scene> {
     const scene = new Scene(t, timings);
-    await scene.calm();
+    await scene.waitUntilStable();
     return scene;
   }
 
   /** Waits until all components and nodes are ready and every lease has been renewed. */
-  async calm(): Promise<void> {
+  async waitUntilStable(): Promise<void> {
     await this.secondsUntil('the cluster is ready', () => this.cluster.isReady());
     await this.secondsUntil('all nodes are Ready', async () => (await this.lost()).length === 0);
     await this.advanceSeconds(15);
@@ -92,7 +92,7 @@ class Scene {
 }
 
 const scene = await Scene.start(t);
-t.beforeEach(() => scene.calm());
+t.beforeEach(() => scene.waitUntilStable());
 
 t.test('a machine failure is detected within 7 s, and other nodes stay Ready', async (t) => {
   scene.cluster.crash('node-1');
@@ -100,8 +100,8 @@ t.test('a machine failure is detected within 7 s, and other nodes stay Ready', a
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
   t.strictSame(await scene.lost(), ['node-1']);
   scene.cluster.restart('node-1');
-  const back = await scene.secondsUntil('node-1 is back', async () => (await scene.lost()).length === 0);
-  t.ok(back < 2, `back after ${back} s`);
+  const recoverySeconds = await scene.secondsUntil('node-1 is back', async () => (await scene.lost()).length === 0);
+  t.ok(recoverySeconds < 2, `back after ${recoverySeconds} s`);
 });
 
 t.test('a kubelet that restarts immediately does not make its node NotReady', async (t) => {
@@ -115,7 +115,7 @@ t.test('a kubelet that restarts immediately does not make its node NotReady', as
 
 t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) => {
   const { simulation, cluster } = scene;
-  const cut = (blocked: boolean) => {
+  const setPartitioned = (blocked: boolean) => {
     for (const otherHost of cluster.hosts()) {
       simulation.network.setFaults('node-2', otherHost, { blocked });
       simulation.network.setFaults(otherHost, 'node-2', { blocked });
@@ -123,15 +123,15 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
   };
   const faults: readonly (readonly [what: string, begin: () => void, end: () => void])[] = [
     ['paused', () => simulation.pause('node-2'), () => simulation.resume('node-2')],
-    ['cut off', () => cut(true), () => cut(false)],
+    ['cut off', () => setPartitioned(true), () => setPartitioned(false)],
   ];
-  for (const [description, begin, healFault] of faults) {
-    begin();
+  for (const [description, injectFault, healFault] of faults) {
+    injectFault();
     const seconds = await scene.secondsUntil('node-2 is lost', async () => (await scene.lost()).length > 0);
     t.ok(seconds >= 30 && seconds <= 55, `${description}: after ${seconds} s`);
     t.strictSame(await scene.lost(), ['node-2']);
     healFault();
-    await scene.calm();
+    await scene.waitUntilStable();
   }
 });
 

@@ -16,7 +16,7 @@ const witnessed =
   /^(component\.(ended|started)|node\.(notReady|tainted|ready)|pod\.(?!started|unschedulable))/;
 
 /** Compares the reports with everything that has happened since `fromMs`. */
-function compare(
+function assertReportsMatchEvents(
   t: Test,
   scene: IncidentScene,
   incidents: readonly Incident[],
@@ -97,14 +97,14 @@ const eviction = [
 async function play(
   t: Test,
   scene: IncidentScene,
-  act: () => Promise<void>,
+  injectFault: () => Promise<void>,
   slackMs?: number,
 ): Promise<Incident[]> {
   // Times of steps are rounded.
   const fromMs = scene.nowMs - 1;
-  await act();
+  await injectFault();
   const incidents = await scene.incidents();
-  compare(t, scene, incidents, fromMs, slackMs);
+  assertReportsMatchEvents(t, scene, incidents, fromMs, slackMs);
   // The start of a pause is estimated from the component's periodic ticks, so the reported time can be early.
   return incidents.filter(({ startMs }) => startMs >= fromMs - 1_000);
 }

@@ -69,6 +69,6 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     [],
     'a restart changes no incident',
   );
-  for (const [bug, check] of noticedBy)
-    t.match(disagreements(truth, await trial.retold(incidents, bug)).join('\n'), check, `${bug} is noticed`);
+  for (const [bug, checkPattern] of noticedBy)
+    t.match(disagreements(truth, await trial.retold(incidents, bug)).join('\n'), checkPattern, `${bug} is noticed`);
 });

@@ -1,6 +1,6 @@
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { checkIdentities } from '../src/kubernetes/invariants.js';
+import { checkNoDuplicatePods } from '../src/kubernetes/invariants.js';
 import { Machine } from '../src/kubernetes/machine.js';
 
 t.test('one pod name on two nodes violates the identity check until a machine fails', async (t) => {
@@ -10,7 +10,7 @@ t.test('one pod name on two nodes violates the identity check until a machine fa
   );
   const violations: (string | undefined)[] = [];
   for (const [uid, machine] of machines) {
-    machine.onStart = () => violations.push(checkIdentities(machines)?.message);
+    machine.onStart = () => violations.push(checkNoDuplicatePods(machines)?.message);
     const sandbox = machine.RunPodSandbox({
       uid,
       namespace: 'default',
@@ -24,5 +24,5 @@ t.test('one pod name on two nodes violates the identity check until a machine fa
   }
   t.strictSame(violations, [undefined, 'identity: default/db-0 runs on node-1 and on node-2']);
   machines.get('node-1')?.powerOff();
-  t.equal(checkIdentities(machines), undefined);
+  t.equal(checkNoDuplicatePods(machines), undefined);
 });

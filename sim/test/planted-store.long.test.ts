@@ -2,7 +2,7 @@
 
 import t from 'tap';
 import { isStoreBug, storeBugs } from '../src/planted/bugs.js';
-import { catchPlanted } from './catch-planted.js';
+import { assertBugDetected } from './catch-planted.js';
 
 for (const bug of Object.keys(storeBugs).filter(isStoreBug))
-  t.test(`the planted bug ${bug} is caught`, (t) => catchPlanted(t, bug));
+  t.test(`the planted bug ${bug} is caught`, (t) => assertBugDetected(t, bug));

@@ -15,8 +15,8 @@ const bugsByService: readonly (readonly [string, Readonly<Record<string, Planted
 t.test('each edit of each bug matches the compiled code exactly once', async (t) => {
   for (const [name, bugs] of bugsByService)
     for (const [bug, { edits }] of Object.entries(bugs)) {
-      const codeOf = (file: string) => readFileSync(new URL(file, import.meta.resolve(name)), 'utf8');
-      for (const edit of edits) t.doesNotThrow(() => plant(codeOf(edit.file), [edit]), bug);
+      const readCompiledCode = (file: string) => readFileSync(new URL(file, import.meta.resolve(name)), 'utf8');
+      for (const edit of edits) t.doesNotThrow(() => plant(readCompiledCode(edit.file), [edit]), bug);
     }
 });
 

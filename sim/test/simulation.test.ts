@@ -2,13 +2,13 @@ import t from 'tap';
 import { runSeed } from '../src/run.js';
 
 t.test('the same seed gives the same hash, and another seed a different hash', async (t) => {
-  const [firstRun, again, otherSeedRun] = [
+  const [firstRun, sameSeedRun, otherSeedRun] = [
     await runSeed({ seed: 11 }),
     await runSeed({ seed: 11 }),
     await runSeed({ seed: 12 }),
   ];
-  t.equal(firstRun.hash, again.hash);
-  t.equal(firstRun.events, again.events);
+  t.equal(firstRun.hash, sameSeedRun.hash);
+  t.equal(firstRun.events, sameSeedRun.events);
   t.not(firstRun.hash, otherSeedRun.hash);
   t.equal(firstRun.violation, undefined);
   t.ok(firstRun.operations > 100, 'clients make progress between the faults');

@@ -9,7 +9,7 @@ const cluster = { port: 6443, nodes: 1, hollowNodes: 0, dataDirectory: '/data' }
 const address = supervisorAddress(cluster);
 const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'admin', organizations: [] } };
 
-function contextOf(simulation: Simulation, host: string) {
+function createContext(simulation: Simulation, host: string) {
   const world = simulation.world(host);
   return { world, telemetry: silentTelemetry(world, 'test', host), links: createLinks() };
 }
@@ -20,7 +20,7 @@ async function outcomeWithin(simulation: Simulation, untilMs: number, containers
   const keep = (result: unknown) => {
     outcome = result;
   };
-  connectSupervisor(contextOf(simulation, 'command'), { ...cluster, containers }, tls)
+  connectSupervisor(createContext(simulation, 'command'), { ...cluster, containers }, tls)
     .status()
     .then(keep, keep);
   await simulation.run({ untilMs });
@@ -31,7 +31,7 @@ t.test('a supervisor whose handshake takes 2.4 s does not count as absent', asyn
   const simulation = createSimulation({ seed: 1 });
   const status = { ready: true, components: [] };
   const unary = { 'supervisor.status': async () => ({ head: status, payload: noBytes }) };
-  void serveWire(contextOf(simulation, address.host), { address, tls, services: [{ unary }] });
+  void serveWire(createContext(simulation, address.host), { address, tls, services: [{ unary }] });
   simulation.network.setFaults('command', address.host, { delayMs: 800 });
   t.strictSame(await outcomeWithin(simulation, 10_000), status);
 });
@@ -56,14 +56,14 @@ t.test('a supervisor process that never responds is not reported as absent', asy
 t.test('a control request is delivered exactly once, even if the handshake takes 9 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   let callCount = 0;
-  const control = async () => {
+  const handleControl = async () => {
     callCount += 1;
     return { head: { names: ['dns-0'], states: ['running'] }, payload: noBytes };
   };
-  const services = [{ unary: { 'supervisor.control': control } }];
-  void serveWire(contextOf(simulation, address.host), { address, tls, services });
+  const services = [{ unary: { 'supervisor.control': handleControl } }];
+  void serveWire(createContext(simulation, address.host), { address, tls, services });
   simulation.network.setFaults('command', address.host, { delayMs: 3_000 });
-  const client = connectSupervisor(contextOf(simulation, 'command'), cluster, tls);
+  const client = connectSupervisor(createContext(simulation, 'command'), cluster, tls);
   const result = client.control({ name: 'dns-0', action: 'kill', wholeNode: false }).catch(String);
   await simulation.run({ untilMs: 60_000 });
   t.strictSame(await result, [{ name: 'dns-0', before: 'running' }]);

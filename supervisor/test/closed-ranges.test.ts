@@ -8,9 +8,9 @@ import { createRealWorld, type World } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import type { ClusterOptions } from '../src/cluster/cluster-options.js';
 import { containerRanges } from '../src/cluster/container-deployment.js';
-import { closeRanges, releaseRanges } from '../src/processes/closed-ranges.js';
+import { blockRanges, releaseRanges } from '../src/processes/closed-ranges.js';
 import {
-  closeScript,
+  blockRangesScript,
   countIcmpErrors,
   namespace,
   readProjectFile,
@@ -25,14 +25,14 @@ async function testContainerCluster(t: Test) {
     range.replace('0.0/16', '2.7'),
   );
   t.equal(leaving(...addresses), 3, 'the counter works');
-  const withoutCapabilities = `setpriv --bounding-set=-net_admin --inh-caps=-all '${closeScript}'`;
+  const withoutCapabilities = `setpriv --bounding-set=-net_admin --inh-caps=-all '${blockRangesScript}'`;
   t.throws(() => firstMachine.run(withoutCapabilities), 'a component without NET_ADMIN has to wait');
-  firstMachine.run(`'${closeScript}'; ${withoutCapabilities}`);
+  firstMachine.run(`'${blockRangesScript}'; ${withoutCapabilities}`);
   t.equal(leaving(...addresses), 0);
   t.equal(leaving('198.51.100.1'), 1, 'other networks are still reached');
   firstMachine.run('ip route add 10.244.2.0/24 via 192.0.2.2');
   t.equal(leaving('10.244.2.7'), 0, 'nothing leaves through a node that has just started');
-  secondMachine.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
+  secondMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
   t.equal(leaving('10.244.2.7', '10.244.2.8'), 1, 'a pod that has a route can forward its packets');
 }
 
@@ -40,29 +40,29 @@ async function testIcmpErrors(t: Test) {
   const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   firstMachine.run(
-    `'${closeScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
+    `'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
   );
   t.ok(leaving('10.244.2.7') > 0, 'the counter works');
   for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('docker-compose.yml'));
-  firstMachine.run(`ip route flush type unreachable; '${closeScript}'`);
+  firstMachine.run(`ip route flush type unreachable; '${blockRangesScript}'`);
   t.equal(leaving('10.244.2.8', '10.244.2.9'), 0);
-  secondMachine.run(`'${closeScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
+  secondMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
   t.equal(leaving('10.244.2.7'), 1, 'a node that has started forwards the packets');
 }
 
 async function testInterruptedScript(t: Test) {
   const { firstMachine, secondMachine, leaving } = await twoMachines(t);
-  firstMachine.run(`'${closeScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
+  firstMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
   // Stops the script right after it has installed its rules.
   secondMachine.run(`sysctl -w net.ipv4.ip_forward=1
-    sh -c 'nft() { command nft "$@"; kill -KILL $$; }; . "$0"' '${closeScript}' || nft list table ip kubelab-hops`);
+    sh -c 'nft() { command nft "$@"; kill -KILL $$; }; . "$0"' '${blockRangesScript}' || nft list table ip kubelab-hops`);
   t.equal(leaving('10.244.2.7'), 0);
 }
 
 async function testResponsePackets(t: Test) {
   const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
-  firstMachine.run(`${sysctlsOf('docker-compose.yml')}; '${closeScript}'
+  firstMachine.run(`${sysctlsOf('docker-compose.yml')}; '${blockRangesScript}'
     ip addr add 10.244.1.5 dev lo; ip route add 192.0.2.2 dev eth0 src 10.244.1.5`);
   t.equal(leaving('192.0.2.2'), 1, 'the counter works');
   secondMachine.run(sysctlsOf('docker-compose.yml'));
@@ -72,8 +72,8 @@ async function testResponsePackets(t: Test) {
 async function testOtherNetworks(t: Test) {
   const { firstMachine, secondMachine, leavingFrom } = await twoMachines(t);
   for (const [machine, script] of [
-    [firstMachine, closeScript],
-    [secondMachine, join(closeScript, '../compose/raise-ttl.sh')],
+    [firstMachine, blockRangesScript],
+    [secondMachine, join(blockRangesScript, '../compose/raise-ttl.sh')],
   ] as const) {
     machine.run(sysctlsOf('docker-compose.yml'));
     t.equal(leavingFrom(machine, ['198.51.100.1']), 0);
@@ -86,12 +86,12 @@ async function testSwarm(t: Test) {
   const { router, firstMachine, secondMachine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
   for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('deploy/swarm/stack.yml'));
-  firstMachine.run(`'${closeScript}'; ip addr add 10.244.1.5 dev lo
+  firstMachine.run(`'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);
   t.equal(leaving('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
   secondMachine.run(sysctlsOf('deploy/swarm/namespace.yml'));
   t.ok(leaving('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
-  secondMachine.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${closeScript}'; ip addr add 10.244.2.7 dev lo
+  secondMachine.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${blockRangesScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
   t.throws(() => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
 }
@@ -124,7 +124,7 @@ async function testProcessCluster(t: Test) {
   };
   const sameRangesCluster = { ...cluster, port: 6444 };
   const routes = () => firstMachine.run('ip route show type unreachable; ip -6 route show type unreachable');
-  for (const starting of [cluster, sameRangesCluster]) await closeRanges(world, starting);
+  for (const starting of [cluster, sameRangesCluster]) await blockRanges(world, starting);
   await releaseRanges(world, sameRangesCluster);
   t.equal(
     leaving('10.64.2.7', '10.96.0.10'),
@@ -137,14 +137,14 @@ async function testProcessCluster(t: Test) {
   t.equal(leaving('10.64.2.7'), 1, 'the counter works');
 
   const joinable = { ...cluster, runtime: 'process', advertiseAddress: '192.0.2.1' } as const;
-  await closeRanges(world, joinable);
+  await blockRanges(world, joinable);
   t.equal(leaving('10.64.128.7'), 0, 'the process runtime blocks the pod range of joined nodes');
   await releaseRanges(world, joinable);
   t.equal(routes(), '');
 
   const mixed = { ...cluster, hollowNodes: 259 };
   const rules = firstMachine.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
-  for (const starting of [mixed, mixed]) await closeRanges(world, starting);
+  for (const starting of [mixed, mixed]) await blockRanges(world, starting);
   t.equal(leaving('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
   const pod = await namespace(t);
   firstMachine.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);

@@ -8,7 +8,7 @@ import { identityFiles } from '../src/containers/identities.js';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 
-interface Compose {
+interface ComposeFile {
   readonly services: Readonly<
     Record<
       string,
@@ -22,7 +22,7 @@ interface Compose {
 }
 
 const topology = topologyOf({ nodes: 2, containers: true });
-const { services }: Compose = parse(readFileSync(join(root, 'docker-compose.yml'), 'utf8'), { merge: true });
+const { services }: ComposeFile = parse(readFileSync(join(root, 'docker-compose.yml'), 'utf8'), { merge: true });
 
 t.test(
   'only the `set-up` container and the supervisor see all private keys; each component gets its own',

@@ -73,7 +73,7 @@ t.test('a component reports that it is ready, and waiting callers get a response
       world,
       log: silentTelemetry(world, 'cli', 'supervisor').log,
       env: {},
-      changed: progress.changed,
+      onChange: progress.notifyChanged,
       node: process.execPath,
       root: folder,
       logDirectory: folder,
@@ -96,9 +96,9 @@ t.test('a component reports that it is ready, and waiting callers get a response
   );
   responds = true;
   t.match(await progress.nextStatus(0), { ready: true, components: [{ role: 'leader' }] });
-  const afterExit = progress.nextStatus(1);
+  const statusAfterExit = progress.nextStatus(1);
   await component.stop(10_000);
-  t.match(await afterExit, { ready: false, components: [{ state: 'stopped', role: '' }] });
+  t.match(await statusAfterExit, { ready: false, components: [{ state: 'stopped', role: '' }] });
 });
 
 t.test('a crash counts as a restart, and a manual restart does not', async (t) => {
@@ -110,7 +110,7 @@ t.test('a crash counts as a restart, and a manual restart does not', async (t) =
       world,
       log: silentTelemetry(world, 'cli', 'supervisor').log,
       env: {},
-      changed: () => {
+      onChange: () => {
         exits += 1;
       },
       node: process.execPath,

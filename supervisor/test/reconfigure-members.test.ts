@@ -20,15 +20,15 @@ async function startStore(seed: number): Promise<SimulatedStore> {
 
 /** Writes a key every 200 ms. The returned function stops writing and reports lost acknowledged keys. */
 function keepWriting(store: SimulatedStore) {
-  const client = store.client();
-  const acknowledged: string[] = [];
+  const client = store.connectClient();
+  const acknowledgedKeys: string[] = [];
   let keyCount = 0;
   const timer = store.simulation.world('writer').timers.setInterval(() => {
     keyCount += 1;
     const name = `/k/${keyCount}`;
     const key = Buffer.from(name);
     client.txn({ compare: [], success: [{ type: 'put', key, value: key, lease: 0n }], failure: [] }).then(
-      () => acknowledged.push(name),
+      () => acknowledgedKeys.push(name),
       (error: unknown) => {
         if (!(error instanceof StoreError)) throw error;
       },
@@ -36,7 +36,7 @@ function keepWriting(store: SimulatedStore) {
   }, 200);
   return async () => {
     timer.cancel();
-    const expectedKeys = [...acknowledged];
+    const expectedKeys = [...acknowledgedKeys];
     const { kvs } = await store.run(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
     const stored = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
     return { written: expectedKeys.length, lost: expectedKeys.filter((name) => !stored.has(name)) };
@@ -122,7 +122,7 @@ t.test('without a quorum, all membership changes are refused', async (t) => {
 
 t.test('a member that cannot start stays a learner, blocks further joins, and can be removed', async (t) => {
   const store = await startStore(4);
-  store.broken.add('etcd-raft-3');
+  store.brokenMembers.add('etcd-raft-3');
   await store.run(store.reconfigurer.accept(addMember));
   await store.advanceTime(10_000);
   t.strictSame(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);

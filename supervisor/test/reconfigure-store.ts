@@ -34,7 +34,7 @@ export class SimulatedStore {
   };
   reconfigurer!: Reconfigurer;
   /** Members that cannot start. */
-  readonly broken = new Set<string>();
+  readonly brokenMembers = new Set<string>();
   readonly #runningMembers = new Map<string, { ready(): boolean } | undefined>();
   readonly #diskGenerations = new Map<string, number>();
   readonly #haveStarted = new Set<string>();
@@ -90,7 +90,7 @@ export class SimulatedStore {
       },
     };
     this.reconfigurer = startReconfigurer({
-      context: this.#contextOf('supervisor'),
+      context: this.#createContext('supervisor'),
       tls: operatorTls,
       cluster: this.stored,
       machinery,
@@ -100,10 +100,10 @@ export class SimulatedStore {
   }
 
   start(name: string): void {
-    if (this.#runningMembers.has(name) || this.broken.has(name)) return;
+    if (this.#runningMembers.has(name) || this.brokenMembers.has(name)) return;
     this.#runningMembers.set(name, undefined);
     this.#haveStarted.add(name);
-    const context = this.#contextOf(name);
+    const context = this.#createContext(name);
     const processInfo = () => ({ pid: 0, memoryBytes: 0 });
     const debug = debugService({
       ...context,
@@ -141,17 +141,17 @@ export class SimulatedStore {
   /** Returns etcd's member list, with `?` after learners. */
   async members(): Promise<string[]> {
     const addresses = this.memberNames.map((name) => ({ name, listen: addressOf(name) }));
-    const client = connectMembers(this.#contextOf('reader'), operatorTls, addresses);
+    const client = connectMembers(this.#createContext('reader'), operatorTls, addresses);
     const members = await this.run(client.list().finally(() => client.close()));
     return members.map(({ name, isLearner }) => `${name}${isLearner ? '?' : ''}`).sort();
   }
 
-  client() {
+  connectClient() {
     const addresses = [0, 1, 2, 3, 4].map((number) => addressOf(`etcd-raft-${number}`));
-    return connectStore(this.#contextOf('writer'), { addresses, tls: operatorTls });
+    return connectStore(this.#createContext('writer'), { addresses, tls: operatorTls });
   }
 
-  #contextOf(name: string) {
+  #createContext(name: string) {
     const world = this.simulation.world(name);
     return { world, telemetry: silentTelemetry(world, name, name), links: createLinks() };
   }

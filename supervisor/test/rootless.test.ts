@@ -69,13 +69,13 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
     addressKeys(makeService({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])),
     [],
   );
-  const balancer = { type: 'LoadBalancer', ports: [port] };
-  t.strictSame(addressKeys(makeService(balancer, [{ ip: '127.160.0.1' }])), [
+  const balancerSpec = { type: 'LoadBalancer', ports: [port] };
+  t.strictSame(addressKeys(makeService(balancerSpec, [{ ip: '127.160.0.1' }])), [
     '127.0.0.1:30080',
     '127.160.0.1:80',
   ]);
   t.strictSame(
-    addressKeys(makeService(balancer, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])),
+    addressKeys(makeService(balancerSpec, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])),
     ['127.0.0.1:30080'],
   );
   // Cluster DNS has one port number for both protocols.
@@ -118,24 +118,24 @@ t.test('a client that closes its sending side first receives the whole response'
   const port = await listenOnFreePort(target);
   // Like a server that is received over IPC, this server starts without allowHalfOpen.
   const outside = createServer();
-  const close = serveOutside(world, outside, { host: '127.0.0.1', port });
+  const stopForwarding = serveOutside(world, outside, { host: '127.0.0.1', port });
   const client = connect({ port: await listenOnFreePort(outside), host: '127.0.0.1', allowHalfOpen: true });
   client.end(Buffer.alloc(3_000_000));
   t.equal(await readUntilClose(client), '3000000');
   target.close();
   const refusedClient = connect({ port: listeningPort(outside), host: '127.0.0.1' });
   t.equal(await readUntilClose(refusedClient), 'ECONNRESET', 'the client is reset if the target is not listening');
-  close();
+  stopForwarding();
 });
 
 t.test('a connection outlives its published port', async (t) => {
   const target = createServer((socket) => socket.pipe(socket));
   t.teardown(() => target.close());
   const outside = createServer();
-  const close = serveOutside(world, outside, { host: '127.0.0.1', port: await listenOnFreePort(target) });
+  const stopForwarding = serveOutside(world, outside, { host: '127.0.0.1', port: await listenOnFreePort(target) });
   const client = connect({ port: await listenOnFreePort(outside), host: '127.0.0.1' });
   await once(target, 'connection');
-  close();
+  stopForwarding();
   t.equal(await readUntilClose(client.end('still open')), 'still open');
 });
 
@@ -148,7 +148,7 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
   const [target, outside] = [await bindUdp(), await bindUdp()];
   target.on('message', (data, { port }) => target.send(`${data}!`, port, '127.0.0.1'));
   const { port } = outside.address();
-  const close = serveOutside(world, outside, { host: '127.0.0.1', port: target.address().port });
+  const stopForwarding = serveOutside(world, outside, { host: '127.0.0.1', port: target.address().port });
   const clients = await Promise.all(['a', 'b'].map(bindUdp));
   const responses = clients.map(async (client, at) => {
     const response = once(client, 'message');
@@ -156,9 +156,9 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
     return String((await response)[0]);
   });
   t.strictSame(await Promise.all(responses), ['client 0!', 'client 1!']);
-  const closed = once(outside, 'close');
-  close();
-  await closed;
+  const closeEvent = once(outside, 'close');
+  stopForwarding();
+  await closeEvent;
   for (const socket of [target, ...clients]) socket.close();
 });
 
@@ -176,8 +176,8 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
     client.end(text);
     return readUntilClose(client);
   };
-  const connected = await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\nhello`);
-  t.match(connected, /^HTTP\/1.1 200 .*\r\n\r\nhello$/);
+  const connectResponse = await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\nhello`);
+  t.match(connectResponse, /^HTTP\/1.1 200 .*\r\n\r\nhello$/);
   t.match(await sendRequest(`GET http://127.0.0.1:${port}/ HTTP/1.1\r\nhost: x\r\n\r\n`), /^HTTP\/1.1 405 /);
   t.match(await sendRequest('CONNECT 127.0.0.1 HTTP/1.1\r\nhost: x\r\n\r\n'), /^HTTP\/1.1 400 /);
   t.match(await sendRequest('no HTTP at all\r\n\r\n'), /^HTTP\/1.1 400 /);
@@ -198,8 +198,8 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   await egress.close();
   t.notOk(existsSync(path));
   t.strictSame(parseAuthority('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
-  for (const bad of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', ''])
-    t.equal(parseAuthority(bad), undefined, bad);
+  for (const invalidAuthority of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', ''])
+    t.equal(parseAuthority(invalidAuthority), undefined, invalidAuthority);
 });
 
 t.test('the egress socket carries datagrams, and disconnects when the target refuses them', async (t) => {
@@ -242,13 +242,13 @@ t.test('the egress proxy and published ports survive running out of file descrip
   const egress = await serveEgress(join(directory, 'egress'));
   const published = createServer();
   const port = await listenOnFreePort(published);
-  const close = serveOutside(world, published, { host: '127.0.0.1', port });
+  const stopForwarding = serveOutside(world, published, { host: '127.0.0.1', port });
   t.equal(servers.length, 2);
   // Node.js emits an error for each failed accept(2). Emit two, to check that the handler stays installed.
   for (const _ of [1, 2])
     for (const server of servers)
       t.ok(server.emit('error', Object.assign(new Error('accept EMFILE'), { code: 'EMFILE' })));
-  close();
+  stopForwarding();
   await egress.close();
 });
 
@@ -263,10 +263,10 @@ t.test('a client that fails during a half-close leaks no socket', async (t) => {
   const caller = connect({ port: frontendPort, host: '127.0.0.1', allowHalfOpen: true });
   const [client] = (await once(frontend, 'connection')) as [Socket];
   joinSockets(client, server);
-  const closed = once(server, 'close');
+  const closeEvent = once(server, 'close');
   server.end(); // A shutdown is pending, so the system refuses to reset the connection.
   client.emit('error', new Error('read ECONNRESET'));
-  await closed;
+  await closeEvent;
   t.ok(server.destroyed);
   client.destroy();
   caller.destroy();

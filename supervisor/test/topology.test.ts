@@ -17,8 +17,8 @@ t.test('clusters with different ports have different addresses', async (t) => {
     [node(2), podCidr(2), serviceCidr, kubernetesService],
     ['127.32.0.2', '127.64.2.0/24', '127.96.0.0/16', '127.96.0.1'],
   );
-  const clusters = [6443, 7443, 8443, 16_443, 6443 + portSpan + 1].map((port) => loopbackAddresses(port));
-  t.equal(new Set(clusters.map((addresses) => addresses.serviceCidr)).size, clusters.length);
+  const clusterAddresses = [6443, 7443, 8443, 16_443, 6443 + portSpan + 1].map((port) => loopbackAddresses(port));
+  t.equal(new Set(clusterAddresses.map((addresses) => addresses.serviceCidr)).size, clusterAddresses.length);
   for (let port = 1; port < 65_535 - portSpan; port += 97) {
     const secondOctet = Number(loopbackAddresses(port).podCidr(1).split('.')[1]);
     t.ok(secondOctet >= 64 && secondOctet < 96, `${port}`);

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { Test } from 'tap';
 
 /** The script that makes the pod and Service ranges unreachable in a container. */
-export const closeScript = fileURLToPath(new URL('../../../deploy/close-ranges.sh', import.meta.url));
+export const blockRangesScript = fileURLToPath(new URL('../../../deploy/close-ranges.sh', import.meta.url));
 
 export async function namespace(t: Test) {
   const holder = spawn('unshare', [

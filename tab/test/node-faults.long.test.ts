@@ -60,7 +60,7 @@ t.test('a frozen program makes no progress, and a killed one restarts in place',
 });
 
 t.test('a Fault object records its pods, and ignores later label changes', async (t) => {
-  const apply = (name: string, target: string) => {
+  const applyFault = (name: string, target: string) => {
     const fault = {
       apiVersion: 'chaos.kubelab.dev/v1',
       kind: 'Fault',
@@ -70,8 +70,8 @@ t.test('a Fault object records its pods, and ignores later label changes', async
     return sh(`echo '${JSON.stringify(fault)}' | kubectl apply -f -; sleep 1`);
   };
   const status = async (name: string) => JSON.parse(await sh(`kubectl get fault ${name} -o json`)).status;
-  await apply('primary', 'role=primary');
-  await apply('nobody', 'role=former');
+  await applyFault('primary', 'role=primary');
+  await applyFault('nobody', 'role=former');
   await sh('kubectl label pod web role=former --overwrite; kubectl label fault nobody seen=yes; sleep 1');
   t.match(await get(podIp), /timed out/);
   t.strictSame((await status('primary')).pods, ['default/web']);

@@ -1,12 +1,12 @@
 /**
  * A change that may break an application, for outages.long.test.ts. Each case runs in a namespace named after
- * the case, which `application` sets up. In commands, `K` stands for `kubectl -n NAMESPACE`.
+ * the case, which `deployApplication` sets up. In commands, `K` stands for `kubectl -n NAMESPACE`.
  */
 export interface OutageCase {
   /** The shell commands that make the change. */
   readonly change: string;
   /** The argument of `kubelab why`. Default: service/web. */
-  readonly ask?: string;
+  readonly whyTarget?: string;
   /**
    * Texts that both `kubelab why` and the incident report must contain. Empty if the change must not open an
    * incident.
@@ -16,12 +16,12 @@ export interface OutageCase {
   readonly needsClient?: true;
 }
 
-export const apply = (apiVersion: string, kind: string, name: string, fields: object) =>
+export const applyCommand = (apiVersion: string, kind: string, name: string, fields: object) =>
   `echo '${JSON.stringify({ apiVersion, kind, metadata: { name }, ...fields })}' | K apply -f -`;
 export const patch = (object: string, spec: object) => `K patch ${object} -p '${JSON.stringify({ spec })}'`;
 const patchPodSpec = (spec: object) => patch('deployment web', { template: { spec } });
 const patchContainer = (fields: object) => patchPodSpec({ containers: [{ name: 'web', ...fields }] });
-const policy = (spec: object) => apply('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
+const policy = (spec: object) => applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
 const deletePods = 'sleep 2; K delete pods -l app=web --wait=false';
 const labels = { app: 'web' };
 const wrongSelector = patch('service web', { selector: { app: 'wbe' } });
@@ -37,10 +37,10 @@ const webContainer = {
   volumeMounts: [{ name: 'settings', mountPath: '/settings' }],
 };
 
-export const application = [
+export const deployApplication = [
   'K create configmap settings --from-literal=color=red',
   'K create secret generic keys --from-literal=word=swordfish',
-  apply('apps/v1', 'Deployment', 'web', {
+  applyCommand('apps/v1', 'Deployment', 'web', {
     spec: {
       strategy: { type: 'Recreate' },
       selector: { matchLabels: labels },
@@ -67,7 +67,7 @@ const webhook = {
 };
 
 const workload = (kind: string, name: string, spec: object = {}) =>
-  apply('apps/v1', kind, name, {
+  applyCommand('apps/v1', kind, name, {
     spec: {
       selector: { matchLabels: { app: name } },
       template: {
@@ -90,7 +90,7 @@ export const otherKinds = [
   workload('StatefulSet', 'manual', { updateStrategy: { type: 'OnDelete' } }),
   workload('StatefulSet', 'db', { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: pvcSpec }] }),
   workload('DaemonSet', 'agent'),
-  apply('v1', 'PersistentVolumeClaim', 'own', { spec: pvcSpec }),
+  applyCommand('v1', 'PersistentVolumeClaim', 'own', { spec: pvcSpec }),
   `K create cronjob report --image=busybox --schedule='0 3 * * *' -- true`,
   'sleep 2',
   'K set image sts/undone sts/canary sts/manual ds/agent cronjob/report "*=missing:2"',
@@ -122,7 +122,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
   },
   rolling: {
     change: `${patch('deployment web', { strategy: { type: 'RollingUpdate' } })}; ${wrongImage}`,
-    ask: 'deploy/web',
+    whyTarget: 'deploy/web',
     tells: [imageDiff, 'rollout'],
   },
   command: {
@@ -170,7 +170,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     tells: ['claim/data does not exist', 'claimName: (not set) -> "data"'],
   },
   quota: {
-    change: `${apply('v1', 'ResourceQuota', 'none', { spec: { hard: { pods: '0' } } })}; ${deletePods}`,
+    change: `${applyCommand('v1', 'ResourceQuota', 'none', { spec: { hard: { pods: '0' } } })}; ${deletePods}`,
     tells: [/create[sd] ResourceQuota quota\/none/, 'spec.hard.pods: "0"'],
   },
   policy: { change: policy({ podSelector: {} }), tells: [/create[sd] NetworkPolicy policy\/deny/] },
@@ -183,7 +183,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     needsClient: true,
   },
   webhook: {
-    change: `${apply('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks: [webhook] })}; ${deletePods}`,
+    change: `${applyCommand('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks: [webhook] })}; ${deletePods}`,
     tells: ['failed calling webhook', /create[sd] ValidatingWebhookConfiguration check/],
   },
   zero: {
@@ -199,7 +199,7 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
     tells: [],
     needsClient: true,
   },
-  job: { change: 'K create job once --image=busybox -- true', ask: 'job/once', tells: [] },
+  job: { change: 'K create job once --image=busybox -- true', whyTarget: 'job/once', tells: [] },
   deletion: { change: 'K delete deployment web', tells: [], needsClient: true },
   unused: { change: 'K scale deployment web --replicas=0', tells: [] },
 };

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { application, otherKinds, outageCases } from './outage-cases.js';
+import { deployApplication, otherKinds, outageCases } from './outage-cases.js';
 import { advanceTime, shell, startRun } from './support.js';
 
 const run = await startRun();
@@ -29,7 +29,7 @@ t.test(
   '`kubelab why` and the incident report name the same change, and routine changes open no incident',
   async (t) => {
     for (const [name, { needsClient }] of cases) {
-      await sh(`kubectl create namespace ${name}; sleep 0.1; ${application}`, name);
+      await sh(`kubectl create namespace ${name}; sleep 0.1; ${deployApplication}`, name);
       if (needsClient)
         await sh(
           `K run client --image=busybox -- sh -c 'sleep 1; while true; do wget -qO /dev/null web; sleep 1; done'`,
@@ -39,8 +39,8 @@ t.test(
     await advanceTime(run, 3_000);
     for (const [name, { change }] of cases) await sh(change, name);
     await advanceTime(run, cases.length > sample.length ? 18_000 : 7_000);
-    for (const [name, { tells, ask = 'service/web' }] of cases) {
-      const whyOutput = await sh(`kubelab why ${ask} -n ${name}`);
+    for (const [name, { tells, whyTarget = 'service/web' }] of cases) {
+      const whyOutput = await sh(`kubelab why ${whyTarget} -n ${name}`);
       const report = await reportsIn(name);
       // The case `two` makes two breaking changes, so its incident count is not checked.
       if (name !== 'two')

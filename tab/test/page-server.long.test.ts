@@ -130,9 +130,9 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
   t.equal(replayedEvents(), events());
   t.equal(replayedDashboard.labels.length, 1, 'the lab is not started twice');
   await page.reload();
-  const attached = page.socket(streamUrl('scenario.run'), head);
-  await eventually(() => attached() !== '');
-  t.equal(attached(), events(), 'a worker that outlives the reload repeats the events');
+  const reloadedEvents = page.socket(streamUrl('scenario.run'), head);
+  await eventually(() => reloadedEvents() !== '');
+  t.equal(reloadedEvents(), events(), 'a worker that outlives the reload repeats the events');
   t.strictSame(page.labels, replayedDashboard.labels, 'the reload has not stopped the lab');
 });
 

@@ -1,7 +1,7 @@
 // Compares the simulated shell, sed, awk and printf with the real programs (docs/reference/browser-shell.md).
 // KUBELAB_SHELL_SEEDS=100 runs more seeds.
 import t from 'tap';
-import { awkScript, mutatedAwkScript } from './shell-subset/awk-grammar.js';
+import { randomAwkScript, mutatedAwkScript } from './shell-subset/awk-grammar.js';
 import { Chooser } from './shell-subset/chooser.js';
 import { mutatedPrintfScript, printfScript } from './shell-subset/printf-grammar.js';
 import { type ReferenceShell, runReal, runSimulated } from './shell-subset/run-script.js';
@@ -22,7 +22,7 @@ const scriptsPerSeed = 100;
 const suites: readonly Suite[] = [
   { name: 'sh', generate: shellScript },
   { name: 'sed', generate: sedScript },
-  { name: 'awk', generate: awkScript },
+  { name: 'awk', generate: randomAwkScript },
   { name: 'printf', generate: printfScript, reference: 'dash' },
   { name: 'sh', generate: mutatedShellScript, isMutated: true },
   { name: 'sed', generate: mutatedSedScript, isMutated: true },

@@ -13,8 +13,8 @@ function startCommand(line: string, edits: ((text: string) => string)[] = []) {
   const pieces: string[] = [];
   const write = (text: string) => void pieces.push(text);
   const edit = async (_name: string, text: string) => edits.shift()?.(text);
-  const code = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
-  return { interrupt, output: () => pieces.join(''), ended: () => runUntilSettled(run, code) };
+  const exitCode = run.shell.run(line, { stdout: write, stderr: write, signal: interrupt.signal, edit });
+  return { interrupt, output: () => pieces.join(''), ended: () => runUntilSettled(run, exitCode) };
 }
 
 t.test('a Deployment responds through its Service', async (t) => {
@@ -62,9 +62,9 @@ t.test('kubectl edit opens the editor again after a mistake', async (t) => {
   await command.ended();
   t.equal(command.output(), 'service/web edited\n');
   t.equal(await sh('k get service web -o jsonpath={.spec.ports[0].port}{.metadata.labels}'), '81');
-  const cancelled = startCommand('kubectl edit service web');
-  await cancelled.ended();
-  t.equal(cancelled.output(), 'Edit cancelled, no changes made.\n');
+  const cancelledEdit = startCommand('kubectl edit service web');
+  await cancelledEdit.ended();
+  t.equal(cancelledEdit.output(), 'Edit cancelled, no changes made.\n');
 });
 
 t.test('Ctrl+C stops a watch and skips the rest of the command line', async (t) => {

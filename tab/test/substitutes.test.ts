@@ -16,17 +16,17 @@ const samples = fc.sample(fc.tuple(fc.string({ unit: 'binary' }), fc.uint8Array(
 });
 
 t.test('Buffer gives the same results as in Node.js', async (t) => {
-  const resultsOf = (Class: typeof Buffer) =>
+  const resultsOf = (BufferClass: typeof Buffer) =>
     samples.map(([text, bytes, offset]) => {
-      const buffer = Class.from(bytes);
-      const room = Class.alloc(16);
+      const buffer = BufferClass.from(bytes);
+      const room = BufferClass.alloc(16);
       const target = new Uint8Array(12);
       return [
-        Class.byteLength(text),
-        Class.from(`\ufeff${text}`).toString(),
+        BufferClass.byteLength(text),
+        BufferClass.from(`\ufeff${text}`).toString(),
         buffer.toString('utf8', offset >> 1, offset),
         buffer.toString('base64url'),
-        Class.from(buffer.toString('base64url'), 'base64url').equals(bytes),
+        BufferClass.from(buffer.toString('base64url'), 'base64url').equals(bytes),
         buffer.indexOf(bytes.subarray(offset, offset + 2)) > 0,
         [room.write(text, offset), room.toString('hex')],
         [buffer.copy(target, offset), target.join()],

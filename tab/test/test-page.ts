@@ -23,8 +23,8 @@ export class FakeDashboard {
   output = '';
   readonly #replies: Reply[][] = [];
 
-  constructor(site: Site, beginning: InitialState) {
-    this.server = new DashboardServer(site, beginning, (message) => this.#receive(message));
+  constructor(site: Site, initialState: InitialState) {
+    this.server = new DashboardServer(site, initialState, (message) => this.#receive(message));
   }
 
   /** Simulates a page reload during which the Web Worker keeps running. */

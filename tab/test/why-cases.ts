@@ -1,4 +1,4 @@
-import { apply, patch } from './outage-cases.js';
+import { applyCommand, patch } from './outage-cases.js';
 
 /**
  * A test case for `kubelab why`. why.long.test.ts runs the `setUp` commands and then the `change` commands,
@@ -8,7 +8,7 @@ interface WhyCase {
   readonly setUp: readonly string[];
   readonly change?: readonly string[];
   /** The arguments of `kubelab why`. Default: service/web. */
-  readonly ask?: string;
+  readonly whyArgs?: string;
   /** The output of `kubelab why` must match this. */
   readonly shows: RegExp;
   /** The output of `kubelab why` must not match this. */
@@ -20,7 +20,7 @@ interface WhyCase {
 }
 
 const deployment = (name: string, container: object = {}) =>
-  apply('apps/v1', 'Deployment', name, {
+  applyCommand('apps/v1', 'Deployment', name, {
     spec: {
       strategy: { type: 'Recreate' },
       selector: { matchLabels: { app: name } },
@@ -42,22 +42,22 @@ const deployment = (name: string, container: object = {}) =>
   });
 const http = { name: 'http', port: 80, targetPort: 'http' };
 const applyService = (name: string, spec: object = {}) =>
-  apply('v1', 'Service', name, { spec: { selector: { app: name }, ports: [http], ...spec } });
+  applyCommand('v1', 'Service', name, { spec: { selector: { app: name }, ports: [http], ...spec } });
 const policy = (spec: object) =>
-  apply('networking.k8s.io/v1', 'NetworkPolicy', 'rules', {
+  applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'rules', {
     spec: { podSelector: { matchLabels: { app: 'web' } }, ...spec },
   });
 const ingress = (className: string) =>
-  apply('networking.k8s.io/v1', 'Ingress', 'web', {
+  applyCommand('networking.k8s.io/v1', 'Ingress', 'web', {
     spec: { ingressClassName: className, defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
   });
-const client = (name = 'client') =>
+const runClient = (name = 'client') =>
   `K run ${name} --image=busybox -- sh -c 'sleep 2; while true; do wget -qO /dev/null web; sleep 1; done'`;
 const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const neverStarts = { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 };
 /** Creates a Job whose container fails once, and succeeds if it is restarted in the same pod. */
 const job = (backoffLimit: number, restartPolicy: string) =>
-  apply('batch/v1', 'Job', 'web', {
+  applyCommand('batch/v1', 'Job', 'web', {
     spec: {
       backoffLimit,
       template: {
@@ -97,9 +97,9 @@ const twoTiers = [
 const setExternalName = (externalName: string) =>
   patch('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
 const setIngressAddress = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
-const quota = (hard: object) => `${apply('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
+const quota = (hard: object) => `${applyCommand('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
 const workload = (kind: string, spec: object, podSpec: object = {}) =>
-  apply(kind === 'Job' ? 'batch/v1' : 'apps/v1', kind, 'web', {
+  applyCommand(kind === 'Job' ? 'batch/v1' : 'apps/v1', kind, 'web', {
     spec: {
       ...(kind !== 'Job' && { selector: { matchLabels: { app: 'web' } } }),
       template: {
@@ -118,20 +118,20 @@ const oneBadPort = [
  * Sets up the call chain client -> web -> db. The web pods have no readiness probe, so they stay ready if db
  * fails.
  */
-export const callChain = [
+export const callChainSetUp = [
   'K create configmap settings --from-literal=UPSTREAM=http://db',
   deployment('db'),
   applyService('db'),
   deployment('web', { envFrom: [{ configMapRef: { name: 'settings' } }] }),
   applyService('web'),
-  client(),
+  runClient(),
 ];
 
 export const server = [deployment('web'), applyService('web')];
 
 export const whyCases: Readonly<Record<string, WhyCase>> = {
   refusing: {
-    setUp: [...server, client()],
+    setUp: [...server, runClient()],
     change: ['K set env deployment/web PORT=9000'],
     shows: /refuses connections on port 8080.*changed Deployment.*PORT/s,
     incident: /refuses connections/,
@@ -143,51 +143,51 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     incident: /denied DNS queries/,
   },
   'client-without-dns': {
-    setUp: [...server, client()],
+    setUp: [...server, runClient()],
     change: [policy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
-    ask: 'client --to service/web:80',
+    whyArgs: 'client --to service/web:80',
     shows: /cannot connect.*cannot be resolved, because .*denied DNS queries/s,
   },
   'endless-init': {
-    setUp: [...server, client()],
+    setUp: [...server, runClient()],
     change: [
       patch('deployment web', {
         template: { spec: { initContainers: [{ name: 'wait', ...scriptContainer('sleep 3600') }] } },
       }),
     ],
-    ask: 'deployment/web',
+    whyArgs: 'deployment/web',
     shows: /was in use, and has no ready pod.*init container wait/s,
     incident: /init container wait/,
   },
   'slow-rollout': {
-    setUp: [...server, client()],
+    setUp: [...server, runClient()],
     change: [
       patch('deployment web', {
         strategy: { type: 'RollingUpdate' },
         template: { spec: { containers: [{ name: 'main', startupProbe: neverStarts }] } },
       }),
     ],
-    ask: 'deployment/web',
+    whyArgs: 'deployment/web',
     shows: /Startup probe failed.*No problem found so far/s,
     isHealthy: true,
   },
   'scaled-down': {
     setUp: server,
     change: ['K scale deployment web --replicas=0'],
-    ask: 'deployment/web',
+    whyArgs: 'deployment/web',
     shows: /is scaled to 0.*No problem found.*replicas: 1 -> 0/s,
     hides: /Cause|To undo/,
     isHealthy: true,
   },
   'retried-job': {
     setUp: [job(2, 'OnFailure')],
-    ask: 'job/web',
+    whyArgs: 'job/web',
     shows: /has completed.*1 restart/s,
     isHealthy: true,
   },
   'failed-job': {
     setUp: [job(0, 'Never')],
-    ask: 'job/web',
+    whyArgs: 'job/web',
     shows: /has failed.*exit code 3/s,
     incident: /Job failed-job\/web failed.*exited with code 3/s,
   },
@@ -215,13 +215,13 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     incident: /which was deleted/,
   },
   'dangling-alias': {
-    setUp: [...server, client()],
+    setUp: [...server, runClient()],
     change: [setExternalName('web.gone.svc.cluster.local')],
     shows: /cannot be resolved.*Service gone\/web does not exist.*"ExternalName"/s,
     incident: /gone\/web does not exist/,
   },
   alias: {
-    setUp: [...server, applyService('real', { selector: { app: 'web' } }), client()],
+    setUp: [...server, applyService('real', { selector: { app: 'web' } }), runClient()],
     change: [setExternalName('real.alias.svc.cluster.local')],
     shows: /is a DNS alias/,
     isHealthy: true,
@@ -251,7 +251,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   },
   'secret-in-log': {
     setUp: [secret, deployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') })],
-    ask: 'deployment/web',
+    whyArgs: 'deployment/web',
     shows: /Last log line: login with .* failed/,
     hides: /swordfish/,
   },
@@ -274,41 +274,41 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     incident: /rollout restart/,
   },
   'one-bad-port': {
-    setUp: [...oneBadPort, client()],
+    setUp: [...oneBadPort, runClient()],
     shows: /cannot be reached on port 81\/TCP/,
     hides: /reached\n|port 80\//,
   },
   'ingress-good-port': {
     setUp: [...oneBadPort, ingress('other'), setIngressAddress],
-    ask: 'ingress/web',
+    whyArgs: 'ingress/web',
     shows: /can connect/,
     hides: /problem|81/,
     isHealthy: true,
   },
   'client-good-port': {
-    setUp: [...oneBadPort, client()],
-    ask: 'pod/client',
+    setUp: [...oneBadPort, runClient()],
+    whyArgs: 'pod/client',
     shows: /is ready/,
     hides: /port 81/,
     isHealthy: true,
   },
   'indirect-dependency': {
-    setUp: callChain,
+    setUp: callChainSetUp,
     change: ['K scale deployment db --replicas=0'],
-    ask: 'pod/client',
+    whyArgs: 'pod/client',
     shows: /connects to Service \S+web.*connects to Service \S+db.*has no ready pod.*replicas: 1 -> 0/s,
   },
   'changed-settings': {
-    setUp: callChain,
+    setUp: callChainSetUp,
     change: [`K patch configmap settings -p '{"data":{"UPSTREAM":"http://bd"}}'`],
-    ask: 'deployment/web',
+    whyArgs: 'deployment/web',
     shows: /Configuration change.*ConfigMap.*-> "http:..bd".*1 pod started before/s,
     hides: /dependency|To undo/,
     isHealthy: true,
   },
   'job-quota': {
     setUp: [quota({ pods: '1' }), workload('Job', { parallelism: 2 }, { restartPolicy: 'Never' })],
-    ask: 'job/web',
+    whyArgs: 'job/web',
     shows: /fewer pods than its parallelism.*exceeded quota: small/s,
   },
   'job-within-quota': {
@@ -316,18 +316,18 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       quota({ pods: '1' }),
       workload('Job', { parallelism: 2, completions: 1 }, { restartPolicy: 'Never' }),
     ],
-    ask: 'job/web',
+    whyArgs: 'job/web',
     shows: /is running\n/,
     isHealthy: true,
   },
   'statefulset-quota': {
     setUp: [quota({ pods: '1' }), workload('StatefulSet', { replicas: 2 })],
-    ask: 'sts/web',
+    whyArgs: 'sts/web',
     shows: /exceeded quota: small/,
   },
   'replicaset-quota': {
     setUp: [quota({ 'count/replicasets.apps': '0' }), deployment('web')],
-    ask: 'deployment/web',
+    whyArgs: 'deployment/web',
     shows: /cannot create its ReplicaSet.*exceeded quota: small/,
   },
   'volume-quota': {
@@ -339,7 +339,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
         { volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate: { spec: claimSpec } } }] },
       ),
     ],
-    ask: 'deployment/web',
+    whyArgs: 'deployment/web',
     shows: /cannot create its PVC.*exceeded quota: small/,
   },
   protocol: {
@@ -347,7 +347,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     shows: /over UDP, but the protocols differ/,
   },
   'client-cut-off': {
-    setUp: [...server, client(), client('other')],
+    setUp: [...server, runClient(), runClient('other')],
     change: [allowOnlyClient],
     shows: /fails for some connections.*such as client-cut-off\/other/s,
     hides: /cannot be reached/,
@@ -377,19 +377,19 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       'K create job first --from=cronjob/report',
     ],
     change: ['K create job second --from=cronjob/report'],
-    ask: 'cronjob/report',
+    whyArgs: 'cronjob/report',
     shows: /first has failed.*exit code 2/s,
   },
   'ingress-port': {
     setUp: [...server, ingress('other'), setIngressAddress],
     change: [patch('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
-    ask: 'ingress/web',
+    whyArgs: 'ingress/web',
     shows: /has no port 81/,
     incident: /80 -> 81/,
   },
   'other-controller': {
     setUp: [...server, ingress('other'), setIngressAddress],
-    ask: 'ingress/web',
+    whyArgs: 'ingress/web',
     shows: /can connect/,
     hides: /no controller/,
     isHealthy: true,
@@ -397,12 +397,12 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
   headless: { setUp: headless, shows: /has 1 ready endpoint/, isHealthy: true },
   'headless-client': {
     setUp: [...headless, 'K run client --image=busybox -- sleep 3600'],
-    ask: 'client --to service/web:8080',
+    whyArgs: 'client --to service/web:8080',
     shows: /can connect/,
     isHealthy: true,
   },
   'intended-denials': {
-    setUp: [allowOnlyClient, ...server, client(), client('other')],
+    setUp: [allowOnlyClient, ...server, runClient(), runClient('other')],
     shows: /NetworkPolicies denied/,
     isHealthy: true,
   },
@@ -410,18 +410,18 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: [
       deployment('web', { ports: [{ containerPort: 9_090 }] }),
       applyService('web', { ports: [{ port: 80, targetPort: 8_080 }] }),
-      client(),
+      runClient(),
     ],
     shows: /has 1 ready endpoint/,
     isHealthy: true,
   },
   'unused-claim': {
     setUp: [
-      apply('storage.k8s.io/v1', 'StorageClass', 'late', {
+      applyCommand('storage.k8s.io/v1', 'StorageClass', 'late', {
         provisioner: 'example.com/disks',
         volumeBindingMode: 'WaitForFirstConsumer',
       }),
-      apply('v1', 'PersistentVolumeClaim', 'data', {
+      applyCommand('v1', 'PersistentVolumeClaim', 'data', {
         spec: {
           storageClassName: 'late',
           accessModes: ['ReadWriteOnce'],
@@ -429,7 +429,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
         },
       }),
     ],
-    ask: 'pvc/data',
+    whyArgs: 'pvc/data',
     shows: /WaitForFirstConsumer/,
     isHealthy: true,
   },

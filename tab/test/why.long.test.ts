@@ -1,8 +1,8 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
-import { apply } from './outage-cases.js';
+import { applyCommand } from './outage-cases.js';
 import { advanceTime, shell, startRun } from './support.js';
-import { callChain, server, whyCases } from './why-cases.js';
+import { callChainSetUp, server, whyCases } from './why-cases.js';
 
 const run = await startRun();
 /** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
@@ -30,7 +30,7 @@ async function reportsIn(namespace: string): Promise<string> {
 // These tests come first, because simulated time is cheaper while the cluster has few pods.
 t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
   await mustSucceed(
-    ['kubectl create namespace chain', 'sleep 0.1', ...callChain, 'sleep 8'].join(' && '),
+    ['kubectl create namespace chain', 'sleep 0.1', ...callChainSetUp, 'sleep 8'].join(' && '),
     'chain',
   );
   const db = await mustSucceed('K get pods -l app=db -o jsonpath={.items[0].metadata.name}', 'chain');
@@ -99,8 +99,8 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   await advanceTime(run, 13_000);
   for (const [name, { change = ['true'] }] of cases) await mustSucceed(change.join(' && '), name);
   await advanceTime(run, 20_000);
-  for (const [name, { ask = 'service/web', shows, hides, incident, isHealthy }] of cases) {
-    const { code, output } = await sh(`kubelab why ${ask} -n ${name}`);
+  for (const [name, { whyArgs = 'service/web', shows, hides, incident, isHealthy }] of cases) {
+    const { code, output } = await sh(`kubelab why ${whyArgs} -n ${name}`);
     t.match(output, shows, name);
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
     if (hides) t.notMatch(output, hides, `${name}: no misleading diagnosis`);
@@ -114,7 +114,7 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   );
 });
 
-async function checkNoTraffic(t: Test): Promise<void> {
+async function testRecoveryNeedsTraffic(t: Test): Promise<void> {
   const incidentStates = async () => (await incidentsIn('refusing')).map(({ state }) => state);
   const otherNamespaces = Object.keys(whyCases).filter((name) => name !== 'refusing');
   await mustSucceed(
@@ -130,7 +130,7 @@ async function checkNoTraffic(t: Test): Promise<void> {
   t.strictSame(await incidentStates(), ['resolved']);
 }
 
-if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', checkNoTraffic);
+if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', testRecoveryNeedsTraffic);
 
 t.test('`kubelab why` reports faults and failed components', async (t) => {
   await mustSucceed(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
@@ -157,11 +157,11 @@ t.test('`kubelab why` names the failed node behind a Service, with or without a 
   await mustSucceed(
     [
       'K label pods -l app=web role=primary',
-      apply('v1', 'Service', 'primary', {
+      applyCommand('v1', 'Service', 'primary', {
         spec: { selector: { app: 'web', role: 'primary' }, ports: [{ port: 8_080 }] },
       }),
-      apply('v1', 'Service', 'manual', { spec: { ports: [{ port: 8_080 }] } }),
-      apply('v1', 'Endpoints', 'manual', { subsets }),
+      applyCommand('v1', 'Service', 'manual', { spec: { ports: [{ port: 8_080 }] } }),
+      applyCommand('v1', 'Endpoints', 'manual', { subsets }),
       `sleep 2; kubelab kill ${node} --whole-node`,
     ].join(' && '),
   );

@@ -75,7 +75,7 @@ export const bundles: readonly Bundle[] = [
 ];
 
 /** The objects of a bundle, CRDs first. A different `group` gives another copy of the bundle. */
-export function bundleObjects(bundle: Bundle, group: string): object[] {
+export function generateBundleObjects(bundle: Bundle, group: string): object[] {
   const [firstLabel, secondLabel] = group.split('.');
   const otherObjects = Array.from({ length: bundle.otherObjectCount }, (_, index) =>
     generateNonCrdObject(`${firstLabel}-${secondLabel}-${index}`, index, bundle.configMapBytes),

@@ -16,7 +16,7 @@ interface ResponseHandler {
   /** If set, receives each body chunk as it arrives. Otherwise the body is buffered. */
   readonly piece: ((piece: Buffer) => void) | undefined;
   /** Called when the response headers have arrived. */
-  begun(): void;
+  onHeaders(): void;
   onEnd(response: HttpResult): void;
   onError(error: Error): void;
 }
@@ -49,7 +49,7 @@ export class HttpClient {
       const request = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n${headers}${length}\r\n${body}`;
       connection.send(request, {
         piece: undefined,
-        begun: () => undefined,
+        onHeaders: () => undefined,
         onEnd: resolve,
         onError: reject,
       });
@@ -66,7 +66,7 @@ export class HttpClient {
     const connection = await this.#connect();
     await new Promise<void>((resolve, reject) => {
       const request = `GET ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n\r\n`;
-      connection.send(request, { piece, begun: resolve, onEnd: onClose, onError: reject });
+      connection.send(request, { piece, onHeaders: resolve, onEnd: onClose, onError: reject });
     });
     return () => connection.close();
   }
@@ -111,7 +111,7 @@ class Connection {
   #unreadBytes = 0;
   /** How many bytes must be buffered before parsing can continue. */
   #neededBytes = 0;
-  #code = 0;
+  #statusCode = 0;
   /** The body's Content-Length, or undefined if the body comes in chunks. */
   #length: number | undefined;
   #inBody = false;
@@ -154,12 +154,12 @@ class Connection {
     const end = bytes.indexOf(headEnd);
     if (end < 0) return 0;
     const head = bytes.toString('latin1', 0, end);
-    this.#code = Number(head.slice(9, 12));
+    this.#statusCode = Number(head.slice(9, 12));
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
     this.#length = length === undefined ? undefined : Number(length);
     this.#inBody = true;
     this.#bodyChunks = [];
-    this.#handler?.begun();
+    this.#handler?.onHeaders();
     if (this.#length === 0) this.#finishResponse();
     return end + headEnd.byteLength;
   }
@@ -196,6 +196,6 @@ class Connection {
     this.#inBody = false;
     const handler = this.#handler;
     this.#handler = undefined;
-    handler?.onEnd({ code: this.#code, bytes: body.byteLength, body });
+    handler?.onEnd({ code: this.#statusCode, bytes: body.byteLength, body });
   }
 }

@@ -87,9 +87,9 @@ async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Pr
       await sleep(pingEveryMs);
     }
   })();
-  const cpuBefore = cpuTimes(cluster);
+  const cpuBefore = readCpuTimes(cluster);
   const measurement = await row.measure(cluster, seconds);
-  const cpuAfter = cpuTimes(cluster);
+  const cpuAfter = readCpuTimes(cluster);
   isFinished = true;
   await pings;
   const { lagMs, residentMiB } = await cluster.vitals();
@@ -103,7 +103,7 @@ async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Pr
   return { name: row.name, ...measurement, othersWaitedMs, eventLoopLagMs: lagMs, residentMiB, cpuUs };
 }
 
-function cpuTimes({ pids: [store = 0, apiserver = 0] }: ApiCluster): CpuMetrics {
+function readCpuTimes({ pids: [store = 0, apiserver = 0] }: ApiCluster): CpuMetrics {
   return {
     store: cpuMsOf(store),
     apiserver: cpuMsOf(apiserver),
@@ -118,9 +118,9 @@ function formatResult(result: Result): string {
   const metrics = `${rate}/s, p50 ${p50Ms.toFixed(1)} p99 ${p99Ms.toFixed(1)} ms`;
   const healthText = `loop ${lag} ms, others ${othersWaitedMs.toFixed(0)} ms, ${residentMiB.toFixed(0)} MiB`;
   const { apiserver, store, client } = result.cpuUs;
-  const cpu = [apiserver, store, client].map((us) => Math.round(us).toLocaleString('en-US')).join(' + ');
+  const cpuText = [apiserver, store, client].map((us) => Math.round(us).toLocaleString('en-US')).join(' + ');
   const noteSuffix = note === undefined ? '' : ` (${note})`;
-  return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpu.padEnd(24)} ${healthText}${noteSuffix}`;
+  return `${name.padEnd(56)} ${metrics.padEnd(40)} ${cpuText.padEnd(24)} ${healthText}${noteSuffix}`;
 }
 
 interface StartupTimes {
@@ -140,14 +140,14 @@ export function describeServers({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeAp
 }
 
 function printReport(options: ApiBenchOptions, started: StartupTimes, results: readonly Result[]): void {
-  const about = { ...machine(options.root), servers: describeServers(options), seconds: options.seconds };
+  const runInfo = { ...machine(options.root), servers: describeServers(options), seconds: options.seconds };
   if (options.json) {
-    process.stdout.write(`${JSON.stringify({ name: 'api', ...about, ...started, results }, undefined, 2)}\n`);
+    process.stdout.write(`${JSON.stringify({ name: 'api', ...runInfo, ...started, results }, undefined, 2)}\n`);
     return;
   }
   const table = [
-    `${about.servers}; HTTPS, one client process`,
-    `${about.machine}, commit ${about.commit}, ${options.seconds} s a rate; ${formatStartupTimes(started)}`,
+    `${runInfo.servers}; HTTPS, one client process`,
+    `${runInfo.machine}, commit ${runInfo.commit}, ${options.seconds} s a rate; ${formatStartupTimes(started)}`,
     '  a + b + c: CPU time of apiserver, store and client for each request or event, in microseconds',
     '  loop: longest delay of the event loop; others: slowest response to /livez meanwhile, the client’s own delay included',
     ...results.map(formatResult),

@@ -28,7 +28,7 @@ export interface Programs extends Readonly<Record<ControllerKind, Program>> {
   readonly apiserver: Program;
 }
 
-const address = (port: number) => `127.0.0.1:${port}`;
+const loopbackAddress = (port: number) => `127.0.0.1:${port}`;
 
 /** kubelab's servers with the settings of `kubelab up`. `main` is the apiserver's program. */
 export function kubelabPrograms(options: {
@@ -39,7 +39,7 @@ export function kubelabPrograms(options: {
 }): Programs {
   const { root, directory, main, args = [] } = options;
   const pki = (file: string) => join(directory, 'pki', file);
-  const component = (
+  const buildComponent = (
     kind: 'etcd-raft' | 'apiserver' | ControllerKind,
     entryFile: string,
     flags: readonly string[],
@@ -60,30 +60,30 @@ export function kubelabPrograms(options: {
     ],
     env: { ...allocatorSettings, ...allocatorOverrides(kind), ...process.env },
   });
-  const controller = (kind: ControllerKind, extraFlags: Record<string, string> = {}) => {
-    const flags = { '--listen': address(controllerPorts[kind]), '--apiserver': address(sparePort), ...extraFlags };
-    return component(kind, join(root, `dist/${kind}.mjs`), flagArgs(flags));
+  const buildController = (kind: ControllerKind, extraFlags: Record<string, string> = {}) => {
+    const flags = { '--listen': loopbackAddress(controllerPorts[kind]), '--apiserver': loopbackAddress(sparePort), ...extraFlags };
+    return buildComponent(kind, join(root, `dist/${kind}.mjs`), flagArgs(flags));
   };
   return {
-    'controller-manager': controller('controller-manager', {
+    'controller-manager': buildController('controller-manager', {
       '--node-monitor-grace-period-ms': String(nodeGraceMs),
     }),
-    scheduler: controller('scheduler'),
-    store: component(
+    scheduler: buildController('scheduler'),
+    store: buildComponent(
       'etcd-raft',
       join(root, 'dist/etcd-raft.mjs'),
       flagArgs({
-        '--listen': address(storePort),
+        '--listen': loopbackAddress(storePort),
         '--data-dir': join(directory, 'store'),
-        '--initial-cluster': `etcd-raft-0=${address(storePort)}`,
+        '--initial-cluster': `etcd-raft-0=${loopbackAddress(storePort)}`,
       }),
     ),
-    apiserver: component('apiserver', main, [
+    apiserver: buildComponent('apiserver', main, [
       ...flagArgs({
-        '--listen': address(sparePort),
-        '--secure-listen': address(httpsPort),
-        '--etcd-servers': address(storePort),
-        '--advertise-address': address(httpsPort),
+        '--listen': loopbackAddress(sparePort),
+        '--secure-listen': loopbackAddress(httpsPort),
+        '--etcd-servers': loopbackAddress(storePort),
+        '--advertise-address': loopbackAddress(httpsPort),
       }),
       ...args,
     ]),
@@ -100,8 +100,8 @@ export function kubernetesPrograms(options: {
   readonly kubeApiserver: string;
 }): Programs {
   const pki = (file: string) => join(options.directory, 'pki', file);
-  const clientUrl = `https://${address(storePort)}`;
-  const peerUrl = `http://${address(sparePort)}`;
+  const clientUrl = `https://${loopbackAddress(storePort)}`;
+  const peerUrl = `http://${loopbackAddress(sparePort)}`;
   const storeArgs = [
     ...flagArgs({
       '--data-dir': join(options.directory, 'store'),
@@ -137,7 +137,7 @@ export function kubernetesPrograms(options: {
     '--authorization-mode': 'Node,RBAC',
     '--enable-admission-plugins': 'NodeRestriction',
   });
-  const controller = (kind: ControllerKind, extraFlags: readonly string[] = []): Program => ({
+  const buildController = (kind: ControllerKind, extraFlags: readonly string[] = []): Program => ({
     command: join(dirname(options.kubeApiserver), `kube-${kind}`),
     args: [
       `--kubeconfig=${pki(`${kind}.conf`)}`,
@@ -149,13 +149,13 @@ export function kubernetesPrograms(options: {
     env: process.env,
   });
   return {
-    'controller-manager': controller('controller-manager', [
+    'controller-manager': buildController('controller-manager', [
       '--use-service-account-credentials',
       `--service-account-private-key-file=${pki('sa.key')}`,
       `--node-monitor-grace-period=${nodeGraceMs}ms`,
       `--flex-volume-plugin-dir=${join(options.directory, 'volume-plugins')}`,
     ]),
-    scheduler: controller('scheduler'),
+    scheduler: buildController('scheduler'),
     store: { command: 'etcd', args: storeArgs, env: process.env },
     apiserver: { command: options.kubeApiserver, args: apiserverArgs, env: process.env },
   };

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@kubelab/e2e';
-import { type Bundle, bundleObjects, bundles } from './bundles.js';
+import { type Bundle, generateBundleObjects, bundles } from './bundles.js';
 import type { HttpResult } from './http-client.js';
 import type { ApiCluster } from './server.js';
 import { webhookLabel, withWebhook } from './webhook.js';
@@ -25,7 +25,7 @@ const namespace = '/api/v1/namespaces/bench';
 const podsPath = `${namespace}/pods`;
 const fewPods = '/api/v1/namespaces/few/pods';
 const warmPods = '/api/v1/namespaces/warm/pods';
-const configMaps = `${namespace}/configmaps`;
+const configMapsPath = `${namespace}/configmaps`;
 const podsMax = 10_000;
 const watchersMax = 1_000;
 const fanOutWrites = 20;
@@ -71,9 +71,9 @@ function summarizeLatencies(latencies: readonly number[], elapsedMs: number, not
   };
 }
 
-/** Runs `clients` clients, each with one call at a time, until the time is up or `count` calls were made. */
+/** Runs `clientCount` clients, each with one call at a time, until the time is up or `count` calls were made. */
 export async function load(
-  clients: number,
+  clientCount: number,
   limit: { readonly seconds?: number; readonly count?: number },
   sendRequest: (n: number, latencies: number[]) => Promise<unknown>,
 ): Promise<ApiMeasurement> {
@@ -81,14 +81,14 @@ export async function load(
   const startedMs = performance.now();
   const endMs = startedMs + (limit.seconds ?? 3_600) * 1000;
   let nextIndex = 0;
-  const client = async () => {
+  const runClient = async () => {
     while (performance.now() < endMs && nextIndex < (limit.count ?? Number.POSITIVE_INFINITY)) {
       const callIndex = nextIndex;
       nextIndex += 1;
       await sendRequest(callIndex, latencies);
     }
   };
-  await Promise.all(Array.from({ length: clients }, client));
+  await Promise.all(Array.from({ length: clientCount }, runClient));
   return summarizeLatencies(latencies, performance.now() - startedMs);
 }
 
@@ -126,10 +126,10 @@ export const apiRows: readonly ApiRow[] = [
       ),
   },
   ...[1, 32].map(
-    (clients): ApiRow => ({
-      name: `get pod, ${clients} client${clients === 1 ? '' : 's'}`,
+    (clientCount): ApiRow => ({
+      name: `get pod, ${clientCount} client${clientCount === 1 ? '' : 's'}`,
       measure: (cluster, seconds) =>
-        load(clients, { seconds }, (n, latencies) =>
+        load(clientCount, { seconds }, (n, latencies) =>
           timed(cluster.call('GET', `${podsPath}/${existingPodName(n)}`), latencies),
         ),
     }),
@@ -249,7 +249,7 @@ function bundleInstallRow(bundle: Bundle, id: string, command: readonly string[]
     name: `${bundle.name}: kubectl ${command.join(' ')}`,
     measure: async (cluster) => {
       const group = `${id}.${bundle.name.toLowerCase().replaceAll(' ', '-')}.bench.kubelab.dev`;
-      const objects = bundleObjects(bundle, group);
+      const objects = generateBundleObjects(bundle, group);
       const file = cluster.manifest(`${group}.yaml`, objects);
       const startedMs = performance.now();
       await cluster.kubectl(...command, '-f', file);
@@ -271,13 +271,13 @@ async function fanOut(
 ): Promise<ApiMeasurement> {
   const latencies: number[] = [];
   let sentMs = 0;
-  let arrived = () => {};
-  const path = `${configMaps}?watch=1&resourceVersion=0&labelSelector=fan=${name}`;
+  let resolveAllArrived = () => {};
+  const path = `${configMapsPath}?watch=1&resourceVersion=0&labelSelector=fan=${name}`;
   const stops: (() => void)[] = [];
   for (let opened = 0; opened < watchers; opened += 50) {
     const batch = Array.from({ length: Math.min(50, watchers - opened) }, () =>
       cluster.watch(path, () => {
-        if (latencies.push(performance.now() - sentMs) % watchers === 0) arrived();
+        if (latencies.push(performance.now() - sentMs) % watchers === 0) resolveAllArrived();
       }),
     );
     stops.push(...(await Promise.all(batch)));
@@ -289,10 +289,10 @@ async function fanOut(
     const labels = { fan: name };
     // Waits without polling, which would take a CPU away from the servers.
     const allArrived = new Promise<void>((resolve, reject) => {
-      arrived = resolve;
+      resolveAllArrived = resolve;
       setTimeout(() => reject(new Error('an event never came')), 20_000).unref();
     });
-    await cluster.call('POST', configMaps, {
+    await cluster.call('POST', configMapsPath, {
       metadata: { name: `${name}-${n}`, labels },
       data: { n: String(n) },
     });

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { webhookPort } from './programs.js';
 import type { ApiCluster } from './server.js';
 
-const configurations = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
+const configurationsPath = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
 const webhookName = 'label.bench.kubelab.dev';
 export const webhookLabel = 'seen-by-webhook';
 const patch = btoa(JSON.stringify([{ op: 'add', path: `/metadata/labels/${webhookLabel}`, value: 'yes' }]));
@@ -26,7 +26,7 @@ export async function withWebhook<T>(cluster: ApiCluster, work: () => Promise<T>
     sideEffects: 'None',
   };
   try {
-    const { code, body } = await cluster.call('POST', configurations, {
+    const { code, body } = await cluster.call('POST', configurationsPath, {
       metadata: { name: webhookName },
       webhooks: [webhook],
     });
@@ -35,6 +35,6 @@ export async function withWebhook<T>(cluster: ApiCluster, work: () => Promise<T>
   } finally {
     server.close();
     server.closeAllConnections();
-    await cluster.call('DELETE', `${configurations}/${webhookName}`);
+    await cluster.call('DELETE', `${configurationsPath}/${webhookName}`);
   }
 }

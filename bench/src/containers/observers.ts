@@ -72,10 +72,10 @@ export async function benchObservers({
   } finally {
     project.down();
   }
-  const about = machine(directory);
+  const machineInfo = machine(directory);
   const lines = json
-    ? [JSON.stringify({ ...about, rows })]
-    : [`${about.machine}, ${about.commit}`, ...formatTable(rows)];
+    ? [JSON.stringify({ ...machineInfo, rows })]
+    : [`${machineInfo.machine}, ${machineInfo.commit}`, ...formatTable(rows)];
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
@@ -84,7 +84,7 @@ function measure(project: BenchProject, rounds: number): CommandDurations {
   for (let round = 0; round < rounds; round += 1) {
     for (const command of commands) {
       // During a fault, exit code 1 is a valid result.
-      const seconds = measureSeconds(() => project.attempt('./kubelab', ...command.split(' ')));
+      const seconds = measureSeconds(() => project.tryRun('./kubelab', ...command.split(' ')));
       durations[command] = [...(durations[command] ?? []), seconds];
     }
   }
@@ -111,10 +111,10 @@ function injectFault(project: BenchProject, fault: string): () => unknown {
 
 async function untilReady(project: BenchProject): Promise<void> {
   for (let check = 0; check < readyChecksMax; check += 1) {
-    if (project.attempt('./kubelab', 'status').status === 0) return sleep(settleMs);
+    if (project.tryRun('./kubelab', 'status').status === 0) return sleep(settleMs);
     await sleep(1_000);
   }
-  throw new Error(`the cluster did not become ready:\n${project.attempt('./kubelab', 'status').stdout}`);
+  throw new Error(`the cluster did not become ready:\n${project.tryRun('./kubelab', 'status').stdout}`);
 }
 
 function formatTable(rows: Record<string, CommandDurations>): string[] {
@@ -123,7 +123,7 @@ function formatTable(rows: Record<string, CommandDurations>): string[] {
       .map((cell) => cell.padEnd(19))
       .join('')
       .trimEnd();
-  const cell = (command: string, seconds: readonly number[] = []) => {
+  const formatCell = (command: string, seconds: readonly number[] = []) => {
     const healthy = median(rows.healthy?.[command] ?? []);
     const isSlow = Math.max(...seconds) > Math.max(1.5 * healthy, healthy + 1);
     return `${median(seconds).toFixed(2)} (${Math.max(...seconds).toFixed(2)})${isSlow ? ' !' : ''}`;
@@ -131,7 +131,7 @@ function formatTable(rows: Record<string, CommandDurations>): string[] {
   return [
     formatRow(['', ...commands.map((command) => command.replace(/ .*/, ''))]),
     ...Object.entries(rows).map(([name, durations]) =>
-      formatRow([name, ...commands.map((command) => cell(command, durations[command]))]),
+      formatRow([name, ...commands.map((command) => formatCell(command, durations[command]))]),
     ),
     'Median (maximum) in seconds. ! marks a run above both 1.5 times the healthy median and one second more.',
   ];

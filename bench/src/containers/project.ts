@@ -49,14 +49,14 @@ export class BenchProject {
 
   /** Runs a program in the checkout, and returns its output. Throws if it fails. */
   run(program: string, ...args: readonly string[]): string {
-    const result = this.attempt(program, ...args);
+    const result = this.tryRun(program, ...args);
     if (result.status === 0) return result.stdout.trim();
     const reason = result.error?.message ?? result.stderr.trim().split('\n').slice(-20).join('\n');
     throw new Error(`'${program} ${args.join(' ')}' failed: ${reason}`);
   }
 
   /** Like run(), for a program that may fail. */
-  attempt(program: string, ...args: readonly string[]): SpawnSyncReturns<string> {
+  tryRun(program: string, ...args: readonly string[]): SpawnSyncReturns<string> {
     return spawnSync(program, args, {
       encoding: 'utf8',
       env: this.#env,

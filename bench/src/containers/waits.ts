@@ -15,7 +15,7 @@ const settleMs = 10_000;
 
 /** Times what a user of Compose waits for: the image build, the start, and commands of `./kubelab`. */
 export async function measureComposeWaits(project: BenchProject): Promise<[title: string, value: number][]> {
-  const commandMs = (command: string) =>
+  const timeCommandMs = (command: string) =>
     1_000 * measureSeconds(() => project.run('./kubelab', ...command.split(' ')));
   try {
     project.down();
@@ -27,7 +27,7 @@ export async function measureComposeWaits(project: BenchProject): Promise<[title
       ['docker compose up, s', upSeconds],
       ...everydayCommands.map((command): [string, number] => [
         `./kubelab ${command}, ms`,
-        median(Array.from({ length: repetitions }, () => commandMs(command))),
+        median(Array.from({ length: repetitions }, () => timeCommandMs(command))),
       ]),
     ];
   } finally {

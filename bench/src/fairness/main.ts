@@ -101,7 +101,7 @@ async function measure(
       if (code === 200) listCount += 1;
     }
   };
-  const busy = Array.from({ length: parallel }, listRepeatedly);
+  const listLoops = Array.from({ length: parallel }, listRepeatedly);
   const get = async () => {
     const { code } = await cluster.call('GET', `${configMapsPath}/map-1`, undefined, {
       'impersonate-user': 'quiet',
@@ -114,13 +114,13 @@ async function measure(
   const startedMs = performance.now();
   const latenciesMs: number[] = [];
   while (performance.now() - startedMs < seconds * 1_000) {
-    const beganMs = performance.now();
+    const sentAtMs = performance.now();
     await get();
-    latenciesMs.push(performance.now() - beganMs);
+    latenciesMs.push(performance.now() - sentAtMs);
   }
   const tookSeconds = (performance.now() - startedMs) / 1_000;
   isFinished = true;
-  await Promise.all(busy);
+  await Promise.all(listLoops);
   latenciesMs.sort((a, b) => a - b);
   const quantile = (share: number) => latenciesMs[Math.floor(latenciesMs.length * share)] ?? 0;
   return {
@@ -133,9 +133,9 @@ async function measure(
 }
 
 function printReport({ json, root, seconds }: FairnessOptions, results: readonly Result[]): void {
-  const about = { ...machine(root), seconds };
+  const runInfo = { ...machine(root), seconds };
   if (json) {
-    process.stdout.write(`${JSON.stringify({ name: 'fairness', ...about, results }, undefined, 2)}\n`);
+    process.stdout.write(`${JSON.stringify({ name: 'fairness', ...runInfo, results }, undefined, 2)}\n`);
     return;
   }
   const lines = results.map(
@@ -143,5 +143,5 @@ function printReport({ json, root, seconds }: FairnessOptions, results: readonly
       `${name.padEnd(28)} p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms (${requests} requests; ${listsPerSecond.toFixed(1)} lists/s)`,
   );
   const description = `one client gets single objects while another runs ${parallelLists} lists of ${objectCount} objects at a time`;
-  process.stdout.write(`${[description, `${about.machine}, commit ${about.commit}`, ...lines].join('\n')}\n`);
+  process.stdout.write(`${[description, `${runInfo.machine}, commit ${runInfo.commit}`, ...lines].join('\n')}\n`);
 }

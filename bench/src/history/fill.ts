@@ -25,13 +25,13 @@ function logLineText(lineNumber: number): string {
   return `level=info method=GET path=${path} ${outcome} duration=${lineNumber % 997}ms bytes=${lineNumber % 65_521}`;
 }
 
-function batchOf(
+function buildLogBatch(
   firstLine: number,
   startMs: number,
 ): { readonly head: LinesMessage; readonly payload: Uint8Array } {
-  const batch = firstLine / batchLines;
-  const pod = `web-7d4f8c9b65-${batch % podCount}`;
-  const fromMs = startMs + Math.floor(batch / podCount) * batchMs;
+  const batchIndex = firstLine / batchLines;
+  const pod = `web-7d4f8c9b65-${batchIndex % podCount}`;
+  const fromMs = startMs + Math.floor(batchIndex / podCount) * batchMs;
   let lines = '';
   for (let line = 0; line < batchLines; line++)
     lines += `${linePrefix(fromMs + line * (batchMs / batchLines), 'o')}${logLineText(firstLine + line)}\n`;
@@ -44,7 +44,7 @@ function batchOf(
     labels: { app: 'web', 'pod-template-hash': '7d4f8c9b65' },
     restarts: 0,
   };
-  const cursor = { position: `${firstLine}-0-${firstLine}-0-${firstLine}`, number: batch + 1 };
+  const cursor = { position: `${firstLine}-0-${firstLine}-0-${firstLine}`, number: batchIndex + 1 };
   const head = {
     type: 'lines',
     id: pod,
@@ -67,14 +67,14 @@ export async function fill(
   { from, to, startMs }: { readonly from: number; readonly to: number; readonly startMs: number },
 ): Promise<void> {
   const { context, tls } = await cluster.wire('node-1');
-  let connected: (stream: WireStream) => void = () => {};
+  let resolveConnection: (stream: WireStream) => void = () => {};
   const connection = new Promise<WireStream>((resolve) => {
-    connected = resolve;
+    resolveConnection = resolve;
   });
   const serve = (stream: WireStream) =>
     new Promise<void>((resolve) => {
       stream.signal.addEventListener('abort', () => resolve());
-      connected(stream);
+      resolveConnection(stream);
     });
   const { address } = await cluster.component('node-1');
   const server = await serveWire(context, {
@@ -85,7 +85,7 @@ export async function fill(
   try {
     const stream = await connection;
     for (let firstLine = from; firstLine < to; firstLine += batchLines) {
-      if (!stream.send(batchOf(firstLine, startMs))) throw new Error('history-0 has ended the stream');
+      if (!stream.send(buildLogBatch(firstLine, startMs))) throw new Error('history-0 has ended the stream');
       await stream.writable();
     }
     const endMessage: KubeletMessage = { type: 'end', id: 'all' };

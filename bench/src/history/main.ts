@@ -68,10 +68,10 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   } finally {
     await cluster.remove();
   }
-  const about = machine(root);
+  const machineInfo = machine(root);
   const lines = json
-    ? [JSON.stringify({ name: 'history', ...about, flood, results }, undefined, 2)]
-    : [`${about.machine}, commit ${about.commit}`, ...formatFlood(flood), ...results.flatMap(searchReport)];
+    ? [JSON.stringify({ name: 'history', ...machineInfo, flood, results }, undefined, 2)]
+    : [`${machineInfo.machine}, commit ${machineInfo.commit}`, ...formatFlood(flood), ...results.flatMap(searchReport)];
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
@@ -100,20 +100,20 @@ async function measureSearches(
 function formatFlood(flood: FloodMetrics | undefined): string[] {
   if (flood === undefined) return [];
   const { written, stored, outOfOrder, quietDelayMs, cpuPercent } = flood;
-  const cpu = Object.entries(cpuPercent).map(([name, percent]) => `${name} ${percent.toFixed(1)} %`);
+  const cpuTexts = Object.entries(cpuPercent).map(([name, percent]) => `${name} ${percent.toFixed(1)} %`);
   return [
     `5,000 lines a second: ${stored} of ${written} stored, ${outOfOrder} out of order`,
-    `  of a core: ${cpu.join(', ')}`,
+    `  of a core: ${cpuTexts.join(', ')}`,
     `  a line of another pod can be read after ${quietDelayMs.median.toFixed(0)} ms (at most ${quietDelayMs.max} ms)`,
   ];
 }
 
 function searchReport({ lines, found, searches: measured, peakResidentMiB }: SearchMetrics): string[] {
-  const column = (ms: number) => `${ms.toFixed(0).padStart(6)} ms`;
+  const formatMs = (ms: number) => `${ms.toFixed(0).padStart(6)} ms`;
   return [
     `search in ${lines} lines (${found} found): history-0 had at most ${peakResidentMiB.toFixed(0)} MiB resident`,
     ...measured.map(
-      ({ name, ms, cpuMs }) => `  ${name.padEnd(30)} ${column(ms)}, ${column(cpuMs)} of CPU time`,
+      ({ name, ms, cpuMs }) => `  ${name.padEnd(30)} ${formatMs(ms)}, ${formatMs(cpuMs)} of CPU time`,
     ),
   ];
 }

@@ -115,12 +115,12 @@ async function extractLayers(workDirectory: string, path: string): Promise<strin
 async function generateLayers(workDirectory: string, megabytes: number): Promise<string[]> {
   const libraries = (await runCommand('ldd', ['/bin/sleep'])).match(/\/\S+/g) ?? [];
   await runCommand('tar', ['-chf', join(workDirectory, '0.tar'), '/bin/sleep', ...libraries]);
-  const content = await readFile(process.execPath);
+  const nodeBinary = await readFile(process.execPath);
   for (let index = 0; index * fileBytes < megabytes * 1e6; index += 1) {
     const folder = join(workDirectory, 'data', String(Math.floor(index / filesPerFolder)));
     if (index % filesPerFolder === 0) await mkdir(folder, { recursive: true });
-    const start = (index * fileBytes) % (content.length - fileBytes);
-    await writeFile(join(folder, String(index)), content.subarray(start, start + fileBytes));
+    const start = (index * fileBytes) % (nodeBinary.length - fileBytes);
+    await writeFile(join(folder, String(index)), nodeBinary.subarray(start, start + fileBytes));
   }
   await runCommand('tar', [
     '-cf',

@@ -27,18 +27,18 @@ const peakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(statu
  */
 export async function measureFirstUse(checkout: string, image: BenchImage): Promise<Metrics> {
   const dataDirectory = join(image.folder, 'data');
-  const config = join(image.folder, 'config.json');
-  await writeFile(config, JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }));
-  const command = (...args: string[]) => kubelab(checkout, ['--data', dataDirectory, ...args]);
+  const configPath = join(image.folder, 'config.json');
+  await writeFile(configPath, JSON.stringify({ ...lightCluster, nodes: 1, runtime: 'namespace', port: 26_443 }));
+  const runCli = (...args: string[]) => kubelab(checkout, ['--data', dataDirectory, ...args]);
   try {
-    await command('up', '--detach', '--config', config, '--until-exit-of', String(process.pid));
+    await runCli('up', '--detach', '--config', configPath, '--until-exit-of', String(process.pid));
     const world = createRealWorld({ host: 'bench' });
     const knownCluster = await loadKnownCluster(world, dataDirectory);
     if (knownCluster === undefined) throw new Error(`expected a cluster in ${dataDirectory}`);
     const context = { world, telemetry: silentTelemetry(world, 'bench', 'bench'), links: createLinks() };
     return await withApiClient(context, knownCluster, (api) => measureSources(api, image, { checkout, data: dataDirectory }));
   } finally {
-    await command('down', '--wipe');
+    await runCli('down', '--wipe');
   }
 }
 

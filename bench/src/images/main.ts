@@ -46,18 +46,18 @@ export async function benchImages(options: Options): Promise<void> {
     try {
       const candidates: Candidate[] = [];
       for (const benchmark of selectByFilter(benchmarks, ['first-use', 'rerun']))
-        candidates.push(...(await candidatesOf(benchmark, image, options)));
+        candidates.push(...(await prepareCandidates(benchmark, image, options)));
       return await measureAlternately(candidates, options.rounds);
     } finally {
       await kubelab(options.root, ['image', 'rm', '--cache'], cacheEnvironment(image));
     }
   });
-  const about = { ...machine(options.root), uid: process.getuid?.() };
-  const lines = [...formatTable(rows), `${about.machine}, commit ${about.commit}, user ${about.uid}`];
-  process.stdout.write(`${options.json ? JSON.stringify({ ...about, rows }) : lines.join('\n')}\n`);
+  const runInfo = { ...machine(options.root), uid: process.getuid?.() };
+  const lines = [...formatTable(rows), `${runInfo.machine}, commit ${runInfo.commit}, user ${runInfo.uid}`];
+  process.stdout.write(`${options.json ? JSON.stringify({ ...runInfo, rows }) : lines.join('\n')}\n`);
 }
 
-async function candidatesOf(
+async function prepareCandidates(
   benchmark: Benchmark,
   image: BenchImage,
   { root, directory }: Options,

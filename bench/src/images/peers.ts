@@ -32,13 +32,13 @@ export async function measureDocker({ archive, references, sources }: BenchImage
  */
 export async function measureContainerd({ folder, archive, references, sources }: BenchImage): Promise<Metrics> {
   const home = await mkdtemp(join(folder, 'containerd-'));
-  const address = `--address=${home}/socket`;
+  const addressFlag = `--address=${home}/socket`;
   const disabled = ['io.containerd.grpc.v1.cri', 'io.containerd.internal.v1.opt'];
   await writeFile(`${home}/config.toml`, `version = 2\ndisabled_plugins = ${JSON.stringify(disabled)}\n`);
-  const flags = [address, `--config=${home}/config.toml`, `--root=${home}/root`, `--state=${home}/state`];
+  const flags = [addressFlag, `--config=${home}/config.toml`, `--root=${home}/root`, `--state=${home}/state`];
   const daemon = spawn('containerd', flags, { stdio: 'ignore' });
   await once(daemon, 'spawn');
-  const ctr = (...args: string[]) => runCommand('ctr', [address, '--connect-timeout=60s', ...args]);
+  const ctr = (...args: string[]) => runCommand('ctr', [addressFlag, '--connect-timeout=60s', ...args]);
   const metrics: Metrics = new Map();
   try {
     await ctr('version');

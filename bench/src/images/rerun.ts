@@ -24,10 +24,10 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
       await readFile(join(reportDirectory, 'report.json'), 'utf8'),
     );
     const setup = (testCase.fromMs - startedMs) / 1_000;
-    const cleanup = (exitedMs - testCase.toMs) / 1_000;
+    const cleanupSeconds = (exitedMs - testCase.toMs) / 1_000;
     metrics.set(`${source}: setup, s`, setup);
-    metrics.set(`${source}: cleanup, s`, cleanup);
-    metrics.set(`${source}: setup and cleanup, s`, setup + cleanup);
+    metrics.set(`${source}: cleanup, s`, cleanupSeconds);
+    metrics.set(`${source}: setup and cleanup, s`, setup + cleanupSeconds);
   }
   return metrics;
 }

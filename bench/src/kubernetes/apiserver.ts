@@ -12,9 +12,9 @@ export const apiserverSuite: Suite = async function* (cluster, seconds) {
   const { readyMs } = await cluster.start();
   yield { name: 'apiserver: start to ready', value: readyMs / 1000, unit: ' s' };
   for (const { name, measure } of apiRows.filter((row) => !skippedRows.test(row.name))) {
-    const beforeMs = cluster.totalCpuMs();
+    const cpuBeforeMs = cluster.totalCpuMs();
     const { perSecond, count } = await measure(cluster, seconds);
-    const eachMs = (cluster.totalCpuMs() - beforeMs) / count;
+    const eachMs = (cluster.totalCpuMs() - cpuBeforeMs) / count;
     yield { name, value: perSecond, unit: '/s' };
     if (name.includes('webhook'))
       yield { name: 'CPU time per create with a webhook', value: eachMs, unit: ' ms' };

@@ -8,7 +8,7 @@ export async function watchBoundPods(
   cluster: ApiCluster,
   app: string,
 ): Promise<{ count(): Promise<number>; stop(): void }> {
-  let bound = 0;
+  let boundCount = 0;
   let resourceVersion = '0';
   let partialLine = '';
   let isFinished = false;
@@ -16,14 +16,14 @@ export async function watchBoundPods(
     const lines = (partialLine + piece.toString('latin1')).split('\n');
     partialLine = lines.pop() ?? '';
     for (const line of lines) {
-      if (line.startsWith('{"type":"ADDED"')) bound += 1;
+      if (line.startsWith('{"type":"ADDED"')) boundCount += 1;
       // A "too old resource version" error event has no resourceVersion. The next watch then starts at 0 and
       // recounts all bound pods.
       resourceVersion = /"resourceVersion":"(\d+)"/.exec(line)?.[1] ?? '0';
     }
   };
   const openWatch = () => {
-    if (resourceVersion === '0') bound = 0;
+    if (resourceVersion === '0') boundCount = 0;
     isFinished = false;
     const selectors = { labelSelector: `app=${app}`, fieldSelector: 'spec.nodeName!=' };
     const query = new URLSearchParams({ watch: '1', resourceVersion, ...selectors });
@@ -31,15 +31,15 @@ export async function watchBoundPods(
       isFinished = true;
     });
   };
-  let close = await openWatch();
+  let closeWatch = await openWatch();
   return {
     count: async () => {
       if (isFinished) {
-        close();
-        close = await openWatch();
+        closeWatch();
+        closeWatch = await openWatch();
       }
-      return bound;
+      return boundCount;
     },
-    stop: () => close(),
+    stop: () => closeWatch(),
   };
 }

@@ -75,9 +75,9 @@ async function timed(cluster: ApiCluster, name: string, work: () => Promise<void
  */
 async function untilIdle(cluster: ApiCluster): Promise<void> {
   const isIdle = async () => {
-    const beforeMs = cluster.totalCpuMs();
+    const cpuBeforeMs = cluster.totalCpuMs();
     await sleep(1_000);
-    return cluster.totalCpuMs() - beforeMs < 150;
+    return cluster.totalCpuMs() - cpuBeforeMs < 150;
   };
   await until('the control plane is idle', isIdle, waitOptions);
 }
@@ -106,11 +106,11 @@ async function addNodes(cluster: ApiCluster, from: number, to: number): Promise<
 
 /** Creates a Deployment, and resolves when a watch has seen each of its pods on a node. */
 async function deploy(cluster: ApiCluster, app: string, replicas: number, spec: object): Promise<void> {
-  const bound = await watchBoundPods(cluster, app);
+  const boundPods = await watchBoundPods(cluster, app);
   await createObject(cluster, '/apis/apps/v1/namespaces/default/deployments', {
     metadata: { name: app },
     spec: { replicas, selector: { matchLabels: { app } }, template: { metadata: { labels: { app } }, spec } },
   });
-  await until(`${replicas} pods are bound`, async () => (await bound.count()) >= replicas, waitOptions);
-  bound.stop();
+  await until(`${replicas} pods are bound`, async () => (await boundPods.count()) >= replicas, waitOptions);
+  boundPods.stop();
 }

@@ -45,13 +45,13 @@ export async function benchKubernetes(options: Options): Promise<void> {
       ratio: unit === '/s' ? kubelab / kubernetes : kubernetes / kubelab,
     };
   });
-  const about = {
+  const runInfo = {
     ...machine(options.root),
     peer: describeServers({ kubeApiserver }),
     rounds: options.rounds,
   };
   const table = [
-    `${about.machine}, commit ${about.commit}; ${about.peer}; medians of ${about.rounds}`,
+    `${runInfo.machine}, commit ${runInfo.commit}; ${runInfo.peer}; medians of ${runInfo.rounds}`,
     '| work | kubelab | Kubernetes | ratio |',
     '| --- | ---: | ---: | ---: |',
     ...results.map(
@@ -60,7 +60,7 @@ export async function benchKubernetes(options: Options): Promise<void> {
     ),
   ];
   process.stdout.write(
-    `${options.json ? JSON.stringify({ name: 'kubernetes', ...about, results }, undefined, 2) : table.join('\n')}\n`,
+    `${options.json ? JSON.stringify({ name: 'kubernetes', ...runInfo, results }, undefined, 2) : table.join('\n')}\n`,
   );
 }
 

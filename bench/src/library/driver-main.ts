@@ -66,9 +66,9 @@ async function measureSideBySide() {
   const startedClusters = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
   const sideBySideMs = performance.now() - startedMs;
   const memoryBytes = (retainedBytes() - bytesBefore) / concurrentClusters;
-  const cpu = process.cpuUsage();
+  const cpuBefore = process.cpuUsage();
   await new Promise((resolve) => setTimeout(resolve, idleMs));
-  const { user, system } = process.cpuUsage(cpu);
+  const { user, system } = process.cpuUsage(cpuBefore);
   const idleCpuPercent = (user + system) / 1_000 / idleMs / concurrentClusters;
   await Promise.all(startedClusters.map(({ cluster }) => cluster.stop()));
   return { sideBySideMs, memoryBytes, idleCpuPercent: idleCpuPercent * 100 };

@@ -8,20 +8,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event, Pod, Service } from '@kubelab/api';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { type AdminCredentials, Api, isAdminCredentials, visit } from './requests.js';
+import { type AdminCredentials, JsonApiClient, isAdminCredentials, visit } from './requests.js';
 
 const replicas = 6;
 const pauseMs = 100;
 const podsTimeoutMs = 180_000;
 const podsPath = '/api/v1/namespaces/default/pods?labelSelector=app%3Dweb';
-const configMaps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 export interface LoadOptions {
   readonly root: string;
   /** How long the machine is overloaded, for each kind of cluster. */
   readonly seconds: number;
   /** The number of CPU-bound processes that overload the machine. */
-  readonly busy: number;
+  readonly busyProcessCount: number;
   readonly only: string | undefined;
   readonly json: boolean;
 }
@@ -52,24 +52,24 @@ export async function benchLoad(options: LoadOptions): Promise<void> {
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
   for (const { name, run } of kinds) {
     const metrics = await run(options);
-    const about = { name, busy: options.busy, seconds: options.seconds, ...machine(options.root) };
+    const runInfo = { name, busy: options.busyProcessCount, seconds: options.seconds, ...machine(options.root) };
     process.stdout.write(
-      options.json ? `${JSON.stringify({ ...about, ...metrics })}\n` : formatReport(about, metrics),
+      options.json ? `${JSON.stringify({ ...runInfo, ...metrics })}\n` : formatReport(runInfo, metrics),
     );
   }
 }
 
 function formatReport(
-  about: { readonly name: string; readonly busy: number; readonly seconds: number; readonly machine: string },
+  runInfo: { readonly name: string; readonly busy: number; readonly seconds: number; readonly machine: string },
   metrics: Metrics,
 ): string {
   const { requests, failed, slowestMs, nodesNotReady, evictions, podsReplaced, restarts } = metrics;
   const lines = [
-    `${about.name}, beside ${about.busy} busy processes for ${about.seconds} s (load average ${metrics.loadAverage.toFixed(0)}):`,
+    `${runInfo.name}, beside ${runInfo.busy} busy processes for ${runInfo.seconds} s (load average ${metrics.loadAverage.toFixed(0)}):`,
     `  ${requests} requests, ${failed} failed, the slowest took ${Math.round(slowestMs)} ms`,
     `  nodes not ready ${nodesNotReady}, evictions ${evictions}, pods replaced ${podsReplaced}, containers restarted ${restarts}`,
     ...metrics.failures.map((failure) => `  ${failure}`),
-    `  ${about.machine}`,
+    `  ${runInfo.machine}`,
   ];
   return `${lines.join('\n')}\n`;
 }
@@ -79,8 +79,8 @@ async function measureProcessCluster(options: LoadOptions): Promise<Metrics> {
   try {
     await cluster.up(2, 0);
     const readPkiFile = (file: string) => readFileSync(join(cluster.processes.dataDirectory, 'pki', file), 'utf8');
-    const access = { url: cluster.url, ca: readPkiFile('ca.crt'), cert: readPkiFile('admin.crt'), key: readPkiFile('admin.key') };
-    return await measure(access, options);
+    const credentials = { url: cluster.url, ca: readPkiFile('ca.crt'), cert: readPkiFile('admin.crt'), key: readPkiFile('admin.key') };
+    return await measure(credentials, options);
   } finally {
     await cluster.remove();
   }
@@ -92,23 +92,23 @@ async function measureEmbeddedCluster(options: LoadOptions): Promise<Metrics> {
   const exited = once(child, 'exit');
   try {
     const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), exited]);
-    const access: unknown = typeof line === 'string' ? JSON.parse(line) : undefined;
-    if (!isAdminCredentials(access)) throw new Error('the embedded cluster did not start');
-    return await measure(access, options);
+    const credentials: unknown = typeof line === 'string' ? JSON.parse(line) : undefined;
+    if (!isAdminCredentials(credentials)) throw new Error('the embedded cluster did not start');
+    return await measure(credentials, options);
   } finally {
     child.stdin.end();
     await exited;
   }
 }
 
-async function measure(access: AdminCredentials, options: LoadOptions): Promise<Metrics> {
-  const api = new Api(access);
-  const busy: ChildProcess[] = [];
+async function measure(credentials: AdminCredentials, options: LoadOptions): Promise<Metrics> {
+  const api = new JsonApiClient(credentials);
+  const busyProcesses: ChildProcess[] = [];
   try {
     const url = await deploy(api);
     const podsBefore = await readyPods(api);
-    for (let count = 0; count < options.busy; count += 1)
-      busy.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
+    for (let count = 0; count < options.busyProcessCount; count += 1)
+      busyProcesses.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
     const endMs = performance.now() + options.seconds * 1000;
     const latenciesMs: number[] = [];
     const failures: string[] = [];
@@ -124,10 +124,10 @@ async function measure(access: AdminCredentials, options: LoadOptions): Promise<
     await Promise.all([
       repeatRequest(() => visit(url)),
       repeatRequest(() => api.call('GET', podsPath)),
-      repeatRequest((round) => api.call('POST', configMaps, { metadata: metadata(round) })),
+      repeatRequest((round) => api.call('POST', configMapsPath, { metadata: metadata(round) })),
     ]);
     const [loadAverage = 0] = loadavg();
-    for (const child of busy) child.kill('SIGKILL');
+    for (const child of busyProcesses) child.kill('SIGKILL');
     return {
       loadAverage,
       requests: latenciesMs.length,
@@ -137,13 +137,13 @@ async function measure(access: AdminCredentials, options: LoadOptions): Promise<
       failures: failures.slice(0, 5),
     };
   } finally {
-    for (const child of busy) child.kill('SIGKILL');
+    for (const child of busyProcesses) child.kill('SIGKILL');
     api.close();
   }
 }
 
 /** Creates a Deployment and a Service, and returns the Service's URL when all pods are ready. */
-async function deploy(api: Api): Promise<string> {
+async function deploy(api: JsonApiClient): Promise<string> {
   const labels = { app: 'web' };
   const container = {
     name: 'echo',
@@ -182,7 +182,7 @@ async function deploy(api: Api): Promise<string> {
   return url;
 }
 
-async function readyPods(api: Api): Promise<Pod[]> {
+async function readyPods(api: JsonApiClient): Promise<Pod[]> {
   const { items } = (await api.call('GET', podsPath)) as { items: Pod[] };
   return items.filter(({ status }) =>
     status?.conditions?.some(
@@ -191,7 +191,7 @@ async function readyPods(api: Api): Promise<Pod[]> {
   );
 }
 
-async function countFalseAlarms(api: Api, podsBefore: readonly Pod[]) {
+async function countFalseAlarms(api: JsonApiClient, podsBefore: readonly Pod[]) {
   const { items: events } = (await api.call('GET', '/api/v1/events')) as { items: Event[] };
   const { items: podsAfter } = (await api.call('GET', podsPath)) as { items: Pod[] };
   const countEvents = (reason: string, kind: string) =>

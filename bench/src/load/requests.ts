@@ -25,13 +25,13 @@ export function isAdminCredentials(value: unknown): value is AdminCredentials {
  * A minimal JSON client for the Kubernetes API. `call` rejects if the status is not 2xx or no response
  * arrives in time.
  */
-export class Api {
-  readonly #access: AdminCredentials;
+export class JsonApiClient {
+  readonly #credentials: AdminCredentials;
   readonly #agent: SecureAgent;
 
-  constructor(access: AdminCredentials) {
-    this.#access = access;
-    const { ca, cert, key } = access;
+  constructor(credentials: AdminCredentials) {
+    this.#credentials = credentials;
+    const { ca, cert, key } = credentials;
     this.#agent = new SecureAgent({ keepAlive: true, ca, cert, key });
   }
 
@@ -39,7 +39,7 @@ export class Api {
     return new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/json' };
       const options = { method, agent: this.#agent, headers, timeout: responseTimeoutMs };
-      const request = requestSecure(`${this.#access.url}${path}`, options, (response) => {
+      const request = requestSecure(`${this.#credentials.url}${path}`, options, (response) => {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
         response.on('error', reject);

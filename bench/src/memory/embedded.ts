@@ -23,11 +23,11 @@ interface Row {
 /** Measures the memory of this process while large CRDs are created and deleted in its embedded cluster. */
 export async function benchEmbeddedMemory({ root, json }: { root: string; json: boolean }): Promise<void> {
   setFlagsFromString('--expose-gc');
-  const collect: () => void = runInNewContext('gc');
+  const collectGarbage: () => void = runInNewContext('gc');
   const rows: Row[] = [];
   const measure = (when: string) => {
-    collect();
-    collect();
+    collectGarbage();
+    collectGarbage();
     const { heapUsed, external, rss } = process.memoryUsage();
     rows.push({ when, heldBytes: heapUsed + external, residentBytes: rss });
   };
@@ -51,17 +51,17 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
     client.close();
     await cluster.stop();
   }
-  const about = machine(root);
+  const machineInfo = machine(root);
   process.stdout.write(
-    json ? `${JSON.stringify({ name: 'embedded', ...about, rows })}\n` : table(rows, about),
+    json ? `${JSON.stringify({ name: 'embedded', ...machineInfo, rows })}\n` : table(rows, machineInfo),
   );
 }
 
-function table(rows: readonly Row[], about: { readonly machine: string; readonly commit: string }): string {
+function table(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
   const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
   const lines = rows.map(
     ({ when, heldBytes, residentBytes }) => when.padEnd(14) + mib(heldBytes) + mib(residentBytes),
   );
   const headerRow = `${'MiB'.padEnd(14)}${'held'.padStart(10)}${'resident'.padStart(10)}`;
-  return `${[`embedded cluster: ${churnTitle}`, headerRow, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
+  return `${[`embedded cluster: ${churnTitle}`, headerRow, ...lines].join('\n')}\n${machineInfo.machine}, commit ${machineInfo.commit}\n`;
 }

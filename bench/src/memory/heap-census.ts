@@ -46,7 +46,7 @@ export function heapGrowth(before: Census, after: Census): HeapGrowth {
   };
 }
 
-export function censusOf(snapshot: HeapSnapshot): Census {
+export function sumBytesByRetainer(snapshot: HeapSnapshot): Census {
   const graph = new HeapGraph(snapshot);
   const census = new Map<string, number>();
   // A breadth-first search: the loop also visits the entries that it adds.

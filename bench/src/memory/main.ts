@@ -18,7 +18,7 @@ const compactionIntervalMs = 20_000;
  * The wait before the final measurement. Old revisions are retained for two compaction intervals. After that,
  * the processes need time to return freed memory to the system.
  */
-const compactedAfterMs = 8 * compactionIntervalMs;
+const compactionWaitMs = 8 * compactionIntervalMs;
 
 interface Row {
   /** The label of the sample, such as "round 3". */
@@ -57,18 +57,18 @@ export async function benchCrdMemory({ root, json }: { root: string; json: boole
     await sleep(settleMs);
     measure('start');
     await churnCrds(cluster, measure);
-    await sleep(compactedAfterMs);
+    await sleep(compactionWaitMs);
     measure('compacted');
   } finally {
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
   }
-  const about = machine(root);
-  if (json) process.stdout.write(`${JSON.stringify({ name: 'definitions', ...about, rows })}\n`);
-  else process.stdout.write(table(rows, about));
+  const machineInfo = machine(root);
+  if (json) process.stdout.write(`${JSON.stringify({ name: 'definitions', ...machineInfo, rows })}\n`);
+  else process.stdout.write(table(rows, machineInfo));
 }
 
-function table(rows: readonly Row[], about: { readonly machine: string; readonly commit: string }): string {
+function table(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
   const formatRow = (name: string, cells: readonly string[]) =>
     name.padEnd(12) + cells.map((cell) => cell.padStart(15)).join('');
   const lines = rows.map((row) => {
@@ -79,5 +79,5 @@ function table(rows: readonly Row[], about: { readonly machine: string; readonly
     );
   });
   const headerRow = formatRow('MiB', ['store', 'apiserver', 'store, own', 'apiserver, own']);
-  return `${[churnTitle, headerRow, ...lines].join('\n')}\n${about.machine}, commit ${about.commit}\n`;
+  return `${[churnTitle, headerRow, ...lines].join('\n')}\n${machineInfo.machine}, commit ${machineInfo.commit}\n`;
 }

@@ -46,7 +46,7 @@ async function writeSnapshots(phase: string): Promise<ReadonlyMap<string, number
 try {
   await probe.up(cluster.processes);
   const work = new SteadyWorkload(await cluster.connect(), cluster.processes);
-  await work.begin();
+  await work.deploy();
   await runHalf(work, 1);
   const middle = await writeSnapshots('middle');
   await runHalf(work, 1 + roundsPerHalf);

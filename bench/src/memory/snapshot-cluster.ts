@@ -37,8 +37,8 @@ export async function runSnapshotCluster(run: SnapshotRun, signal: AbortSignal):
   try {
     const main = fileURLToPath(new URL('./snapshot-cluster-main.js', import.meta.url));
     const child = spawn(nodePath, [main, JSON.stringify(run)], { signal, stdio: ['ignore', 'pipe', 'inherit'] });
-    const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
-    if (code !== 0) throw new Error(`the cluster for heap snapshots failed with exit code ${code}`);
+    const [output, [exitCode]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+    if (exitCode !== 0) throw new Error(`the cluster for heap snapshots failed with exit code ${exitCode}`);
     return JSON.parse(output);
   } finally {
     rmSync(prefix, { recursive: true });

@@ -36,7 +36,7 @@ export class SteadyReport {
     this.#print({ when, usage, diskBytes }, [when, headerRow, ...rows, '']);
   }
 
-  summary(phases: Phases, about: { readonly machine: string; readonly commit: string }): void {
+  summary(phases: Phases, machineInfo: { readonly machine: string; readonly commit: string }): void {
     const { fresh, middle, threeQuarters, end, idle } = phases;
     const growthSince = (title: string, earlier: Sample) => [
       formatRow(title, ['proportional', 'anonymous']),
@@ -44,12 +44,12 @@ export class SteadyReport {
       '',
     ];
     const total = end.get('all');
-    this.#print({ ...about, ...phases }, [
+    this.#print({ ...machineInfo, ...phases }, [
       ...growthSince('growth in the second half', middle),
       ...growthSince('growth in the last quarter', threeQuarters),
       formatRow('MiB at the end of the work', [mib(total?.proportionalBytes), mib(total?.anonymousBytes)]),
       formatRow('idle, above the new cluster', growthOf(fresh.get('all'), idle.get('all'))),
-      `${about.machine}, commit ${about.commit}`,
+      `${machineInfo.machine}, commit ${machineInfo.commit}`,
     ]);
   }
 

@@ -36,7 +36,7 @@ export class SteadyWorkload {
     this.#cluster = cluster;
   }
 
-  async begin(): Promise<void> {
+  async deploy(): Promise<void> {
     const containers = [{ name: 'main', image: 'kubelab/node', args: ['-e', loggerProgram] }];
     const spec = { containers, terminationGracePeriodSeconds: 1 };
     await this.#client.for<Pod>(podKind).create({ apiVersion: 'v1', kind: 'Pod', metadata: logger, spec });

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
 import { machine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { censusOf, heapGrowth } from './heap-census.js';
+import { sumBytesByRetainer, heapGrowth } from './heap-census.js';
 import { HeapProbe } from './heap-probe.js';
 import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
@@ -46,9 +46,9 @@ export async function benchSteadyWork(options: Options): Promise<void> {
   });
   try {
     await measureCluster(options, report);
-    const censusAt = (path: string) => censusOf(JSON.parse(readFileSync(path, 'utf8')));
+    const readCensus = (path: string) => sumBytesByRetainer(JSON.parse(readFileSync(path, 'utf8')));
     for (const pair of await snapshots)
-      report.heapGrowth(pair, heapGrowth(censusAt(pair.middlePath), censusAt(pair.endPath)));
+      report.heapGrowth(pair, heapGrowth(readCensus(pair.middlePath), readCensus(pair.endPath)));
   } finally {
     stopping.abort();
     await snapshots;
@@ -71,7 +71,7 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
     await sleep(settleMs);
     const fresh = await show('new', [await sample()]);
     const work = new SteadyWorkload(await cluster.connect(), processes);
-    await work.begin();
+    await work.deploy();
     const phases = await runRounds({ work, sample, show }, seconds * 1000);
     await work.remove();
     await sleep(idleMs);
@@ -97,7 +97,7 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
   const startedAtMs = performance.now();
   const elapsedMs = () => performance.now() - startedAtMs;
   const samples: { readonly atMs: number; readonly usage: Sample }[] = [];
-  const between = (fromMs: number, toMs = Number.POSITIVE_INFINITY) =>
+  const samplesBetween = (fromMs: number, toMs = Number.POSITIVE_INFINITY) =>
     samples.filter(({ atMs }) => atMs >= fromMs && atMs < toMs).map(({ usage }) => usage);
   let [failedRounds, late, lastReportMs] = [0, 0, 0];
   for (let round = 1; lastReportMs < durationMs; round += 1) {
@@ -113,7 +113,7 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
     // Rounds follow a fixed schedule, so the pauses after a late round are shorter.
     await sleep(Math.max(0, round * roundMs - elapsedMs()));
     if (elapsedMs() < Math.min(lastReportMs + reportEveryMs, durationMs)) continue;
-    const recent = between(lastReportMs);
+    const recent = samplesBetween(lastReportMs);
     lastReportMs = elapsedMs();
     await show(
       `${Math.round(lastReportMs / 60_000)} min: ${round} rounds, ${failedRounds} failed, ${late} late`,
@@ -122,8 +122,8 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
   }
   const spanMs = Math.max(durationMs * averagingFraction, 3 * roundMs);
   return {
-    middle: meanOf(between((durationMs - spanMs) / 2, (durationMs + spanMs) / 2)),
-    threeQuarters: meanOf(between(0.75 * durationMs - spanMs, 0.75 * durationMs)),
-    end: meanOf(between(durationMs - spanMs)),
+    middle: meanOf(samplesBetween((durationMs - spanMs) / 2, (durationMs + spanMs) / 2)),
+    threeQuarters: meanOf(samplesBetween(0.75 * durationMs - spanMs, 0.75 * durationMs)),
+    end: meanOf(samplesBetween(durationMs - spanMs)),
   };
 }

@@ -34,7 +34,7 @@ const serviceIp = '10.95.0.1';
 const haproxyPort = 8_000;
 
 /** Connects a pod to the node, as the namespace runtime does. */
-const connectPod = `set -e
+const connectPodScript = `set -e
 device=$1 address=$2 pid=$3
 ip link add "$device" type veth peer name eth0 netns "$pid"
 ip link set "$device" up
@@ -62,11 +62,11 @@ export async function benchNftables(
   chmodSync(directory, 0o755); // nginx reads its files as another user.
   const children: ChildProcess[] = [];
   try {
-    const client = await startTestNetwork(directory, children);
+    const clientPid = await startTestNetwork(directory, children);
     const measure = async (to: string, { path, headers }: RequestRow) => {
       const headerArgs = headers.flatMap((header) => ['-H', header]);
       const args = ['-t1', `-c${clients}`, `-d${seconds}s`, ...headerArgs, `http://${to}${path}`];
-      const output = await run('nsenter', [`--net=/proc/${client}/ns/net`, 'wrk', ...args]);
+      const output = await run('nsenter', [`--net=/proc/${clientPid}/ns/net`, 'wrk', ...args]);
       const rate = Number(/Requests\/sec:\s*([\d.]+)/.exec(output)?.[1]);
       if (!(rate > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
       return rate;
@@ -98,7 +98,7 @@ export async function benchNftables(
 
 /** Starts a node with HAProxy, a Service and two pods: nginx and a client. Returns the client pod's PID. */
 async function startTestNetwork(directory: string, children: ChildProcess[]): Promise<number> {
-  const [nodePid, client, server] = [
+  const [nodePid, clientPid, server] = [
     await startNamespace(children),
     await startNamespace(children),
     await startNamespace(children),
@@ -106,10 +106,10 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
   const onNode = [`--net=/proc/${nodePid}/ns/net`];
   await run('nsenter', [...onNode, 'sh', '-c', setUpNode]);
   for (const [device, address, pid] of [
-    ['client', clientIp, client],
+    ['client', clientIp, clientPid],
     ['server', serverIp, server],
   ] as const)
-    await run('nsenter', [...onNode, 'sh', '-c', connectPod, 'sh', device, address, `${pid}`]);
+    await run('nsenter', [...onNode, 'sh', '-c', connectPodScript, 'sh', device, address, `${pid}`]);
   const writeConfig = (name: string, text: string) => {
     writeFileSync(join(directory, name), text);
     return join(directory, name);
@@ -127,8 +127,8 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
   children.push(spawn('nsenter', [...onNode, ...haproxy], { stdio: 'ignore' }));
   await applyRules(onNode);
   const waitScript = `until wget -q -O /dev/null http://${haproxyAddress}/; do sleep 0.1; done`;
-  await run('nsenter', [`--net=/proc/${client}/ns/net`, 'timeout', '10', 'sh', '-c', waitScript]);
-  return client;
+  await run('nsenter', [`--net=/proc/${clientPid}/ns/net`, 'timeout', '10', 'sh', '-c', waitScript]);
+  return clientPid;
 }
 
 async function startNamespace(children: ChildProcess[]): Promise<number> {

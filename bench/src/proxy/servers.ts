@@ -59,8 +59,8 @@ export async function startServers(root: string, directory: string): Promise<Ser
   const [, haproxy, kubeProxy] = children;
   return {
     proxies: [
-      { name: 'HAProxy', port: haproxyPort, cpuSeconds: () => cpuSeconds(haproxy) },
-      { name: 'kube-proxy', port: kubeProxyPort, cpuSeconds: () => cpuSeconds(kubeProxy) },
+      { name: 'HAProxy', port: haproxyPort, cpuSeconds: () => readCpuSeconds(haproxy) },
+      { name: 'kube-proxy', port: kubeProxyPort, cpuSeconds: () => readCpuSeconds(kubeProxy) },
     ],
     stop,
   };
@@ -161,7 +161,7 @@ async function endpointArgs({ root, directory, debug, listenPort, to }: Endpoint
   ];
 }
 
-function cpuSeconds({ pid }: ChildProcess): number {
+function readCpuSeconds({ pid }: ChildProcess): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;

@@ -40,23 +40,23 @@ interface ScaleOptions {
 export async function benchScale({ root, sizes, json }: ScaleOptions): Promise<void> {
   if (!sizes.every((pods) => pods >= 100 && pods <= 1_500 && pods % 100 === 0))
     throw new Error('--sizes takes hundreds of pods, up to 1500');
-  const about = machine(root);
+  const machineInfo = machine(root);
   const print = (line: string) => process.stdout.write(`${line}\n`);
-  if (!json) print(`${about.machine}, commit ${about.commit}`);
+  if (!json) print(`${machineInfo.machine}, commit ${machineInfo.commit}`);
   const results: object[] = [];
   for (const pods of sizes)
     for await (const { hours, costs } of measure(root, pods)) {
       results.push({ pods, hours, costs });
       if (!json) print([`${pods} pods, ${hours} h of history`, ...costs.map(formatCost)].join('\n'));
     }
-  if (json) print(JSON.stringify({ name: 'scale', ...about, results }, undefined, 2));
+  if (json) print(JSON.stringify({ name: 'scale', ...machineInfo, results }, undefined, 2));
 }
 
 async function* measure(root: string, pods: number): AsyncGenerator<{ hours: number; costs: Cost[] }> {
   const cluster = new BenchCluster(root);
   const { processes } = cluster;
   const { dataDirectory, kubelab } = processes;
-  const command = (commandLine: string) => () => commandUsage(root, processes, commandLine);
+  const commandRunner = (commandLine: string) => () => measureCommand(root, processes, commandLine);
   try {
     await cluster.up(2, hollowNodes);
     const application = new Application(processes, pods);
@@ -68,10 +68,10 @@ async function* measure(root: string, pods: number): AsyncGenerator<{ hours: num
       const costs: Cost[] = [];
       for (const commandLine of queries)
         for (const name of [commandLine, `${commandLine}, again`])
-          costs.push(await measureCost(name, command(commandLine), pid));
+          costs.push(await measureCost(name, commandRunner(commandLine), pid));
       costs.push(...(await measureDashboardCosts(processes, application, pid)));
-      costs.push(await measureCost('backup', command(`backup ${hours}.tar`)));
-      costs.push(await measureCost('restore', command(`restore ${hours}.tar --yes`)));
+      costs.push(await measureCost('backup', commandRunner(`backup ${hours}.tar`)));
+      costs.push(await measureCost('restore', commandRunner(`restore ${hours}.tar --yes`)));
       yield { hours, costs };
       await application.untilReady();
       await kubelab('stop', 'history-0');
@@ -98,7 +98,7 @@ async function recordEpisode({ kubelab, dataDirectory }: TestCluster, applicatio
   return { directory, episodeFromMs, pods: application.podCount };
 }
 
-async function commandUsage(
+async function measureCommand(
   root: string,
   { dataDirectory }: TestCluster,
   commandLine: string,
@@ -119,7 +119,7 @@ async function commandUsage(
 }
 
 function formatCost({ name, ms, client, history }: Cost): string {
-  const column = (value: number) => value.toFixed(0).padStart(5);
-  const formatUsage = ({ cpuMs, peakMiB }: Usage) => `${column(cpuMs)} ms CPU ${column(peakMiB)} MiB`;
-  return `  ${name.padEnd(39)}${column(ms)} ms | client ${formatUsage(client)}${history ? ` | history-0 ${formatUsage(history)}` : ''}`;
+  const formatNumber = (value: number) => value.toFixed(0).padStart(5);
+  const formatUsage = ({ cpuMs, peakMiB }: Usage) => `${formatNumber(cpuMs)} ms CPU ${formatNumber(peakMiB)} MiB`;
+  return `  ${name.padEnd(39)}${formatNumber(ms)} ms | client ${formatUsage(client)}${history ? ` | history-0 ${formatUsage(history)}` : ''}`;
 }

@@ -53,8 +53,8 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
     configuration: defaultConfiguration,
   });
   const stop = new AbortController();
-  const cycles: number[] = [];
-  scheduler.onDecision = ({ tookMs }) => cycles.push(tookMs);
+  const cycleTimesMs: number[] = [];
+  scheduler.onDecision = ({ tookMs }) => cycleTimesMs.push(tookMs);
   scheduler.start();
   const leading = scheduler.lead(stop.signal);
   while (!scheduler.leads) await wait();
@@ -62,24 +62,24 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const startedMs = performance.now();
   const startedCpu = process.cpuUsage();
   for (const pod of pods) api.put('pods', pod);
-  const bound = () => api.writeCount('POST pods/binding');
-  while (bound() < pods.length && performance.now() - startedMs < timeoutMs) await wait();
+  const countBoundPods = () => api.writeCount('POST pods/binding');
+  while (countBoundPods() < pods.length && performance.now() - startedMs < timeoutMs) await wait();
   const seconds = (performance.now() - startedMs) / 1_000;
-  const cpu = process.cpuUsage(startedCpu);
+  const cpuUsed = process.cpuUsage(startedCpu);
   stop.abort();
   scheduler.stop();
   await leading;
-  cycles.sort((a, b) => a - b);
+  cycleTimesMs.sort((a, b) => a - b);
   const quantile = (share: number) =>
-    cycles[Math.min(cycles.length - 1, Math.floor(cycles.length * share))] ?? 0;
+    cycleTimesMs[Math.min(cycleTimesMs.length - 1, Math.floor(cycleTimesMs.length * share))] ?? 0;
   return {
     workload: workload.name,
     nodes: options.nodes,
     pods: pods.length,
-    scheduled: bound(),
+    scheduled: countBoundPods(),
     seconds: round(seconds, 2),
-    podsPerSecond: Math.round(bound() / seconds),
-    podsPerCpuSecond: Math.round(bound() / ((cpu.user + cpu.system) / 1e6)),
+    podsPerSecond: Math.round(countBoundPods() / seconds),
+    podsPerCpuSecond: Math.round(countBoundPods() / ((cpuUsed.user + cpuUsed.system) / 1e6)),
     cycleP50Ms: round(quantile(0.5), 3),
     cycleP99Ms: round(quantile(0.99), 3),
     preempted: api.writeCount('DELETE pods'),
@@ -87,7 +87,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
 }
 
 export async function benchScheduler(options: SchedulerBenchOptions): Promise<void> {
-  const about = machine(options.root);
+  const machineInfo = machine(options.root);
   const rows: Metrics[] = [];
   for (const workload of workloads) {
     if (options.only !== undefined && !workload.name.includes(options.only)) continue;
@@ -98,6 +98,6 @@ export async function benchScheduler(options: SchedulerBenchOptions): Promise<vo
         `${metrics.workload.padEnd(14)} ${metrics.podsPerSecond} pods/s, ${metrics.podsPerCpuSecond} per CPU second (${metrics.scheduled} of ${metrics.pods} on ${metrics.nodes} nodes, ${metrics.seconds} s), cycle p50 ${metrics.cycleP50Ms} ms, p99 ${metrics.cycleP99Ms} ms, ${metrics.preempted} preempted\n`,
       );
   }
-  if (options.json) process.stdout.write(`${JSON.stringify({ ...about, rows })}\n`);
-  else process.stdout.write(`${about.machine}, commit ${about.commit}\n`);
+  if (options.json) process.stdout.write(`${JSON.stringify({ ...machineInfo, rows })}\n`);
+  else process.stdout.write(`${machineInfo.machine}, commit ${machineInfo.commit}\n`);
 }

@@ -20,7 +20,7 @@ interface Options {
 }
 
 /** The command that starts each example operator. */
-const commands: Readonly<Record<string, readonly string[]>> = {
+const operatorCommands: Readonly<Record<string, readonly string[]>> = {
   shop: [process.execPath, 'dist/shop.js'],
   team: ['python3', 'team.py'],
 };
@@ -36,8 +36,8 @@ export function benchShake(options: Options): void {
   const mistakes = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|/gm)].map(
     ([, operator = '', variant = '']) => ({ operator, variant }),
   );
-  const correct = Object.keys(commands).map((operator) => ({ operator, variant: 'correct' }));
-  const searches = [...mistakes, ...Array.from({ length: rounds }, () => correct).flat()];
+  const correctVariants = Object.keys(operatorCommands).map((operator) => ({ operator, variant: 'correct' }));
+  const searches = [...mistakes, ...Array.from({ length: rounds }, () => correctVariants).flat()];
   const print = (line: string) => (json ? process.stderr : process.stdout).write(`${line}\n`);
   print(`${Object.values(machine(root)).join(', commit ')}, --jobs ${jobs}`);
   const rows = searches
@@ -62,8 +62,8 @@ export function benchShake(options: Options): void {
 function measure({ root, jobs }: Options, { operator, variant }: { operator: string; variant: string }) {
   const cwd = join(root, 'examples/shake');
   const shake = ['shake', '--crds', 'crds.yaml', '--jobs', jobs, '-o', 'json', `${operator}.yaml`];
-  const command = [...(commands[operator] ?? []), ...(variant === 'correct' ? [] : [variant])];
-  const result = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shake, '--', ...command], {
+  const operatorCommand = [...(operatorCommands[operator] ?? []), ...(variant === 'correct' ? [] : [variant])];
+  const result = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shake, '--', ...operatorCommand], {
     cwd,
     env: { ...process.env, INIT_CWD: cwd },
     encoding: 'utf8',

@@ -13,7 +13,7 @@ const top = 64;
  */
 export function drawChart(
   results: readonly RowResult[],
-  about: { readonly machine: string; readonly commit: string; readonly versions: string },
+  runInfo: { readonly machine: string; readonly commit: string; readonly versions: string },
 ): string {
   const max = Math.max(10, ...results.map(({ ratio }) => ratio));
   const min = Math.min(0.5, ...results.map(({ ratio }) => ratio));
@@ -54,7 +54,7 @@ export function drawChart(
   }
 </style>
 <text x="8" y="20" class="strong">The store against etcd: how many times better, bar from 1x, tick at the goal</text>
-<text x="8" y="40" class="small">${about.versions}; ${about.machine}; commit ${about.commit}. At the right: kubelab | etcd.</text>
+<text x="8" y="40" class="small">${runInfo.versions}; ${runInfo.machine}; commit ${runInfo.commit}. At the right: kubelab | etcd.</text>
 ${[...gridLines, ...bars].join('\n')}
 </svg>
 `;

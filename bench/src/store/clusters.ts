@@ -20,7 +20,7 @@ export interface Tls {
  * A local three-member cluster for the store benchmark, running either kubelab's etcd-raft or real etcd.
  * Members can be stopped, restarted and killed.
  */
-export abstract class BenchCluster {
+export abstract class StoreCluster {
   abstract readonly name: string;
   abstract readonly version: string;
   readonly directory: string;
@@ -32,7 +32,7 @@ export abstract class BenchCluster {
     this.tlsOf = tlsOf;
   }
 
-  protected abstract command(member: number): readonly string[];
+  protected abstract memberCommand(member: number): readonly string[];
   protected abstract driver(): readonly string[];
   abstract endpoint(member: number): string;
   /** Address of the member's etcd gRPC API. */
@@ -41,7 +41,7 @@ export abstract class BenchCluster {
   start(...memberIndexes: readonly number[]): void {
     mkdirSync(this.directory, { recursive: true });
     for (const member of memberIndexes.length > 0 ? memberIndexes : members) {
-      const [program = '', ...args] = this.command(member);
+      const [program = '', ...args] = this.memberCommand(member);
       const log = openSync(join(this.directory, `${member}.log`), 'a');
       this.#processes.set(member, spawn(program, args, { stdio: ['ignore', log, log] }));
     }
@@ -84,14 +84,14 @@ export abstract class BenchCluster {
   async saveSnapshot(): Promise<number> {
     const { caFile, certFile, keyFile } = this.tlsOf('driver');
     const file = join(this.directory, 'saved.db');
-    const connection = [
+    const connectionFlags = [
       `--endpoints=https://${this.etcdEndpoint(0)}`,
       `--cacert=${caFile}`,
       `--cert=${certFile}`,
       `--key=${keyFile}`,
     ];
     const startedMs = performance.now();
-    await execFileAsync('etcdctl', [...connection, 'snapshot', 'save', file], {
+    await execFileAsync('etcdctl', [...connectionFlags, 'snapshot', 'save', file], {
       timeout: jobTimeoutMs,
       env: { ...process.env, ETCDCTL_API: '3' },
     });
@@ -126,7 +126,7 @@ function nodeFlags(): string[] {
 
 const port = (base: number, member: number) => base + member;
 
-export class KubelabCluster extends BenchCluster {
+export class KubelabCluster extends StoreCluster {
   readonly name = 'kubelab';
   readonly version = `Node.js ${process.versions.node}`;
   readonly #root: string;
@@ -146,10 +146,10 @@ export class KubelabCluster extends BenchCluster {
     return `127.0.0.1:${port(19_475, member)}`;
   }
 
-  protected command(member: number): readonly string[] {
+  protected memberCommand(member: number): readonly string[] {
     const name = `etcd-raft-${member}`;
     const tls = this.tlsOf(name);
-    const cluster = members.map((other) => `etcd-raft-${other}=${this.endpoint(other)}`).join(',');
+    const initialCluster = members.map((other) => `etcd-raft-${other}=${this.endpoint(other)}`).join(',');
     return [
       process.execPath,
       '--max-semi-space-size=8', // `kubelab up` uses 4, to save memory.
@@ -162,7 +162,7 @@ export class KubelabCluster extends BenchCluster {
         '--ca-file': tls.caFile,
         '--cert-file': tls.certFile,
         '--key-file': tls.keyFile,
-        '--initial-cluster': cluster,
+        '--initial-cluster': initialCluster,
         '--election-timeout': '1000',
         '--heartbeat-interval': '100',
         '--backend': this.#backend,
@@ -191,7 +191,7 @@ export class KubelabCluster extends BenchCluster {
  * Debian's etcd-server 3.4 with the same certificates, and a driver in Go that
  * uses etcd's own client library.
  */
-export class EtcdCluster extends BenchCluster {
+export class EtcdCluster extends StoreCluster {
   readonly name = 'etcd';
   readonly version: string;
   readonly #driver: string;
@@ -212,23 +212,23 @@ export class EtcdCluster extends BenchCluster {
     return this.endpoint(member);
   }
 
-  protected command(member: number): readonly string[] {
+  protected memberCommand(member: number): readonly string[] {
     const name = `m${member}`;
     const { caFile, certFile, keyFile } = this.tlsOf(`etcd-raft-${member}`);
-    const client = `https://${this.endpoint(member)}`;
+    const clientUrl = `https://${this.endpoint(member)}`;
     const peer = (other: number) => `https://127.0.0.1:${port(19_490, other)}`;
-    const cluster = members.map((other) => `m${other}=${peer(other)}`).join(',');
+    const initialCluster = members.map((other) => `m${other}=${peer(other)}`).join(',');
     return [
       'etcd',
       ...flagArgs({
         '--name': name,
         '--data-dir': join(this.directory, name),
         '--quota-backend-bytes': '8000000000',
-        '--listen-client-urls': client,
-        '--advertise-client-urls': client,
+        '--listen-client-urls': clientUrl,
+        '--advertise-client-urls': clientUrl,
         '--listen-peer-urls': peer(member),
         '--initial-advertise-peer-urls': peer(member),
-        '--initial-cluster': cluster,
+        '--initial-cluster': initialCluster,
         '--logger': 'zap',
         '--log-outputs': 'stderr',
         '--log-level': 'info',
@@ -260,14 +260,14 @@ export class EtcdCluster extends BenchCluster {
 }
 
 /** Compiles the driver with Debian's package of etcd's client library. Later runs reuse the program. */
-export function buildEtcdDriver(root: string, cache: string): string {
-  const program = join(cache, 'etcd-driver');
+export function buildEtcdDriver(root: string, cacheDirectory: string): string {
+  const program = join(cacheDirectory, 'etcd-driver');
   if (existsSync(program)) return program;
   const source = join(root, 'bench/etcd-driver/main.go');
   const env = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode', GOFLAGS: '' };
-  const built = spawnSync('go', ['build', '-o', program, source], { encoding: 'utf8', env });
-  if (built.status === 0) return program;
-  const reason = built.error?.message ?? built.stderr;
+  const buildResult = spawnSync('go', ['build', '-o', program, source], { encoding: 'utf8', env });
+  if (buildResult.status === 0) return program;
+  const reason = buildResult.error?.message ?? buildResult.stderr;
   throw new Error(
     `etcd's driver was not built: ${reason}\nIt needs: apt-get install golang-go golang-etcd-server-dev etcd-server`,
   );

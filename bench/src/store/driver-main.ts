@@ -9,7 +9,7 @@ import type { DriverReport, DriverTask } from './job.js';
  * How many puts the writer may be ahead of the watchers, so that the result is the
  * watchers' rate and not the writer's.
  */
-const aheadMax = 100;
+const writerLeadMax = 100;
 const fillBatch = 100;
 const gapWriteTimeoutMs = 100;
 const probeTimeoutMs = 500;
@@ -114,9 +114,9 @@ class Driver {
     const untilMs = fromMs + seconds * 1_000;
     const latenciesMs: number[] = [];
     const loop = async (store: Store, lease: bigint) => {
-      for (let beganMs = now(); beganMs < untilMs; beganMs = now()) {
+      for (let sentAtMs = now(); sentAtMs < untilMs; sentAtMs = now()) {
         await this.#operate(store, lease);
-        if (beganMs > fromMs) latenciesMs.push(now() - beganMs);
+        if (sentAtMs > fromMs) latenciesMs.push(now() - sentAtMs);
       }
     };
     await Promise.all(leases.map((lease, n) => loop(this.#store(n), lease)));
@@ -147,7 +147,7 @@ class Driver {
     let warmUpEvents: number | undefined;
     for (let puts = 0; clock.monotonicMs() < untilMs; puts += 1) {
       if (clock.monotonicMs() > fromMs) warmUpEvents ??= received;
-      while (puts - received / clients > aheadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
+      while (puts - received / clients > writerLeadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
       await this.#store(0).txn(this.#put(toBytes(`watched/${puts % 100}`)));
     }
     const operations = received - (warmUpEvents ?? 0);
@@ -198,13 +198,13 @@ class Driver {
     let gapMs = 0;
     let writeCount = 0;
     while (clock.monotonicMs() < untilMs) {
-      const acknowledged = await this.#store(0)
+      const isAcknowledged = await this.#store(0)
         .txn(this.#put(toBytes('gap')), { deadlineMs: gapWriteTimeoutMs })
         .then(
           () => true,
           () => false,
         );
-      if (!acknowledged) continue;
+      if (!isAcknowledged) continue;
       const nowMs = clock.monotonicMs();
       if (lastMs !== undefined) gapMs = Math.max(gapMs, nowMs - lastMs);
       lastMs = nowMs;

@@ -5,7 +5,7 @@ import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import { machine } from '../machine.js';
 import { drawChart } from './chart.js';
-import { type BenchCluster, buildEtcdDriver, EtcdCluster, KubelabCluster, type Tls } from './clusters.js';
+import { type StoreCluster, buildEtcdDriver, EtcdCluster, KubelabCluster, type Tls } from './clusters.js';
 import {
   failoverRow,
   fill,
@@ -38,10 +38,10 @@ const warmUpSeconds = 4;
 /** Measures kubelab's store and real etcd on the same disk, alternating between them, and prints a table. */
 export async function benchStore(options: StoreBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-store-'));
-  const cache = join(options.root, 'node_modules/.cache/kubelab-bench');
-  mkdirSync(cache, { recursive: true });
+  const cacheDirectory = join(options.root, 'node_modules/.cache/kubelab-bench');
+  mkdirSync(cacheDirectory, { recursive: true });
   const tlsOf = await createCertificates(directory);
-  const etcd = new EtcdCluster(join(directory, 'etcd'), tlsOf, buildEtcdDriver(options.root, cache));
+  const etcd = new EtcdCluster(join(directory, 'etcd'), tlsOf, buildEtcdDriver(options.root, cacheDirectory));
   const kubelab = new KubelabCluster(join(directory, 'kubelab'), tlsOf, options.root, options.backend);
   const clusters = [kubelab, etcd];
   const stop = () => Promise.all(clusters.map((cluster) => cluster.stop('SIGKILL')));
@@ -53,13 +53,13 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
       await restartEmpty(clusters);
       for (const cluster of clusters) await warmUpRow.measure(cluster, { seconds: warmUpSeconds });
     }
-    for (const row of rows) results.push(await compare(row, kubelab, etcd, options));
+    for (const row of rows) results.push(await compareRow(row, kubelab, etcd, options));
     for (const size of options.sizes) {
       const rows = sizeRows(size).filter(({ name }) => isSelected(options, name));
       if (rows.length === 0) continue;
       await restartEmpty(clusters);
       for (const cluster of clusters) await fill(cluster, size);
-      for (const row of rows) results.push(await compare(row, kubelab, etcd, options));
+      for (const row of rows) results.push(await compareRow(row, kubelab, etcd, options));
     }
     printReport(results, options, [kubelab, etcd]);
   } finally {
@@ -92,7 +92,7 @@ async function createCertificates(directory: string): Promise<(name: string) => 
   });
 }
 
-async function restartEmpty(clusters: readonly BenchCluster[]): Promise<void> {
+async function restartEmpty(clusters: readonly StoreCluster[]): Promise<void> {
   for (const cluster of clusters) {
     await cluster.stop('SIGKILL');
     cluster.wipe();
@@ -101,10 +101,10 @@ async function restartEmpty(clusters: readonly BenchCluster[]): Promise<void> {
   }
 }
 
-async function compare(
+async function compareRow(
   row: Row,
-  kubelab: BenchCluster,
-  etcd: BenchCluster,
+  kubelab: StoreCluster,
+  etcd: StoreCluster,
   options: StoreBenchOptions,
 ): Promise<RowResult> {
   const measurements: { kubelab: Measurement[]; etcd: Measurement[] } = { kubelab: [], etcd: [] };
@@ -142,18 +142,18 @@ function formatResult({ name, unit, goal, kubelab, etcd, ratio }: RowResult): st
 function printReport(
   results: readonly RowResult[],
   options: StoreBenchOptions,
-  clusters: readonly BenchCluster[],
+  clusters: readonly StoreCluster[],
 ): void {
   const versions = clusters.map(({ name, version }) => `${name} (${version})`).join(' and ');
-  const about = { ...machine(options.root), versions, rounds: options.rounds, seconds: options.seconds };
-  if (options.chart !== undefined) writeFileSync(options.chart, drawChart(results, about));
+  const runInfo = { ...machine(options.root), versions, rounds: options.rounds, seconds: options.seconds };
+  if (options.chart !== undefined) writeFileSync(options.chart, drawChart(results, runInfo));
   if (options.json) {
-    process.stdout.write(`${JSON.stringify({ name: 'store', ...about, results }, undefined, 2)}\n`);
+    process.stdout.write(`${JSON.stringify({ name: 'store', ...runInfo, results }, undefined, 2)}\n`);
     return;
   }
   const table = [
     `${versions}, 3 members each, mutual TLS, 256-byte values`,
-    `${about.machine}, commit ${about.commit}, median of ${options.rounds}`,
+    `${runInfo.machine}, commit ${runInfo.commit}, median of ${options.rounds}`,
     '  ratio: how many times better kubelab is; ! behind its goal',
     ...results.map(formatResult),
   ];

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BenchCluster } from './clusters.js';
+import type { StoreCluster } from './clusters.js';
 import type { DriverTask } from './job.js';
 
 /** One measurement of one cluster. */
@@ -17,7 +17,7 @@ export interface Row {
   readonly goal: number;
   /** Overrides the number of rounds from the command line. */
   readonly rounds?: number;
-  measure(cluster: BenchCluster, options: RowOptions): Promise<Measurement>;
+  measure(cluster: StoreCluster, options: RowOptions): Promise<Measurement>;
 }
 
 export interface RowOptions {
@@ -124,7 +124,7 @@ export const failoverRow: Row = {
 };
 
 /** Writes `count` keys with values of `valueBytes`. */
-export async function fill(cluster: BenchCluster, count: number): Promise<void> {
+export async function fill(cluster: StoreCluster, count: number): Promise<void> {
   await cluster.job({
     operation: 'fill',
     clients: 20,
@@ -137,7 +137,7 @@ export async function fill(cluster: BenchCluster, count: number): Promise<void> 
 }
 
 /** Returns the time from starting all members to the first successful write. */
-async function measureRestartMs(cluster: BenchCluster): Promise<number> {
+async function measureRestartMs(cluster: StoreCluster): Promise<number> {
   await cluster.stop();
   const written = cluster.job({
     operation: 'untilWritten',
@@ -194,7 +194,7 @@ export function sizeRows(count: number): readonly Row[] {
 }
 
 /** Waits until the cluster accepts a write: then it has recovered its data and elected a leader. */
-export async function untilWritable(cluster: BenchCluster): Promise<void> {
+export async function untilWritable(cluster: StoreCluster): Promise<void> {
   const deadlineMs = performance.now() + 180_000;
   const probe = { operation: 'fill', clients: 1, connections: 1, warmUpSeconds: 0, seconds: 0 } as const;
   for (;;) {

@@ -20,7 +20,7 @@ export interface TraceBenchOptions {
 const roundsMin = 20;
 /** The number of unmeasured slices that warm up the JIT compiler and the caches. */
 const warmSlices = 6;
-const clients = 8;
+const clientCount = 8;
 
 /**
  * Trace contexts that the requests send; the apiserver runs with its default flags. `off` is measured twice:
@@ -126,14 +126,14 @@ async function measureSlice(
   const startedAtMs = performance.now();
   const startCpuMs = cluster.totalCpuMs();
   let started = 0;
-  const client = async () => {
+  const runClient = async () => {
     while (started < calls) {
       started += 1;
       const traceparent = samples.traceparent();
       await call(cluster, traceparent === undefined ? {} : { traceparent });
     }
   };
-  await Promise.all(Array.from({ length: clients }, client));
+  await Promise.all(Array.from({ length: clientCount }, runClient));
   samples.cpuUs.push(((cluster.totalCpuMs() - startCpuMs) * 1_000) / calls);
   samples.perSecond.push((calls * 1_000) / (performance.now() - startedAtMs));
 }
@@ -175,9 +175,9 @@ function medianWithInterval(values: readonly number[]) {
 }
 
 function printReport({ root, json }: TraceBenchOptions, figures: readonly Measurement[]): void {
-  const about = { ...machine(root), rounds: Math.min(...figures.map(({ rounds }) => rounds)) };
+  const runInfo = { ...machine(root), rounds: Math.min(...figures.map(({ rounds }) => rounds)) };
   if (json) {
-    process.stdout.write(`${JSON.stringify({ name: 'trace', ...about, figures }, undefined, 2)}\n`);
+    process.stdout.write(`${JSON.stringify({ name: 'trace', ...runInfo, figures }, undefined, 2)}\n`);
     return;
   }
   const lines = figures.map(({ row, variant, perSecond, cpuUs, morePercent }) => {
@@ -187,7 +187,7 @@ function printReport({ root, json }: TraceBenchOptions, figures: readonly Measur
     const overhead = `${signed(morePercent.median).padStart(6)} % (95 %: ${signed(from)} to ${signed(to)})`;
     return `${row.padEnd(18)} ${variant.padEnd(20)} ${rate} ${cpu}  ${overhead}`;
   });
-  const headerLine = `${about.machine}, commit ${about.commit}, ${about.rounds} rounds of one slice each by turns, ${clients} clients; % against off`;
+  const headerLine = `${runInfo.machine}, commit ${runInfo.commit}, ${runInfo.rounds} rounds of one slice each by turns, ${clientCount} clients; % against off`;
   process.stdout.write(`${[headerLine, ...lines].join('\n')}\n`);
 }
 

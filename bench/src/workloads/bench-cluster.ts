@@ -7,7 +7,7 @@ import { createLinks, type WireContext } from '@kubelab/wire';
 import { type Address, createRealWorld, type TlsMaterial } from '@kubelab/world';
 
 const defaultPort = 26_443;
-const apiserverWirePorts = [11, 12];
+const apiserverPortOffsets = [11, 12];
 
 /**
  * A local multi-process cluster for benchmarks, with helpers to connect over kubelab's internal wire
@@ -58,7 +58,7 @@ export class BenchCluster {
   async connect(): Promise<Client> {
     const { context, tls } = await this.wire('admin');
     const { port } = this.processes;
-    const addresses = apiserverWirePorts.map((offset) => ({ host: '127.0.0.1', port: port + offset }));
+    const addresses = apiserverPortOffsets.map((offset) => ({ host: '127.0.0.1', port: port + offset }));
     const transport = connectApiserver(context, { addresses, tls });
     this.#disconnect = () => transport.close();
     return new Client(transport);

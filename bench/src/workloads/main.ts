@@ -4,7 +4,7 @@ import { machine } from '../machine.js';
 import { BenchCluster } from './bench-cluster.js';
 import { measurePodTimes, type PodTimes } from './pod-times.js';
 import { type ProcessMetrics, processMetrics } from './process-metrics.js';
-import { benchStarts } from './runtimes.js';
+import { benchPodStarts } from './runtimes.js';
 
 const settleMs = 10_000;
 /** How long a new cluster gets to become idle. */
@@ -35,8 +35,8 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
       pods: options.pods,
     },
   ].filter(({ name }) => options.only === undefined || name.includes(options.only));
-  const about = machine(options.root);
-  const lines = await benchStarts(options);
+  const machineInfo = machine(options.root);
+  const lines = await benchPodStarts(options);
   for (const { name, nodes, hollowNodes, pods } of rows) {
     const cluster = new BenchCluster(options.root);
     let podTimes: PodTimes | undefined;
@@ -52,12 +52,12 @@ export async function benchPods(options: WorkloadsOptions): Promise<void> {
     }
     lines.push(
       ...(options.json
-        ? [JSON.stringify({ name, ...about, ...podTimes, ...cpuOf(metrics) })]
+        ? [JSON.stringify({ name, ...machineInfo, ...podTimes, ...cpuSecondsByKind(metrics) })]
         : formatPodResults(name, podTimes, metrics)),
     );
   }
   process.stdout.write(`${lines.join('\n')}\n`);
-  if (!options.json) process.stdout.write(`${about.machine}, commit ${about.commit}\n`);
+  if (!options.json) process.stdout.write(`${machineInfo.machine}, commit ${machineInfo.commit}\n`);
 }
 
 type Metrics = ReadonlyMap<
@@ -66,7 +66,7 @@ type Metrics = ReadonlyMap<
 >;
 
 /** CPU seconds by kind of component. Other work on the machine changes them only slightly. */
-function cpuOf(metrics: Metrics): { readonly cpuSeconds: Readonly<Record<string, number>> } {
+function cpuSecondsByKind(metrics: Metrics): { readonly cpuSeconds: Readonly<Record<string, number>> } {
   const cpuSeconds: Record<string, number> = {};
   for (const { kind, usedSeconds } of metrics.values())
     cpuSeconds[kind] = Number(((cpuSeconds[kind] ?? 0) + usedSeconds).toFixed(2));
@@ -75,7 +75,7 @@ function cpuOf(metrics: Metrics): { readonly cpuSeconds: Readonly<Record<string,
 
 function formatPodResults(name: string, podTimes: PodTimes | undefined, metrics: Metrics): string[] {
   const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = podTimes ?? {};
-  const used = Object.entries(cpuOf(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
+  const used = Object.entries(cpuSecondsByKind(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
   const total = used.reduce((sum, [, seconds]) => sum + seconds, 0);
   return [
     `${name}: all ready after ${(allReadyMs / 1000).toFixed(1)} s; of each p50 ${p50Ms} ms, p99 ${p99Ms} ms`,
@@ -129,25 +129,25 @@ function printMemoryReport(
   idle: Metrics,
   loaded: Metrics,
 ): void {
-  const about = machine(root);
+  const machineInfo = machine(root);
   const rows = [...idle].map(([name, idleMetrics]) => ({
     name,
     idle: idleMetrics,
     loaded: loaded.get(name),
   }));
   if (json) {
-    process.stdout.write(`${JSON.stringify({ name: 'memory', ...about, rows })}\n`);
+    process.stdout.write(`${JSON.stringify({ name: 'memory', ...machineInfo, rows })}\n`);
     return;
   }
   const mib = (bytes = 0) => (bytes / 2 ** 20).toFixed(0).padStart(5);
-  const formatRow = (name: string, a: ProcessMetrics, b: ProcessMetrics | undefined, cpu: readonly number[]) =>
+  const formatRow = (name: string, whileIdle: ProcessMetrics, underLoad: ProcessMetrics | undefined, cpuPercents: readonly number[]) =>
     [
       name.padEnd(22),
-      ...[a.residentBytes, a.proportionalBytes, a.ownBytes].map(mib),
+      ...[whileIdle.residentBytes, whileIdle.proportionalBytes, whileIdle.ownBytes].map(mib),
       ' |',
-      ...[b?.residentBytes, b?.proportionalBytes, b?.ownBytes].map(mib),
+      ...[underLoad?.residentBytes, underLoad?.proportionalBytes, underLoad?.ownBytes].map(mib),
       ' | ',
-      ...cpu.map((percent) => `${percent.toFixed(1)} %`.padStart(7)),
+      ...cpuPercents.map((percent) => `${percent.toFixed(1)} %`.padStart(7)),
     ].join(' ');
   const sum = (processes: readonly (ProcessMetrics | undefined)[]): ProcessMetrics => {
     const totalOf = (key: keyof ProcessMetrics) =>
@@ -161,7 +161,7 @@ function printMemoryReport(
       cpuSeconds,
     };
   };
-  const cpus = (key: 'idle' | 'loaded') =>
+  const totalCpuPercent = (key: 'idle' | 'loaded') =>
     rows.reduce((total, row) => total + (row[key]?.cpuPercent ?? 0), 0);
   const lines = rows.map((row) =>
     formatRow(row.name, row.idle, row.loaded, [row.idle.cpuPercent, row.loaded?.cpuPercent ?? 0]),
@@ -172,8 +172,8 @@ function printMemoryReport(
     [
       `MiB: resident, with shared pages divided, own | the same after ${loadedPods} pods came and went | CPU idle, then`,
       ...lines,
-      formatRow('all', idleSum, loadedSum, [cpus('idle'), cpus('loaded')]),
-      `${about.machine}, commit ${about.commit}`,
+      formatRow('all', idleSum, loadedSum, [totalCpuPercent('idle'), totalCpuPercent('loaded')]),
+      `${machineInfo.machine}, commit ${machineInfo.commit}`,
       '',
     ].join('\n'),
   );

@@ -26,7 +26,7 @@ interface StartsOptions {
 type Outcome = { readonly runtime: Runtime } & (PodStarts | { readonly notMeasured: string });
 
 /** Measures pod startup with each container runtime, on one node. Returns the lines of the report. */
-export async function benchStarts({ root, only = '', json }: StartsOptions): Promise<string[]> {
+export async function benchPodStarts({ root, only = '', json }: StartsOptions): Promise<string[]> {
   const nameOf = (runtime: Runtime) => `starts, ${runtime}`;
   const outcomes: Outcome[] = [];
   for (const runtime of runtimes)
@@ -90,8 +90,8 @@ function writeEchoImage(root: string, folder: string): string {
 
 function importImage(socket: string, layout: string): void {
   execFileSync('tar', ['-cf', `${layout}.tar`, '-C', layout, '.']);
-  const ctr = ['--address', socket, '--namespace', 'k8s.io'];
-  execFileSync('ctr', [...ctr, 'images', 'import', '--base-name', repository, `${layout}.tar`]);
+  const ctrFlags = ['--address', socket, '--namespace', 'k8s.io'];
+  execFileSync('ctr', [...ctrFlags, 'images', 'import', '--base-name', repository, `${layout}.tar`]);
 }
 
 const cellFormatters: Readonly<Record<string, (starts: PodStarts) => string>> = {

@@ -4,7 +4,7 @@ import { columns, type Style, styled, type Terminal } from '@kubelab/terminal';
 import { parseInstanceName } from '@kubelab/topology';
 
 /** Returns a component's name in its dashboard colour, padded to `width`. */
-export function componentName(terminal: Terminal, name: string, width = 0): string {
+export function formatComponentName(terminal: Terminal, name: string, width = 0): string {
   const style = parseInstanceName(name)?.description.page.colour;
   return `${style === undefined ? name : styled(terminal, style, name)}${' '.repeat(Math.max(0, width - name.length))}`;
 }

@@ -1,5 +1,5 @@
 import { components, type KnownCluster, topologyOf } from '@kubelab/supervisor/cluster';
-import { containersAreDown } from '@kubelab/supervisor/control';
+import { containersDownAdvice } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { describeMissing, type MissingComponent, noBytes, type QueryOptions } from '@kubelab/wire';
 import type { CommandHost } from '../host/command-host.js';
@@ -90,7 +90,7 @@ async function explainNoResponse(
   if (knownCluster.cluster.byHand) return noHistoryMessage(knownCluster);
   if (!(await isListening(world, knownCluster)))
     return knownCluster.cluster.containers
-      ? containersAreDown
+      ? containersDownAdvice
       : "no cluster is running here; start one with 'npm start'";
   if (missingComponent.error?.code === 'unauthenticated')
     return `${describeMissing([missingComponent])[0]}; check 'kubelab status'`;

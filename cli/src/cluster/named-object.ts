@@ -54,8 +54,8 @@ async function kindOf(context: WireContext, cluster: KnownCluster, kindName: str
     );
     if (!('value' in probe)) throw statusErrors.serviceUnavailable('none responds in time');
     // resourceVersion=0 reads from the apiserver's watch cache, which works without an etcd quorum.
-    const custom = await findCustomKind(client, (kind) => isKindNamed(kind, kindName), { resourceVersion: '0' });
-    if (custom !== undefined) return custom;
+    const customKind = await findCustomKind(client, (kind) => isKindNamed(kind, kindName), { resourceVersion: '0' });
+    if (customKind !== undefined) return customKind;
     throw new UsageError(`unknown kind '${kindName}'; 'kubectl api-resources' lists all kinds`, 2);
   }).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;

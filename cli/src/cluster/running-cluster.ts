@@ -9,8 +9,8 @@ import {
   loadKnownCluster,
 } from '@kubelab/supervisor/cluster';
 import {
-  connectFailure,
-  containersAreDown,
+  probeForFailure,
+  containersDownAdvice,
   isSupervisorListening,
   NoSupervisor,
 } from '@kubelab/supervisor/control';
@@ -30,7 +30,7 @@ export async function isListening(world: World, knownCluster: KnownCluster): Pro
   const abortController = new AbortController();
   setMaxListeners(0, abortController.signal);
   const listens = async ({ listen }: ComponentSpec) =>
-    (await connectFailure(world, listen, tls, { signal: abortController.signal })) === undefined;
+    (await probeForFailure(world, listen, tls, { signal: abortController.signal })) === undefined;
   const checks = [supervisor, ...components(cluster).map(listens)];
   const whenAllAreDone = Promise.all(checks).then((results) => results.includes(true));
   // Resolves with true as soon as any check succeeds, and with false after all have failed.
@@ -43,7 +43,7 @@ export async function isListening(world: World, knownCluster: KnownCluster): Pro
 export async function requireRunning(world: World, knownCluster: KnownCluster): Promise<void> {
   if (await isListening(world, knownCluster)) return;
   const { cluster } = knownCluster;
-  throw cluster.containers === true ? new UsageError(containersAreDown) : new NoSupervisor(cluster);
+  throw cluster.containers === true ? new UsageError(containersDownAdvice) : new NoSupervisor(cluster);
 }
 
 export function isRunning(world: World, { cluster, tls }: KnownCluster): Promise<boolean> {
@@ -66,18 +66,18 @@ export async function runningInCompose(
  */
 export async function selectCluster(world: World, dataDirectory: string): Promise<KnownCluster | undefined> {
   const processes = await loadKnownCluster(world, dataDirectory);
-  const compose = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
-  if (processes === undefined || compose === undefined) return processes ?? compose;
+  const composeCluster = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
+  if (processes === undefined || composeCluster === undefined) return processes ?? composeCluster;
   if (await isRunning(world, processes)) return processes;
-  const isLater = (compose.cluster.startedAtMs ?? 0) > (processes.cluster.startedAtMs ?? 0);
-  return isLater || (await isRunning(world, compose)) ? compose : processes;
+  const isLater = (composeCluster.cluster.startedAtMs ?? 0) > (processes.cluster.startedAtMs ?? 0);
+  return isLater || (await isRunning(world, composeCluster)) ? composeCluster : processes;
 }
 
 /** Like `selectCluster`, but throws an error that explains how to create a cluster if there is none. */
 export async function requireCluster(world: World, dataDirectory: string): Promise<KnownCluster> {
   const knownCluster = await selectCluster(world, dataDirectory);
   if (knownCluster !== undefined) return knownCluster;
-  if (dataDirectory === stateDirectory) throw new UsageError(containersAreDown);
+  if (dataDirectory === stateDirectory) throw new UsageError(containersDownAdvice);
   throw new UsageError(
     `there is no cluster in ${dataDirectory}; start one with 'npm start' or 'docker compose up' (or select another with --data or --name)`,
   );

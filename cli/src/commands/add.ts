@@ -8,7 +8,7 @@ import { repeated } from '../host/option-values.js';
 const kinds = [...new Set([...addableNames, ...scalableKinds.map(({ kind }) => kind)])];
 
 /** Registers `kubelab add`. */
-export const addAdd: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addAddCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('add')
     .description('add a node, an etcd member or another component to the running cluster')
@@ -30,8 +30,8 @@ export const addAdd: AddCommand = (program, host, getDataDirectory, withExitCode
       ),
     )
     .action(async (kindName: string, args: string[], flags: AddFlags) => {
-      const { additionOf } = await import('../features/reconfigure/requests.js');
-      const addition = additionOf(host, { kindName, args, flags });
+      const { parseAddArguments } = await import('../features/reconfigure/requests.js');
+      const addition = parseAddArguments(host, { kindName, args, flags });
       const { changeCluster } = await import('../actions/reconfigure/change.js');
       await withExitCode(
         changeCluster(host, getDataDirectory(), addition, { wait: flags.wait, words: program.args }),

@@ -15,7 +15,7 @@ const timeoutOption = () =>
     .argParser(duration)
     .default(300_000, '5m');
 
-export const addAddons: AddCommand = (program, host, getDataDirectory) => {
+export const addAddonsCommand: AddCommand = (program, host, getDataDirectory) => {
   const addons = program
     .command('addons')
     .description('run Prometheus, Grafana, a log collector or Traefik as pods in kube-system');

@@ -7,7 +7,7 @@ The backup is a tar archive that includes all Secrets, so only you can read it. 
 their pods run. If data is missing or changes during the copy, the command reports it and exits with 1.
 See docs/tasks/backup.md`;
 
-export const addBackup: AddCommand = (program, host, getDataDirectory) => {
+export const addBackupCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('backup')
     .description('back up all objects of the running cluster to a file')

@@ -8,7 +8,7 @@ import { numberWithin, wholeNumber } from '../host/option-values.js';
 const byHandExamples = (...lines: readonly string[]) =>
   examples(...lines.map((line) => `kubelab --name hand by-hand ${line}`));
 
-export const addByHand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addByHandCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   const byHand = program
     .command('by-hand')
     .description('build a cluster one component at a time, to learn what each does (docs/start/by-hand.md)')
@@ -23,7 +23,7 @@ export const addByHand: AddCommand = (program, host, getDataDirectory, withExitC
     )
     .addHelpText('after', byHandExamples('certificates --port 10443'))
     .action(async ({ port }: { port?: number }) => {
-      await (await import('../actions/by-hand/certificates.js')).certificates(host, getDataDirectory(), port);
+      await (await import('../actions/by-hand/certificates.js')).createCertificates(host, getDataDirectory(), port);
     });
   byHand
     .command('check')
@@ -32,13 +32,13 @@ export const addByHand: AddCommand = (program, host, getDataDirectory, withExitC
     .action(async () =>
       withExitCode((await import('../actions/by-hand/check.js')).check(host, getDataDirectory())),
     );
-  addProcesses(byHand, host, getDataDirectory);
-  addStore(byHand, host, getDataDirectory);
+  addProcessCommands(byHand, host, getDataDirectory);
+  addEtcdCommands(byHand, host, getDataDirectory);
   byHand
     .command('binding')
     .description('print a Binding that assigns the first unscheduled pod to node-1')
     .addHelpText('after', byHandExamples('binding | kubelab --name hand kubectl create -f -'))
-    .action(async () => (await import('../actions/by-hand/binding.js')).binding(host, getDataDirectory()));
+    .action(async () => (await import('../actions/by-hand/binding.js')).printBinding(host, getDataDirectory()));
   byHand
     .command('static')
     .description('run control plane components as static pods on node-1')
@@ -56,7 +56,7 @@ export const addByHand: AddCommand = (program, host, getDataDirectory, withExitC
     });
 };
 
-function addProcesses(byHand: Command, host: CommandHost, getDataDirectory: () => string): void {
+function addProcessCommands(byHand: Command, host: CommandHost, getDataDirectory: () => string): void {
   byHand
     .command('start')
     .description('start components in the background, explain their flags, and wait until they are ready')
@@ -96,7 +96,7 @@ function addProcesses(byHand: Command, host: CommandHost, getDataDirectory: () =
       );
 }
 
-function addStore(byHand: Command, host: CommandHost, getDataDirectory: () => string): void {
+function addEtcdCommands(byHand: Command, host: CommandHost, getDataDirectory: () => string): void {
   const store = byHand
     .command('store')
     .description('read and write etcd keys without etcdctl')

@@ -11,9 +11,9 @@ import { wholeNumber } from '../host/option-values.js';
 type Output = { readonly output: 'table' | 'json' };
 type InjectOptions = FaultOptions & EngineOptions & Output & { readonly reason?: string };
 
-export const addChaos: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
+export const addChaosCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   const command = program.command('chaos').description('inject, list and heal faults in the running cluster');
-  addInject(command, host, getDataDirectory);
+  addInjectCommand(command, host, getDataDirectory);
   withEngineOptions(
     command.command('list').description('list active and past faults, and how often each took effect'),
   )
@@ -53,11 +53,11 @@ export const addChaos: AddCommand<ActionHost> = (program, host, getDataDirectory
     });
 };
 
-function addInject(command: Command, host: ActionHost, getDataDirectory: () => string): void {
+function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: () => string): void {
   const kinds = faultTypes.map((type) => type.command.commandName ?? hyphenated(type.kind));
   // Deduplicates, because all process faults share one set of arguments.
-  const commands = [...new Set(faultTypes.map((type) => type.command))];
-  const exampleLines = commands.flatMap((syntax) => syntax.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
+  const faultSyntaxes = [...new Set(faultTypes.map((type) => type.command))];
+  const exampleLines = faultSyntaxes.flatMap((syntax) => syntax.examples ?? []).map((line) => `kubelab chaos inject ${line}`);
   const inject = command
     .command('inject')
     .description(
@@ -68,7 +68,7 @@ function addInject(command: Command, host: ActionHost, getDataDirectory: () => s
       'the fault kind, then its targets: a component (etcd-raft-0), a component kind (apiserver), leader, active scheduler, pods (pod/db-0, role=primary) or nodes (node-of/role=primary, zone=a). An api fault takes an effect instead of targets: fail, lose-answer, delay, hold-watch, lag-watch or stale-list',
     )
     .option('--duration <time>', 'heal the fault after this time, such as 500ms, 30s or 5m');
-  for (const [flags, help, valueType] of commands.flatMap(({ options = [] }) => options)) {
+  for (const [flags, help, valueType] of faultSyntaxes.flatMap(({ options = [] }) => options)) {
     if (valueType === undefined) inject.option(flags, help);
     else inject.option<unknown>(flags, help, valueType === 'list' ? parseCommaList : wholeNumber);
   }

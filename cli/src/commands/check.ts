@@ -19,7 +19,7 @@ function parseFaultKinds(text: string): FaultKind[] {
   return text.split(',').map((name) => choice(faultKinds)(name.trim()));
 }
 
-export const addCheck: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addCheckCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('check')
     .description(

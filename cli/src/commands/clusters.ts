@@ -1,7 +1,7 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { outputOption } from '../flags/help.js';
 
-export const addClusters: AddCommand = (program, host, getDataDirectory) => {
+export const addClustersCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('clusters')
     .description("list this installation's clusters and show which are running")

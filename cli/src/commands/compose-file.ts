@@ -13,7 +13,7 @@ interface ComposeFileOptions extends TopologyChoices {
   readonly nodePorts: string;
 }
 
-export const addComposeFile: AddCommand = (program, host) => {
+export const addComposeFileCommand: AddCommand = (program, host) => {
   program
     .command('compose-file')
     .description('generate a Compose file with a different set of nodes, etcd members and components')

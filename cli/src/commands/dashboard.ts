@@ -2,7 +2,7 @@ import type { DashboardOptions } from '../actions/access/dashboard.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { wholeNumber } from '../host/option-values.js';
 
-export const addDashboard: AddCommand = (program, host, getDataDirectory) => {
+export const addDashboardCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('dashboard')
     .description('print a one-time sign-in link for the dashboard')

@@ -1,7 +1,7 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { outputOption } from '../flags/help.js';
 
-export const addDoctor: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addDoctorCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('doctor')
     .description(

@@ -1,6 +1,6 @@
 import type { AddCommand } from '../flags/add-command.js';
 
-export const addDown: AddCommand = (program, host, getDataDirectory) => {
+export const addDownCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('down')
     .description('stop the cluster and keep its state')

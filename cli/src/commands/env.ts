@@ -2,7 +2,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { choice } from '../host/option-values.js';
 
-export const addEnv: AddCommand = (program, host, getDataDirectory) => {
+export const addEnvCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('env')
     .description('print the shell exports that kubectl or etcdctl needs, or a configuration for Prometheus')

@@ -9,7 +9,7 @@ Environment variables, read when the test suite runs:
   KUBELAB_ENVTEST_NODES        number of simulated nodes; if set, all controllers run by default
   KUBELAB_ENVTEST_FAULTS       true: tests can inject faults by creating Fault objects`;
 
-export const addEnvtest: AddCommand = (program, host) => {
+export const addEnvtestCommand: AddCommand = (program, host) => {
   program
     .command('envtest')
     .description(

@@ -6,7 +6,7 @@ import { exerciseCommands } from './exercise.js';
  * This is separate from exercise.ts, because the in-browser simulator shares that file and cannot take
  * backups.
  */
-export const addExercise: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addExerciseCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   const addCommand = exerciseCommands(async (file) => {
     const { backup } = await import('../actions/backup/backup.js');
     await backup(host, getDataDirectory(), file, { volumes: false });

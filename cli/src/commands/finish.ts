@@ -1,7 +1,7 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
-export const addFinish: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addFinishCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('finish')
     .description("complete an interrupted 'kubelab add', 'remove' or 'replace' command")

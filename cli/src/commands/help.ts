@@ -56,7 +56,7 @@ function overview(isWrapper: boolean): Section[] {
  * Adds `kubelab help`, and replaces the program's help with an overview of at most 40 lines. Call it last,
  * because later commands would inherit the overview.
  */
-export function addHelp(program: Command, host: CommandHost, allCommands: readonly Section[]): void {
+export function addHelpCommand(program: Command, host: CommandHost, allCommands: readonly Section[]): void {
   const show = (sections: readonly Section[]): Command =>
     program.configureHelp({
       ...program.configureHelp(),

@@ -2,7 +2,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
-export const addHistory: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
+export const addHistoryCommand: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('history')
     .description(

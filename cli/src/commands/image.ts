@@ -3,7 +3,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { withImageList } from './images.js';
 
-export const addImage: AddCommand = (program, host, getDataDirectory) => {
+export const addImageCommand: AddCommand = (program, host, getDataDirectory) => {
   const image = program.command('image').description('load, pull, list and remove images');
   image
     .command('load')

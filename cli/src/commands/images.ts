@@ -15,7 +15,7 @@ export function withImageList(command: Command, host: CommandHost, getDataDirect
     });
 }
 
-export const addImages: AddCommand = (program, host, getDataDirectory) => {
+export const addImagesCommand: AddCommand = (program, host, getDataDirectory) => {
   withImageList(
     program.command('images').description("alias for 'kubelab image ls'"),
     host,

@@ -4,7 +4,7 @@ import type { IncidentsOptions } from '../actions/incidents/incidents.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
-export const addIncidents: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
+export const addIncidentsCommand: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('incidents')
     .description("list incidents (failures that kubelab detected), or show one incident's timeline and cause")

@@ -1,49 +1,49 @@
 import type { AddCommand } from '../flags/add-command.js';
-import { addAdd } from './add.js';
-import { addAddons } from './addons.js';
-import { addBackup } from './backup.js';
-import { addByHand } from './by-hand.js';
-import { addChaos } from './chaos.js';
-import { addCheck } from './check.js';
-import { addClusters } from './clusters.js';
-import { addComposeFile } from './compose-file.js';
-import { addDashboard } from './dashboard.js';
-import { addDoctor } from './doctor.js';
-import { addDown } from './down.js';
-import { addEnv } from './env.js';
-import { addEnvtest } from './envtest.js';
-import { addExercise } from './exercise-with-backup.js';
-import { addFinish } from './finish.js';
-import { addEnvtestKubectl } from './hidden/envtest-kubectl.js';
-import { addInside } from './hidden/inside.js';
-import { addSelfTest } from './hidden/prove.js';
-import { addRestoreVolumes } from './hidden/restore-volumes.js';
-import { addSetUpContainers } from './hidden/set-up-containers.js';
-import { addSuperviseContainers } from './hidden/supervise-containers.js';
-import { addHistory } from './history.js';
-import { addImage } from './image.js';
-import { addImages } from './images.js';
-import { addIncidents } from './incidents.js';
+import { addAddCommand } from './add.js';
+import { addAddonsCommand } from './addons.js';
+import { addBackupCommand } from './backup.js';
+import { addByHandCommand } from './by-hand.js';
+import { addChaosCommand } from './chaos.js';
+import { addCheckCommand } from './check.js';
+import { addClustersCommand } from './clusters.js';
+import { addComposeFileCommand } from './compose-file.js';
+import { addDashboardCommand } from './dashboard.js';
+import { addDoctorCommand } from './doctor.js';
+import { addDownCommand } from './down.js';
+import { addEnvCommand } from './env.js';
+import { addEnvtestCommand } from './envtest.js';
+import { addExerciseCommand } from './exercise-with-backup.js';
+import { addFinishCommand } from './finish.js';
+import { addEnvtestKubectlCommand } from './hidden/envtest-kubectl.js';
+import { addInsideCommand } from './hidden/inside.js';
+import { addSelfTestCommand } from './hidden/prove.js';
+import { addRestoreVolumesCommand } from './hidden/restore-volumes.js';
+import { addSetUpContainersCommand } from './hidden/set-up-containers.js';
+import { addSuperviseContainersCommand } from './hidden/supervise-containers.js';
+import { addHistoryCommand } from './history.js';
+import { addImageCommand } from './image.js';
+import { addImagesCommand } from './images.js';
+import { addIncidentsCommand } from './incidents.js';
 import { addJoinCommand } from './join-command.js';
-import { addKill, otherControlCommands } from './kill.js';
-import { addKubectl } from './kubectl.js';
-import { addLogs } from './logs.js';
-import { addMetrics } from './metrics.js';
-import { addRemove } from './remove.js';
-import { addReplace } from './replace.js';
-import { addRestore } from './restore.js';
-import { addRoles } from './roles.js';
-import { addScenario } from './scenario-with-tests.js';
-import { addServices } from './services.js';
-import { addShake } from './shake.js';
-import { addSite } from './site.js';
-import { addStatus } from './status.js';
-import { addTest } from './test.js';
-import { addTrace } from './trace.js';
-import { addUp } from './up.js';
-import { addVerdict } from './verdict.js';
-import { addWhich } from './which.js';
-import { addWhy } from './why.js';
+import { addKillCommand, otherControlCommands } from './kill.js';
+import { addKubectlCommand } from './kubectl.js';
+import { addLogsCommand } from './logs.js';
+import { addMetricsCommand } from './metrics.js';
+import { addRemoveCommand } from './remove.js';
+import { addReplaceCommand } from './replace.js';
+import { addRestoreCommand } from './restore.js';
+import { addRolesCommand } from './roles.js';
+import { addScenarioCommand } from './scenario-with-tests.js';
+import { addServicesCommand } from './services.js';
+import { addShakeCommand } from './shake.js';
+import { addSiteCommand } from './site.js';
+import { addStatusCommand } from './status.js';
+import { addTestCommand } from './test.js';
+import { addTraceCommand } from './trace.js';
+import { addUpCommand } from './up.js';
+import { addVerdictCommand } from './verdict.js';
+import { addWhichCommand } from './which.js';
+import { addWhyCommand } from './why.js';
 
 interface CommandGroup {
   readonly title: string;
@@ -56,35 +56,35 @@ export function commandGroups(exit: (code: number) => void): readonly CommandGro
     {
       title: 'Run a cluster',
       commands: [
-        (program, host, getDataDirectory) => addUp(program, host, getDataDirectory, exit),
-        addDown,
-        addStatus,
-        addKubectl,
-        addDashboard,
+        (program, host, getDataDirectory) => addUpCommand(program, host, getDataDirectory, exit),
+        addDownCommand,
+        addStatusCommand,
+        addKubectlCommand,
+        addDashboardCommand,
       ],
     },
-    { title: 'Break and observe it', commands: [addKill, addChaos, addIncidents, addWhy, addTrace, addLogs] },
-    { title: 'Test an application', commands: [addTest, addScenario] },
-    { title: 'Deploy applications', commands: [addServices, addImage, addImages, addAddons, addEnv] },
+    { title: 'Break and observe it', commands: [addKillCommand, addChaosCommand, addIncidentsCommand, addWhyCommand, addTraceCommand, addLogsCommand] },
+    { title: 'Test an application', commands: [addTestCommand, addScenarioCommand] },
+    { title: 'Deploy applications', commands: [addServicesCommand, addImageCommand, addImagesCommand, addAddonsCommand, addEnvCommand] },
     { title: 'Control components', commands: otherControlCommands },
-    { title: 'Inspect components', commands: [addWhich, addMetrics, addHistory, addVerdict, addCheck] },
-    { title: 'Learn and teach', commands: [addExercise, addByHand, addSite] },
+    { title: 'Inspect components', commands: [addWhichCommand, addMetricsCommand, addHistoryCommand, addVerdictCommand, addCheckCommand] },
+    { title: 'Learn and teach', commands: [addExerciseCommand, addByHandCommand, addSiteCommand] },
     {
       title: 'Change the cluster',
       commands: [
-        addAdd,
-        addRemove,
-        addReplace,
-        addFinish,
-        addBackup,
-        addRestore,
-        addComposeFile,
+        addAddCommand,
+        addRemoveCommand,
+        addReplaceCommand,
+        addFinishCommand,
+        addBackupCommand,
+        addRestoreCommand,
+        addComposeFileCommand,
         addJoinCommand,
-        addRoles,
+        addRolesCommand,
       ],
     },
-    { title: 'Test an operator', commands: [addEnvtest, addShake] },
-    { title: 'This machine', commands: [addDoctor, addClusters] },
+    { title: 'Test an operator', commands: [addEnvtestCommand, addShakeCommand] },
+    { title: 'This machine', commands: [addDoctorCommand, addClustersCommand] },
   ];
 }
 
@@ -93,10 +93,10 @@ export function commandGroups(exit: (code: number) => void): readonly CommandGro
  * and from the scripts of `envtest`.
  */
 export const hiddenCommands: readonly AddCommand[] = [
-  addSetUpContainers,
-  addSuperviseContainers,
-  addInside,
-  addSelfTest,
-  addRestoreVolumes,
-  addEnvtestKubectl,
+  addSetUpContainersCommand,
+  addSuperviseContainersCommand,
+  addInsideCommand,
+  addSelfTestCommand,
+  addRestoreVolumesCommand,
+  addEnvtestKubectlCommand,
 ];

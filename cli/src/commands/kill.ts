@@ -14,14 +14,14 @@ const descriptions = {
   renew: "renew a component's certificate and restart the component",
 };
 
-export const addKill = controlCommand('kill');
+export const addKillCommand = defineControlCommand('kill');
 
 /** The other commands that control a component's process. They take the same arguments as `kubelab kill`. */
 export const otherControlCommands = (['pause', 'resume', 'restart', 'stop', 'start', 'renew'] as const).map(
-  controlCommand,
+  defineControlCommand,
 );
 
-function controlCommand(action: keyof typeof descriptions): AddCommand<ActionHost> {
+function defineControlCommand(action: keyof typeof descriptions): AddCommand<ActionHost> {
   return (program, host, getDataDirectory) => {
     const command = program
       .command(action)

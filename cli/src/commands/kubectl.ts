@@ -1,6 +1,6 @@
 import type { AddCommand } from '../flags/add-command.js';
 
-export const addKubectl: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addKubectlCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('kubectl')
     .description('run your installed kubectl, or the built-in one if there is none (see `kubectl help`)')

@@ -5,7 +5,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { wholeNumber } from '../host/option-values.js';
 
-export const addLogs: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
+export const addLogsCommand: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('logs')
     .description('print or search pod and component logs, including those of deleted pods')

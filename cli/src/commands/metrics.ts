@@ -1,7 +1,7 @@
 import type { ActionHost } from '../actions/action-host.js';
 import type { AddCommand } from '../flags/add-command.js';
 
-export const addMetrics: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
+export const addMetricsCommand: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('metrics')
     .description("print a component's metrics in Prometheus' text format")

@@ -2,7 +2,7 @@ import type { Change } from '@kubelab/supervisor/control';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
-export const addRemove: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addRemoveCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('remove')
     .description('remove a component and its data; a node is drained first')

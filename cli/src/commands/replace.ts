@@ -2,7 +2,7 @@ import type { Change } from '@kubelab/supervisor/control';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
-export const addReplace: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addReplaceCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('replace')
     .description("wipe an etcd member's data and rejoin it to the cluster")

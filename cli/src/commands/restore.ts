@@ -7,7 +7,7 @@ Everything written after the backup is lost. You can restore without a quorum, i
 or into a different cluster. If no cluster exists yet, the next 'kubelab up' starts from the backup.
 If a restore is interrupted, run it again. See docs/tasks/backup.md`;
 
-export const addRestore: AddCommand = (program, host, getDataDirectory) => {
+export const addRestoreCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('restore')
     .description("restore the cluster's objects and volume data from a backup")

@@ -1,7 +1,7 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
-export const addRoles: AddCommand = (program, host) => {
+export const addRolesCommand: AddCommand = (program, host) => {
   program
     .command('roles')
     .description("print the RBAC roles that kubelab's scheduler and controllers need in another cluster")

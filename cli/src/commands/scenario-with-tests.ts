@@ -6,7 +6,7 @@ import { scenarioCommands } from './scenario.js';
  * scenario.ts, because the in-browser simulator shares that file and cannot run the real pods that failover
  * tests need.
  */
-export const addScenario: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addScenarioCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   const addCommand = scenarioCommands(async (options) => {
     const { runScenarioOrTest } = await import('../actions/failover/in-running-cluster.js');
     return runScenarioOrTest(host, getDataDirectory(), options);

@@ -3,7 +3,7 @@ import { namespaceOfObject } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
 
-export const addServices: AddCommand = (program, host, getDataDirectory, withExitCode) => {
+export const addServicesCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('services')
     .description('list the URLs of NodePorts, load balancers and Ingresses on this machine')

@@ -14,7 +14,7 @@ const jobsMax = 32;
  */
 const searchFlags = ['plan', 'steps', 'kinds', 'budget', 'jobs', 'no-shrink', 'junit', 'output'];
 
-export const addShake: AddCommand = (program, host, _data, withExitCode) => {
+export const addShakeCommand: AddCommand = (program, host, _data, withExitCode) => {
   const command = program
     .command('shake')
     .description(

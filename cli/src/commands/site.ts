@@ -2,7 +2,7 @@ import type { CustomFolders } from '../features/site/site-files.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 
-export const addSite: AddCommand = (program, host) => {
+export const addSiteCommand: AddCommand = (program, host) => {
   program
     .command('site')
     .description('generate a static site that runs a whole cluster in a browser tab')

@@ -23,7 +23,7 @@ const scenarioFlags = [
 /** Flags that are valid both for a failover test and for `kubelab test -- COMMAND`. */
 const sharedFlags = ['manifests', 'keep', 'directory', 'port', 'kubernetesVersion'];
 
-export const addTest: AddCommand = (program, host, _data, withExitCode) => {
+export const addTestCommand: AddCommand = (program, host, _data, withExitCode) => {
   const test = program
     .command('test')
     .description(
@@ -91,8 +91,8 @@ function requireCompatibleArguments(test: Command, hasScenario: boolean): void {
   if (hasScenario && test.args.length > 0) throw new UsageError(`specify either ${flag} or a command`, 2);
   for (const option of test.options) {
     const name = option.attributeName();
-    const applies = sharedFlags.includes(name) || scenarioFlags.includes(name) === hasScenario;
-    if (applies || test.getOptionValueSource(name) !== 'cli') continue;
+    const isApplicable = sharedFlags.includes(name) || scenarioFlags.includes(name) === hasScenario;
+    if (isApplicable || test.getOptionValueSource(name) !== 'cli') continue;
     const reason = hasScenario
       ? `does not apply to ${flag}; describe the cluster in the scenario file`
       : 'needs --scenario or --app';

@@ -27,7 +27,7 @@ interface ApplyOptions {
   readonly output: 'text' | 'json';
 }
 
-export const addTrace: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
+export const addTraceCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   const command = program
     .command('trace')
     .description('show messages between components, or the history of the object KIND/NAME')
@@ -87,11 +87,11 @@ export const addTrace: AddCommand<ActionHost> = (program, host, getDataDirectory
         return withExitCode(traceObject(host, getDataDirectory(), { object, ...options }));
       },
     );
-  addApply(command, host, getDataDirectory, withExitCode);
-  addRecording(command, host, getDataDirectory, withExitCode);
+  addApplyCommand(command, host, getDataDirectory, withExitCode);
+  addRecordingCommands(command, host, getDataDirectory, withExitCode);
 };
 
-const addApply: AddCommand<ActionHost> = (command, host, getDataDirectory, withExitCode) => {
+const addApplyCommand: AddCommand<ActionHost> = (command, host, getDataDirectory, withExitCode) => {
   command
     .command('apply')
     .description('apply manifests, wait until the objects are ready, and show what each component did')
@@ -130,7 +130,7 @@ interface ReplayCommandOptions {
   readonly output: 'text' | 'json';
 }
 
-const addRecording: AddCommand = (command, host, getDataDirectory, withExitCode) => {
+const addRecordingCommands: AddCommand = (command, host, getDataDirectory, withExitCode) => {
   command
     .command('record')
     .description(

@@ -26,7 +26,7 @@ const defaultVersionHelp = `1.${newestVersion.minor} for a new cluster; specify 
 /**
  * Registers `kubelab up`. `exit` is called to terminate the process after a foreground cluster has stopped.
  */
-export function addUp(
+export function addUpCommand(
   program: Command,
   host: CommandHost,
   getDataDirectory: () => string,

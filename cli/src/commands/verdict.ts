@@ -14,12 +14,12 @@ interface VerdictFlags extends EngineOptions {
   readonly output: 'text' | 'json';
 }
 
-export const addVerdict: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
+export const addVerdictCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   withEngineOptions(program.command('verdict'))
     .description(
       'check that etcd is linearizable, watches miss no events and controllers converge in the running cluster; exits with 1 on a violation, or 2 if inconclusive',
     )
-    .argument('[action]', 'start or stop the background checks (default: print the results so far)', action)
+    .argument('[action]', 'start or stop the background checks (default: print the results so far)', parseAction)
     .option('-f, --follow', 'print new results until a guarantee is violated', false)
     .option('--clients <n>', 'number of test clients, in addition to one client per etcd member', wholeNumber)
     .option(
@@ -39,7 +39,7 @@ export const addVerdict: AddCommand<ActionHost> = (program, host, getDataDirecto
     });
 };
 
-function action(text: string): 'start' | 'stop' {
+function parseAction(text: string): 'start' | 'stop' {
   if (text === 'start' || text === 'stop') return text;
   throw new InvalidArgumentError('expected start or stop.');
 }

@@ -3,7 +3,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { parseTargets } from '../flags/targets.js';
 
-export const addWhich: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
+export const addWhichCommand: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
     .command('which')
     .description('print the name of the component that currently has a role, such as leader')

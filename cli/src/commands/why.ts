@@ -8,7 +8,7 @@ interface WhyCommandOptions extends Omit<WhyQuery, 'object' | 'namespace' | 'isN
   readonly namespace?: string;
 }
 
-export const addWhy: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
+export const addWhyCommand: AddCommand<ActionHost> = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('why')
     .description(

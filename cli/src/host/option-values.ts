@@ -30,10 +30,10 @@ export function duration(text: string): number {
 /** Collects the values of an option that may be given several times. */
 export const repeated = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];
 
-export function choice<T extends string>(allowed: readonly T[]): (text: string) => T {
+export function choice<T extends string>(allowedValues: readonly T[]): (text: string) => T {
   return (text) => {
-    const found = allowed.find((known) => known === text);
-    if (found === undefined) throw new InvalidArgumentError(`expected one of ${allowed.join(', ')}.`);
+    const found = allowedValues.find((known) => known === text);
+    if (found === undefined) throw new InvalidArgumentError(`expected one of ${allowedValues.join(', ')}.`);
     return found;
   };
 }

@@ -96,7 +96,7 @@ function register(listeners: Set<Listener>, listener: Listener): () => void {
 
 function listen(how: 'on' | 'off'): void {
   for (const signal of terminationSignals) process[how](signal, handleSignal);
-  process[how]('exit', atExit);
+  process[how]('exit', runCleanUps);
 }
 
 function handleSignal(signal: NodeJS.Signals): void {
@@ -113,7 +113,7 @@ function interrupt(signal: NodeJS.Signals | undefined): void {
   for (const handler of [...handlers]) handler(signal);
 }
 
-function atExit(): void {
+function runCleanUps(): void {
   for (const cleanUp of cleanUps) cleanUp(undefined);
 }
 

@@ -1,11 +1,11 @@
 import { createSimulation } from '@kubelab/world';
 import type { CommandHost } from '../host/command-host.js';
 import { createProgram } from '../program.js';
-import { commandsPage } from './commands-page.js';
+import { renderCommandsPage } from './commands-page.js';
 
 /** Returns the text of docs/reference/commands.md, which is the same on every machine. */
 export function commandReference(): string {
-  return commandsPage(createProgram(fixedHost(), unused).program);
+  return renderCommandsPage(createProgram(fixedHost(), unused).program);
 }
 
 /**

@@ -22,7 +22,7 @@ type FlagTables = Map<string, readonly string[][]>;
 /**
  * Returns docs/reference/commands.md. The program is unusable afterwards, because its output is redirected.
  */
-export function commandsPage(program: Command): string {
+export function renderCommandsPage(program: Command): string {
   const help = program.createHelp();
   const links = subcommands(help, program).map(
     (command) => `[\`${command.name()}\`](#kubelab-${command.name()})`,

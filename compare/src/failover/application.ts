@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Deployment, KubeObject, Node, Pod, Service } from '@kubelab/api';
 import { type Connection, patchTypes, versionPath } from '@kubelab/e2e/connection';
-import { applicationOf, patched } from '@kubelab/e2e/corpus';
+import { renderApplication, patched } from '@kubelab/e2e/corpus';
 import { until } from '@kubelab/e2e/run';
 import type { Side } from './contract.js';
 
@@ -43,7 +43,7 @@ export class Application {
       matchFields: [{ key: 'metadata.name', operator: 'In', values: [this.#side.victimNode] }],
     };
     const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
-    const { objects } = patched(applicationOf(this.name), { 'pod/web': { affinity: { nodeAffinity } } });
+    const { objects } = patched(renderApplication(this.name), { 'pod/web': { affinity: { nodeAffinity } } });
     await this.#api.must('POST', '/api/v1/namespaces', {
       body: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.name } },
     });
@@ -87,7 +87,7 @@ export class Application {
         volumes: [{ name, configMap: { name } }],
       },
     });
-    const isHealthy = async () => (await this.clientLog(30)).match(/kubelab ok/g)?.length === 30;
+    const isHealthy = async () => (await this.readClientLog(30)).match(/kubelab ok/g)?.length === 30;
     await until(`the client of ${this.name} is healthy`, isHealthy, polling);
   }
 
@@ -96,7 +96,7 @@ export class Application {
     return this.#api.must('POST', path, { body });
   }
 
-  async clientLog(tailLines?: number): Promise<string> {
+  async readClientLog(tailLines?: number): Promise<string> {
     const query = { timestamps: 'true', tailLines };
     const { code, text } = await this.#api.call('GET', `${this.#podsPath}/client/log`, { query });
     if (code !== 200) throw new Error(`the client log of ${this.name}: ${text}`);

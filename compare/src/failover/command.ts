@@ -8,7 +8,7 @@ import { faultNames, type Run, type Side, sideNames } from './contract.js';
 import { runFaults } from './driver.js';
 import { startKubelab } from './kubelab-side.js';
 import { startKubernetes } from './kubernetes-side.js';
-import { comparisonOf } from './table.js';
+import { compareRuns } from './table.js';
 
 /** The default sample applications: as many as two CPUs can run at once. */
 const defaultApplications = [
@@ -107,7 +107,7 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     const env = { ...process.env, KUBELAB_COMPARE_SIDE: side };
     if (spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit', env }).status !== 0) return 2;
   }
-  const { lines, differs } = comparisonOf(savedRuns(folder));
+  const { lines, differs } = compareRuns(savedRuns(folder));
   print(...lines);
   return differs ? 1 : 0;
 }

@@ -25,7 +25,7 @@ export async function* runFaults(
     const rows: Row[] = [];
     for (const fault of faultNames) {
       rows.push(...(await measure({ side, api, applications }, fault)));
-      const logs = applications.map(async (application) => [application.name, await application.clientLog()]);
+      const logs = applications.map(async (application) => [application.name, await application.readClientLog()]);
       yield { rows, logs: Object.fromEntries(await Promise.all(logs)) };
     }
   } finally {

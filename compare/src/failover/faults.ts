@@ -108,9 +108,9 @@ async function failNode(
 }
 
 async function evictVictims(application: Application): Promise<Round[]> {
-  const evict = async (pod: Pod, attempts: number): Promise<boolean> =>
+  const evict = async (pod: Pod, attemptsLeft: number): Promise<boolean> =>
     (await application.evict(pod)) ||
-    (attempts > 1 && sleep(evictionRetryMs).then(() => evict(pod, attempts - 1)));
+    (attemptsLeft > 1 && sleep(evictionRetryMs).then(() => evict(pod, attemptsLeft - 1)));
   const pods = await application.victims();
   const fromMs = Date.now();
   const results = await Promise.all(pods.map((pod) => evict(pod, evictionAttempts)));

@@ -6,13 +6,13 @@ import type { ActiveFault, Side } from './contract.js';
 
 const victimNode = 'node-2';
 /** Gives kubelab the same control plane layout as the Kubernetes cluster that it is compared with. */
-const config = fileURLToPath(new URL('../../../failover-cluster.yaml', import.meta.url));
+const configFile = fileURLToPath(new URL('../../../failover-cluster.yaml', import.meta.url));
 
 /** Starts the kubelab cluster of the failover comparison. Faults are injected with `kubelab chaos`. */
 export async function startKubelab(proxyMode: string): Promise<Side> {
   await mustRun('sh', ['-ec', 'ip link set lo up; sysctl -w net.ipv4.ip_forward=1']);
   const cluster = testCluster({ port: 6443, nodes: 3 });
-  await cluster.up('--strict', '--runtime', 'namespace', '--config', config, '--proxy-mode', proxyMode);
+  await cluster.up('--strict', '--runtime', 'namespace', '--config', configFile, '--proxy-mode', proxyMode);
   const inject = async (kind: string, target: string): Promise<ActiveFault> => {
     const { id, injectedAtMs: fromMs } = JSON.parse(
       await cluster.kubelab('chaos', 'inject', kind, target, '-o', 'json'),

@@ -50,7 +50,7 @@ function resultOf({ side, logs }: Run, row: Row): Result {
   return { ...row, side, verdict: passes ? 'passed' : 'failed', errors: failed, recovery };
 }
 
-function differencesOf(reference: readonly Result[], actual: readonly Result[]): string[] {
+function differencesOf(reference: readonly Result[], kubelabResults: readonly Result[]): string[] {
   const isInRange = (result: Result, metric: 'errors' | 'recovery') => {
     const values = reference.map((referenceResult) => referenceResult[metric]);
     const [least, most] = [Math.min(...values), Math.max(...values)];
@@ -61,9 +61,9 @@ function differencesOf(reference: readonly Result[], actual: readonly Result[]):
   };
   const matchesReference = ({ verdict }: Result) => reference.some((referenceResult) => referenceResult.verdict === verdict);
   return [
-    ...(actual.every(matchesReference) ? [] : ['verdict']),
+    ...(kubelabResults.every(matchesReference) ? [] : ['verdict']),
     ...(['errors', 'recovery'] as const).filter(
-      (metric) => !actual.every((result) => isInRange(result, metric)),
+      (metric) => !kubelabResults.every((result) => isInRange(result, metric)),
     ),
   ];
 }
@@ -84,18 +84,18 @@ function formatVerdict(results: readonly Result[]): string {
 }
 
 /** Returns a Markdown table and a summary. A row is compared only if both sides have it. */
-export function comparisonOf(runs: readonly Run[]): { lines: string[]; differs: boolean } {
+export function compareRuns(runs: readonly Run[]): { lines: string[]; differs: boolean } {
   const results = runs.flatMap((run) => run.rows.map((row) => resultOf(run, row)));
   if (results.length === 0) throw new Error('there are no saved runs');
   const keyOf = ({ fault, application }: Row) => `${fault} | ${application}`;
   const resultsOf = (side: SideName) => results.filter((result) => result.side === side);
   const rows = [...new Set(results.map(keyOf))].map((key) => {
-    const [reference = [], actual = []] = sideNames.map((side) =>
+    const [reference = [], kubelabResults = []] = sideNames.map((side) =>
       resultsOf(side).filter((result) => keyOf(result) === key),
     );
     const differences =
-      reference.length > 0 && actual.length > 0 ? differencesOf(reference, actual) : undefined;
-    const cells = [reference, actual].flatMap((side) => [
+      reference.length > 0 && kubelabResults.length > 0 ? differencesOf(reference, kubelabResults) : undefined;
+    const cells = [reference, kubelabResults].flatMap((side) => [
       formatVerdict(side),
       range(side, 'errors'),
       range(side, 'recovery'),
@@ -105,9 +105,9 @@ export function comparisonOf(runs: readonly Run[]): { lines: string[]; differs: 
       line: `| ${[key, ...cells, differences?.join(', ') ?? 'not compared'].join(' | ')} |`,
     };
   });
-  const compared = rows.flatMap(({ differences }) => (differences === undefined ? [] : [differences]));
+  const differencesPerRow = rows.flatMap(({ differences }) => (differences === undefined ? [] : [differences]));
   const matches = ['verdict', 'errors', 'recovery'].map(
-    (name) => `${name} ${compared.filter((differences) => !differences.includes(name)).length}`,
+    (name) => `${name} ${differencesPerRow.filter((differences) => !differences.includes(name)).length}`,
   );
   const lines = [
     '| fault | application | Kubernetes | errors | recovery (s) | kubelab | errors | recovery (s) | differs in |',
@@ -115,7 +115,7 @@ export function comparisonOf(runs: readonly Run[]): { lines: string[]; differs: 
     ...rows.map(({ line }) => line),
     '',
     ...runs.map(({ side, rows }) => `A run of ${side}: load average ${range(rows, 'load')}`),
-    `Matches in ${compared.length} compared rows: ${matches.join(', ')}`,
+    `Matches in ${differencesPerRow.length} compared rows: ${matches.join(', ')}`,
   ];
-  return { lines, differs: compared.flat().length > 0 };
+  return { lines, differs: differencesPerRow.flat().length > 0 };
 }

@@ -23,7 +23,7 @@ interface Discovery {
   }[];
 }
 
-const callOf = ({ body = '', headers }: Request): CallOptions => ({
+const callOptionsOf = ({ body = '', headers }: Request): CallOptions => ({
   body,
   headers: { 'user-agent': 'compare', accept: 'application/json, */*', ...headers },
 });
@@ -41,7 +41,7 @@ export class Api {
   }
 
   async send(request: Request): Promise<ApiResult> {
-    const response = await this.connection.call(request.method ?? 'GET', request.path, callOf(request));
+    const response = await this.connection.call(request.method ?? 'GET', request.path, callOptionsOf(request));
     const isJson = response.headers['content-type']?.startsWith('application/json') === true;
     return {
       code: response.code,
@@ -54,7 +54,7 @@ export class Api {
   /** Returns undefined for the `tolerated` codes, and throws for other failures. */
   async must<T = KubeObject>(request: Request, tolerated: readonly number[] = []): Promise<T | undefined> {
     const { method = 'GET', path } = request;
-    return (await this.connection.must(method, path, callOf(request), tolerated)) as T | undefined;
+    return (await this.connection.must(method, path, callOptionsOf(request), tolerated)) as T | undefined;
   }
 
   /** Returns all resources, with the preferred version of each first. */

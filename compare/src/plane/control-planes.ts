@@ -13,7 +13,7 @@ import { createRealWorld } from '@kubelab/world';
 import { startAdaptedCluster } from 'kubelab/adapted-cluster';
 import { Api } from './api.js';
 
-const auditPolicy = fileURLToPath(new URL('../../../audit-policy.yaml', import.meta.url));
+const auditPolicyFile = fileURLToPath(new URL('../../../audit-policy.yaml', import.meta.url));
 
 /** Features of the newest version that kubelab supports, which need a feature gate in Kubernetes 1.34. */
 const gates: readonly FeatureName[] = [
@@ -59,17 +59,17 @@ export interface ControlPlane {
 export async function startKubernetes(withGates: boolean): Promise<ControlPlane> {
   const plane = await startRealControlPlane([
     '--allow-privileged',
-    `--audit-policy-file=${auditPolicy}`,
+    `--audit-policy-file=${auditPolicyFile}`,
     '--audit-log-path=audit.log',
     '--enable-admission-plugins=NodeRestriction',
     '--enable-bootstrap-token-auth',
     ...(withGates ? [gateFlag, `--runtime-config=${gatedGroups.join(',')}`] : []),
   ]);
-  const common = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
-  if (withGates) common.push(gateFlag);
+  const commonFlags = ['--leader-elect=false', '--kube-api-qps=1000', '--kube-api-burst=1000'];
+  if (withGates) commonFlags.push(gateFlag);
   await plane.startControllers({
-    scheduler: common,
-    controllerManager: [...common, '--controllers=*,bootstrapsigner,tokencleaner'],
+    scheduler: commonFlags,
+    controllerManager: [...commonFlags, '--controllers=*,bootstrapsigner,tokencleaner'],
   });
   return {
     connection: await Connection.open(plane.kubeconfig('admin')),
@@ -105,7 +105,7 @@ export async function startKubelab(withGates: boolean): Promise<ControlPlane> {
   const auditLog = join(directory, 'audit.log');
   const audit = await readAuditFlags(
     createRealWorld({ host: 'compare' }),
-    { policyFile: auditPolicy, logPath: auditLog },
+    { policyFile: auditPolicyFile, logPath: auditLog },
     () => undefined,
   );
   const cluster = await startAdaptedCluster(

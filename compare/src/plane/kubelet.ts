@@ -14,7 +14,7 @@ import { defaultNode, nodeConditions, type PodReport, podStatus } from './status
 const reactionDelayMs = 300;
 const leaseEveryMs = 5_000;
 const headers = { 'user-agent': 'kubelet' };
-const asPatch = { method: 'PATCH', headers: { ...headers, 'content-type': patchTypes.strategic } };
+const patchRequest = { method: 'PATCH', headers: { ...headers, 'content-type': patchTypes.strategic } };
 /** Status codes which mean that the object was deleted, or replaced by another object with the same name. */
 const staleCodes = [404, 409];
 
@@ -88,7 +88,7 @@ export class ScriptedKubelet {
 
   async #reportNode(name: string, isReady: boolean): Promise<void> {
     const body = { status: { conditions: nodeConditions(isReady) } };
-    await this.#api.must({ ...asPatch, path: `/api/v1/nodes/${name}/status`, body });
+    await this.#api.must({ ...patchRequest, path: `/api/v1/nodes/${name}/status`, body });
   }
 
   /**
@@ -174,6 +174,6 @@ export class ScriptedKubelet {
     const address =
       pod.status?.podIP ?? `10.244.${(this.#addressCount >> 7) % 256}.${(this.#addressCount % 128) + 1}`;
     const body = { status: podStatus(pod, report, address) };
-    await this.#api.must({ ...asPatch, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
+    await this.#api.must({ ...patchRequest, path: `${podPath(pod.metadata)}/status`, body }, staleCodes);
   }
 }

@@ -19,13 +19,13 @@ export class Mirror {
   }
 
   /** The number of objects seen so far, including deleted objects. */
-  get appeared(): number {
+  get seenCount(): number {
     return this.#ordinals.size;
   }
 
   /** Returns the object's position in the order in which objects were first seen. */
   ordinalOf({ metadata }: KubeObject): number {
-    return this.#ordinals.get(metadata.uid ?? '') ?? this.appeared;
+    return this.#ordinals.get(metadata.uid ?? '') ?? this.seenCount;
   }
 
   objects(): KubeObject[] {
@@ -65,7 +65,7 @@ export class Mirror {
     const list = await this.#api.must<KubeObject & { items: KubeObject[] }>({ path }, [404, 429, 500, 503]);
     if (list === undefined) return forgetResource();
     const { apiVersion, kind } = resource;
-    for (const item of list.items) this.#apply(objects, 'ADDED', { ...item, apiVersion, kind });
+    for (const item of list.items) this.#applyEvent(objects, 'ADDED', { ...item, apiVersion, kind });
     this.#follow(objects, path, list.metadata.resourceVersion).then(forgetResource, forgetResource);
   }
 
@@ -73,13 +73,13 @@ export class Mirror {
     const input = await this.#api.connection.watch(path, { resourceVersion, timeoutSeconds: 86_400 });
     for await (const line of createInterface({ input })) {
       const { type, object }: { type: string; object: KubeObject } = JSON.parse(line);
-      if (input.statusCode === 200 && type !== 'ERROR') this.#apply(objects, type, object);
+      if (input.statusCode === 200 && type !== 'ERROR') this.#applyEvent(objects, type, object);
     }
   }
 
-  #apply(objects: Map<string, KubeObject>, type: string, object: KubeObject): void {
+  #applyEvent(objects: Map<string, KubeObject>, type: string, object: KubeObject): void {
     const { uid = '' } = object.metadata;
-    if (!this.#ordinals.has(uid)) this.#ordinals.set(uid, this.appeared);
+    if (!this.#ordinals.has(uid)) this.#ordinals.set(uid, this.seenCount);
     if (type === 'DELETED') objects.delete(uid);
     else objects.set(uid, object);
     if (object.kind === 'CustomResourceDefinition') this.#needsDiscovery = true;

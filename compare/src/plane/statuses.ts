@@ -59,13 +59,13 @@ export function defaultNode(name: string): object {
 export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
   const now = timestamp(Date.now());
   const isReady = report.state === 'ready';
-  const condition = (type: string, holds: boolean) => {
+  const buildCondition = (type: string, holds: boolean) => {
     const status = holds ? 'True' : 'False';
     const same = pod.status?.conditions?.find((old) => old.type === type && old.status === status);
     return { type, status, lastTransitionTime: same?.lastTransitionTime ?? now };
   };
   const initStatus = (container: Container) =>
-    containerStatus(container, container.restartPolicy === 'Always' ? report : { state: 'succeeded' }, now);
+    buildContainerStatus(container, container.restartPolicy === 'Always' ? report : { state: 'succeeded' }, now);
   return {
     phase: phases[report.state],
     hostIP,
@@ -73,16 +73,16 @@ export function podStatus(pod: Pod, report: PodReport, podIP: string): object {
     ...(report.state === 'pending' ? {} : { podIP, podIPs: [{ ip: podIP }] }),
     startTime: pod.status?.startTime ?? now,
     conditions: [
-      condition('Initialized', true),
-      condition('Ready', isReady),
-      condition('ContainersReady', isReady),
+      buildCondition('Initialized', true),
+      buildCondition('Ready', isReady),
+      buildCondition('ContainersReady', isReady),
     ],
     initContainerStatuses: pod.spec?.initContainers?.map(initStatus),
-    containerStatuses: pod.spec?.containers.map((container) => containerStatus(container, report, now)),
+    containerStatuses: pod.spec?.containers.map((container) => buildContainerStatus(container, report, now)),
   };
 }
 
-function containerStatus(
+function buildContainerStatus(
   { name, image }: Container,
   { state, exitCode, restarts = 0 }: PodReport,
   now: string,

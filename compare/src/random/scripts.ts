@@ -103,7 +103,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
       failurePolicy: ${pick('Fail', 'Ignore')}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}},
       rules: [{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [${pick("'*'", "'*'", 'CREATE', 'UPDATE')}]}],
       ${type === 'Mutating' ? `reinvocationPolicy: ${pick('Never', 'IfNeeded')}` : ''}}`;
-  const configure = () => {
+  const pickConfigStep = () => {
     // Register only one validating webhook. They are called in parallel, so with two, the reported denial
     // would vary.
     const [type, name] = pick<[string, string]>(
@@ -127,7 +127,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
   };
   return {
     setupSteps: 'POST v1/secrets {metadata: {name: a}}',
-    nextStep: () => joinSteps([configure(), 'settle', pickWriteStep(), pickWriteStep(), pickWriteStep()]),
+    nextStep: () => joinSteps([pickConfigStep(), 'settle', pickWriteStep(), pickWriteStep(), pickWriteStep()]),
     respond: ({ object }) => {
       const { answer = '', calls = '0' } = object?.metadata.labels ?? {};
       const responses: Record<string, object> = {

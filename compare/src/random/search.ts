@@ -97,19 +97,19 @@ export async function searchSeed(
   run: (scenario: Scenario) => Promise<Outcome>,
 ): Promise<Finding> {
   const { stepTexts, scenario } = subject.sequence(seededChoice(seed));
-  let attempts = 0;
-  const attempt = async (stepIndexes: readonly number[]) => {
-    attempts += 1;
-    const outcome = await run(scenario(`${subject.name}-${seed}-run-${attempts}`, stepIndexes));
+  let attemptCount = 0;
+  const runSteps = async (stepIndexes: readonly number[]) => {
+    attemptCount += 1;
+    const outcome = await run(scenario(`${subject.name}-${seed}-run-${attemptCount}`, stepIndexes));
     return { outcome, kept: stepIndexes.slice(0, firstDifferingStep(outcome)) };
   };
-  let best = await attempt([...stepTexts.keys()]);
+  let shortestRun = await runSteps([...stepTexts.keys()]);
   // Try omitting earlier steps. The last step is never omitted, because it shows the difference.
-  for (const { rest } of omissions(() => best.kept.slice(0, -1))) {
-    const shorter = await attempt([...rest, ...best.kept.slice(-1)]);
-    if (shorter.kept.length > 0) best = shorter;
+  for (const { rest } of omissions(() => shortestRun.kept.slice(0, -1))) {
+    const shorter = await runSteps([...rest, ...shortestRun.kept.slice(-1)]);
+    if (shorter.kept.length > 0) shortestRun = shorter;
   }
-  return { outcome: best.outcome, steps: stepTexts.filter((_, index) => best.kept.includes(index)) };
+  return { outcome: shortestRun.outcome, steps: stepTexts.filter((_, index) => shortestRun.kept.includes(index)) };
 }
 
 function scenarioOf(name: string, operations: readonly Operation[]): Scenario {

@@ -1,15 +1,15 @@
 // Creates CAs and serving certificates for the test servers, such as webhooks, of comparison scenarios.
 
-import { type AuthorityPem, createAuthority, issueCertificate } from '@kubelab/pki';
+import { type CertificateKeyPair, createAuthority, issueCertificate } from '@kubelab/pki';
 
 const validity = (nowMs: number) => ({ nowMs, days: 1, serialNumber: Uint8Array.of(1) });
 
 export const createCa = (name: string) => createAuthority(name, validity(Date.now()));
 
-export function certificateFor(
-  authority: AuthorityPem,
+export function issueServingCert(
+  authority: CertificateKeyPair,
   hosts: string[],
   nowMs = Date.now(),
-): Promise<AuthorityPem> {
+): Promise<CertificateKeyPair> {
   return issueCertificate(authority, { commonName: 'hook', organizations: [], hosts }, validity(nowMs));
 }

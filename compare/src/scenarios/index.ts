@@ -9,7 +9,7 @@ import { usageScenarios } from './usage/index.js';
 import { workloadsScenarios } from './workloads/index.js';
 
 /** All scenarios that compare kubelab with Kubernetes, by area. `npm run compare -- AREA` runs one area. */
-export const areas: Readonly<Record<string, readonly Scenario[]>> = {
+export const scenariosByArea: Readonly<Record<string, readonly Scenario[]>> = {
   api: apiScenarios,
   workloads: workloadsScenarios,
   cluster: clusterScenarios,

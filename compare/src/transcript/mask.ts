@@ -25,7 +25,7 @@ const randomTexts: readonly (readonly [RegExp, string])[] = [
 ];
 const timePattern =
   /\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)|\w{3}, \d\d \w{3} \d{4} [\d:]{8} (UTC|[+-]\d{4})|\d{4}-\d\d-\d\d [\d:.]+ [+-]\d{4}/g;
-const ages = /(?<=^|[\s(])(\d+m)?\d+s(?=$|[\s)])/g;
+const agePattern = /(?<=^|[\s(])(\d+m)?\d+s(?=$|[\s)])/g;
 const randomFields = new Set(['resourceVersion', 'continue', 'reportingInstance']);
 /** Kubernetes sorts these lists by time, address or hash, or takes their order from a Go map. */
 const unorderedLists = new Set(['managedFields', 'endpoints', 'subsets', 'addresses', 'notReadyAddresses']);
@@ -67,7 +67,7 @@ export class Mask {
   maskValue(value: unknown, field = ''): unknown {
     if (typeof value === 'string') {
       if (randomFields.has(field) && value !== '') return `<${field}>`;
-      return this.maskText(field === 'cells' ? value.replace(ages, '<age>') : value);
+      return this.maskText(field === 'cells' ? value.replace(agePattern, '<age>') : value);
     }
     if (typeof value === 'number' && /nodePort$/i.test(field) && value >= 30_000 && value < 32_768)
       return '<node port>';
@@ -121,12 +121,12 @@ function maskTime(text: string): string {
 
 /** `5m` can be an amount of CPU, so it only counts as an age in the column AGE. */
 function withoutAges(text: string): string {
-  let column = -1;
+  let ageColumn = -1;
   const lines = text.split('\n').map((line) => {
-    if (line.startsWith('NAME')) column = line.search(/\bAGE\b/);
-    return column < 0 ? line : line.slice(0, column) + line.slice(column).replace(/^\d\w+/, '<age>');
+    if (line.startsWith('NAME')) ageColumn = line.search(/\bAGE\b/);
+    return ageColumn < 0 ? line : line.slice(0, ageColumn) + line.slice(ageColumn).replace(/^\d\w+/, '<age>');
   });
-  return lines.join('\n').replace(ages, '<age>');
+  return lines.join('\n').replace(agePattern, '<age>');
 }
 
 const eventRow = / {2}(Normal|Warning) {2}/;

@@ -2,7 +2,7 @@ import { deepEqual, isObject, type KubeObject } from '@kubelab/api';
 import { type Mask, sortedByContent } from './mask.js';
 
 /** An EndpointSlice's generation depends on how many pod changes the controller handles in one reconcile. */
-const alwaysRandom = ['EndpointSlice.metadata.generation'];
+const alwaysIgnoredPaths = ['EndpointSlice.metadata.generation'];
 /** These fields of Warning Events are ignored, because the number of repeats depends on timing. */
 const repetitions = ['count', 'series', 'metadata.managedFields.fieldsV1.f:series'];
 /** Matches timing-dependent Warning Events, which are ignored: update conflicts and aggregated Events. */
@@ -23,7 +23,7 @@ export function snapshotOf(
     const isWarning = kind === 'Event' && object.type === 'Warning';
     if (random.includes(kind) || random.includes(`${kind}:${object.reason}`)) continue;
     if (isWarning && transientWarning.test(String(object.message))) continue;
-    const ignoredPaths = [...alwaysRandom, ...random]
+    const ignoredPaths = [...alwaysIgnoredPaths, ...random]
       .filter((path) => path.startsWith(`${kind}.`))
       .map((path) => path.slice(kind.length + 1));
     const copy = structuredClone(object);

@@ -1,12 +1,12 @@
 // Conformance check for API aggregation. Flunder is the example kind of Kubernetes' sample-apiserver.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { fieldAt, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
-import { credentialsFor } from '../webhook-server.js';
+import { createCredentials } from '../webhook-server.js';
 
-const check = areaOf('api-machinery');
+const check = checkFactoryFor('api-machinery');
 
 /** An API server with one kind, whose objects are in memory. Each object records who created it. */
 const program = `const flunders = new Map();
@@ -38,7 +38,7 @@ require('https').createServer({ cert, key }, (request, response) => {
 }).listen(8443, POD_IP);`;
 
 async function startApiServer(lab: Lab, group: string): Promise<string> {
-  const { certPem, keyPem, caBundle } = await credentialsFor(`flunders.${lab.id}.svc`);
+  const { certPem, keyPem, caBundle } = await createCredentials(`flunders.${lab.id}.svc`);
   const env = Object.entries({ CERT: certPem, KEY: keyPem, GROUP: group });
   await startPod(lab, {
     name: 'flunders',
@@ -54,7 +54,7 @@ async function startApiServer(lab: Lab, group: string): Promise<string> {
   return caBundle;
 }
 
-export const aggregation: readonly Behaviour[] = [
+export const aggregationChecks: readonly Behaviour[] = [
   check(
     'an API server in a pod serves a group of its own',
     async (lab) => {

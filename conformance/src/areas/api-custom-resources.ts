@@ -2,14 +2,14 @@
 // test custom resource.
 
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { anySchema, crdManifest, define, groupOf, objectSchema, untilEstablished } from '../custom.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
 import type { ApiObject } from '../thing.js';
-import { condition } from '../verbs.js';
+import { testCondition } from '../verbs.js';
 
-const check = areaOf('api-machinery');
+const check = checkFactoryFor('api-machinery');
 const crds = 'customresourcedefinitions';
 
 /** Puts a schema into the CRD's only version. */
@@ -19,7 +19,7 @@ function setSchema(lab: Lab, openAPIV3Schema: object): Promise<ApiObject> {
   return lab.patch(crds, `labs.${groupOf(lab)}`, patch, { type: 'json' });
 }
 
-export const customResources: readonly Behaviour[] = [
+export const customResourceChecks: readonly Behaviour[] = [
   check('a watch reports changes to custom resources', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const watch = await lab.watch('labs');
@@ -37,16 +37,16 @@ export const customResources: readonly Behaviour[] = [
   check('a definition takes conditions at /status', async (lab) => {
     const { name } = (await define(lab, [{ name: 'v1' }])).metadata;
     const subresource = { sub: 'status' };
-    const withCondition = { status: { conditions: including({ type: condition.type }) } };
+    const withCondition = { status: { conditions: including({ type: testCondition.type }) } };
     const put = (current: ApiObject) => {
       const status = propertiesOf(current.status);
-      return { ...current, status: { ...status, conditions: [...listOf(status.conditions), condition] } };
+      return { ...current, status: { ...status, conditions: [...listOf(status.conditions), testCondition] } };
     };
     expect(await lab.replace(crds, name, put, subresource), withCondition);
     expect(await lab.read(crds, name, subresource), withCondition);
-    const changed = { ...condition, message: 'patched' };
+    const changedCondition = { ...testCondition, message: 'patched' };
     const type = 'json' as const;
-    const patch = [{ op: 'add', path: '/status/conditions/-', value: { ...changed, type: 'LabPatched' } }];
+    const patch = [{ op: 'add', path: '/status/conditions/-', value: { ...changedCondition, type: 'LabPatched' } }];
     expect(await lab.patch(crds, name, patch, { ...subresource, type }), {
       status: { conditions: including({ type: 'LabPatched', message: 'patched' }) },
     });
@@ -102,7 +102,7 @@ function applyStrictly(lab: Lab, name: string, body: object | string): Promise<A
 }
 
 /** Builds the JSON as text, so that `spec` can add duplicate keys. */
-function badDeployment(metadata: object, spec: string): string {
+function buildDeploymentJson(metadata: object, spec: string): string {
   const template = {
     metadata: { labels: { app: 'web' } },
     spec: { containers: [{ name: 'main', image: 'busybox' }] },
@@ -139,7 +139,7 @@ export const strictness: readonly Behaviour[] = [
     await lab.expectRejected(400, /line \d+: key "foo" already set in map/, request);
   }),
   check('strict creation names unknown and duplicate fields', async (lab) => {
-    const body = badDeployment({}, '"unknownField":1,"replicas":1,"replicas":2,');
+    const body = buildDeploymentJson({}, '"unknownField":1,"replicas":1,"replicas":2,');
     const request = lab.request('POST', lab.path('deployments'), {
       body,
       query: { fieldValidation: 'Strict' },
@@ -163,7 +163,7 @@ export const strictness: readonly Behaviour[] = [
     await expectRejected(template({ name: 'inner', unknownMeta: 'a' }));
   }),
   check('strict creation names unknown metadata', async (lab) => {
-    const body = badDeployment({ unknownMeta: 'a' }, '');
+    const body = buildDeploymentJson({ unknownMeta: 'a' }, '');
     const request = lab.request('POST', lab.path('deployments'), {
       body,
       query: { fieldValidation: 'Strict' },

@@ -1,17 +1,17 @@
 // Conformance checks for garbage collection and namespaces. Each check receives a `Lab`: an API client with a
 // separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { idleContainer, template, workload } from '../samples.js';
 import type { ApiObject } from '../thing.js';
-import { condition } from '../verbs.js';
+import { testCondition } from '../verbs.js';
 
-const check = areaOf('api-machinery');
+const check = checkFactoryFor('api-machinery');
 /** No scheduler picks up these pods, so the check needs no node. */
 const unscheduled = { schedulerName: 'none' };
-const app = 'app=web';
+const appSelector = 'app=web';
 
 function hasLength(count: number) {
   return (items: unknown) => Array.isArray(items) && items.length === count;
@@ -29,7 +29,7 @@ async function createController(lab: Lab, name = 'web', replicas = 2): Promise<A
 async function createDeployment(lab: Lab): Promise<void> {
   const { spec } = workload('web', { replicas: 2 }, unscheduled);
   await lab.create('deployments', { metadata: { name: 'web' }, spec });
-  await lab.untilList('pods', app, hasLength(2));
+  await lab.untilList('pods', appSelector, hasLength(2));
 }
 
 async function createPod(lab: Lab, name: string, ownerReferences: object[] = [], finalizers: string[] = []) {
@@ -65,13 +65,13 @@ export const garbage: readonly Behaviour[] = [
   check('a Deployment deleted in the background takes all along', async (lab) => {
     await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Background' });
-    await lab.untilList('replicasets', app, []);
-    await lab.untilList('pods', app, []);
+    await lab.untilList('replicasets', appSelector, []);
+    await lab.untilList('pods', appSelector, []);
   }),
   check('a ReplicationController deleted in the background takes its pods along', async (lab) => {
     await createController(lab);
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Background' });
-    await lab.untilList('pods', app, []);
+    await lab.untilList('pods', appSelector, []);
   }),
   check('a ReplicationController deleted in the foreground goes after its pods', async (lab) => {
     await createController(lab);
@@ -79,7 +79,7 @@ export const garbage: readonly Behaviour[] = [
     const { name = '' } = firstPod?.metadata ?? {};
     await lab.patch('pods', name, { metadata: { finalizers: ['example.com/lab'] } });
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Foreground' });
-    await lab.untilList('pods', app, hasLength(1));
+    await lab.untilList('pods', appSelector, hasLength(1));
     const awaitingDependents = { metadata: { deletionTimestamp: /./, finalizers: ['foregroundDeletion'] } };
     expect(await lab.read('replicationcontrollers', 'web'), awaitingDependents);
     await lab.patch('pods', name, { metadata: { finalizers: null } });
@@ -93,7 +93,7 @@ export const garbage: readonly Behaviour[] = [
         await lab.patch('pods', metadata.name, { metadata: { ownerReferences: [ownerReference(previous)] } });
     }
     await lab.remove('pods', 'a');
-    await lab.untilList('pods', app, []);
+    await lab.untilList('pods', appSelector, []);
   }),
   check('a pod with a second owner stays', async (lab) => {
     const deletedOwner = await createController(lab, 'goes', 1);
@@ -110,7 +110,7 @@ export const garbage: readonly Behaviour[] = [
     await createDeployment(lab);
     await lab.remove('deployments', 'web', { propagationPolicy: 'Orphan' });
     await lab.gone('deployments', 'web');
-    await lab.untilList('replicasets', app, [{ metadata: { ownerReferences: absent } }]);
+    await lab.untilList('replicasets', appSelector, [{ metadata: { ownerReferences: absent } }]);
     await lab.sleep(500);
     expect((await lab.list('pods')).items, [{}, {}]);
   }),
@@ -119,7 +119,7 @@ export const garbage: readonly Behaviour[] = [
     await lab.remove('replicationcontrollers', 'web', { propagationPolicy: 'Orphan' });
     await lab.gone('replicationcontrollers', 'web');
     const orphan = { metadata: { ownerReferences: absent } };
-    await lab.untilList('pods', app, [orphan, orphan]);
+    await lab.untilList('pods', appSelector, [orphan, orphan]);
   }),
 ];
 
@@ -150,9 +150,9 @@ export const namespaces: readonly Behaviour[] = [
   check('a namespace takes conditions and annotations at /status', async (lab) => {
     const options = { sub: 'status' };
     expect(await lab.read('namespaces', lab.id, options), { status: { phase: 'Active' } });
-    const change = { metadata: { annotations: { step: 'patch' } }, status: { conditions: [condition] } };
+    const change = { metadata: { annotations: { step: 'patch' } }, status: { conditions: [testCondition] } };
     expect(await lab.patch('namespaces', lab.id, change, options), change);
-    const status = { phase: 'Active', conditions: [{ ...condition, status: 'False' }] };
+    const status = { phase: 'Active', conditions: [{ ...testCondition, status: 'False' }] };
     const put = (current: ApiObject) => ({ ...current, status });
     expect(await lab.replace('namespaces', lab.id, put, options), { status });
   }),

@@ -1,7 +1,7 @@
 // Conformance checks for API discovery and paginated lists. Each check receives a `Lab`: an API client with a
 // separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { define, groupOf } from '../custom.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
@@ -9,8 +9,8 @@ import { resourceOf } from '../resources.js';
 import { template } from '../samples.js';
 import type { ThingList } from '../thing.js';
 
-const check = areaOf('api-machinery');
-const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
+const check = checkFactoryFor('api-machinery');
+const aggregatedAccept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 async function listGroups(
   lab: Lab,
@@ -21,7 +21,7 @@ async function listGroups(
 }
 
 /** Requests aggregated discovery from /api or /apis. Clients prefer it, and fall back to the plain list. */
-async function discover(lab: Lab, path: string, accept = aggregated): Promise<unknown> {
+async function discover(lab: Lab, path: string, accept = aggregatedAccept): Promise<unknown> {
   const list = await lab.request('GET', path, { headers: { Accept: accept } });
   expect(list, { kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2' });
   return fieldAt(list, 'items');
@@ -42,7 +42,7 @@ async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
   }, 'aggregated discovery');
 }
 
-const clientAccept = `${aggregated},application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json`;
+const clientAccept = `${aggregatedAccept},application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json`;
 
 /** Follows the continue tokens, and returns all pages of a list. */
 async function listPages(lab: Lab, plural: string, limit: number): Promise<ThingList[]> {
@@ -79,7 +79,7 @@ export const discovery: readonly Behaviour[] = [
       expect(list, hasResource(group, version, plural), plural);
     }
   }),
-  check('aggregated discovery has a new custom resource', (lab) => checkCrdIsDiscovered(lab, aggregated)),
+  check('aggregated discovery has a new custom resource', (lab) => checkCrdIsDiscovered(lab, aggregatedAccept)),
   check('definitions of custom resources are in discovery', async (lab) => {
     expect(await listGroups(lab), including({ name: 'apiextensions.k8s.io' }));
     expect(await lab.request('GET', '/apis/apiextensions.k8s.io'), {

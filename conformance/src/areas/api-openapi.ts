@@ -1,13 +1,13 @@
 // Conformance checks for the OpenAPI schemas of CRDs. `lab` is the check's API client, and `labs` is the test
 // custom resource.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { anySchema, define, groupOf, objectSchema } from '../custom.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { expect, formatValue } from '../match.js';
 
-const check = areaOf('api-machinery');
+const check = checkFactoryFor('api-machinery');
 const withKubectl = { needs: ['kubectl'] as const };
 
 /**

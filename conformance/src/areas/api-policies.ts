@@ -1,13 +1,13 @@
 // Conformance checks for admission policies and webhook matchConditions. Each check receives a `Lab`: an API
 // client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { workload } from '../samples.js';
 import type { Manifest } from '../thing.js';
 
-const check = areaOf('api-machinery');
+const check = checkFactoryFor('api-machinery');
 
 const rule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };
 
@@ -83,7 +83,7 @@ function webhook(lab: Lab, matchConditions: object[]): Manifest {
 
 const kinds = ['mutating', 'validating'] as const;
 
-const conditionChecks = kinds.flatMap((kind) => [
+const matchConditionChecks = kinds.flatMap((kind) => [
   check(`${kind} webhooks keep their matchConditions`, async (lab) => {
     const plural = `${kind}webhookconfigurations`;
     const initialConditions = [{ name: 'first', expression: "object.metadata.name != 'a'" }];
@@ -94,14 +94,14 @@ const conditionChecks = kinds.flatMap((kind) => [
     expect(await lab.read(plural), { webhooks: [{ matchConditions: updatedConditions }] });
   }),
   check(`${kind} webhooks with a matchCondition that does not compile are refused`, async (lab) => {
-    const bad = [{ name: 'bad', expression: '... [] bad expression' }];
-    const request = lab.create(`${kind}webhookconfigurations`, webhook(lab, bad));
+    const invalidConditions = [{ name: 'bad', expression: '... [] bad expression' }];
+    const request = lab.create(`${kind}webhookconfigurations`, webhook(lab, invalidConditions));
     await lab.expectRejected(422, /compilation failed/, request);
   }),
 ]);
 
 export const policies: readonly Behaviour[] = [
-  ...conditionChecks,
+  ...matchConditionChecks,
   check('a policy validates with variables', async (lab) => {
     await installPolicy(lab, 'validating', {
       variables: [

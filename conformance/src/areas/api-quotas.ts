@@ -2,13 +2,13 @@
 // namespace.
 
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { idleContainer, sample, workload } from '../samples.js';
 import type { Manifest } from '../thing.js';
 
-const check = areaOf('api-machinery');
+const check = checkFactoryFor('api-machinery');
 
 /** A pod that is never scheduled, so that it needs no node. */
 function unscheduledPod(name: string, container: object = {}, spec: object = {}): Manifest {
@@ -40,11 +40,11 @@ function untilUsed(lab: Lab, amounts: Record<string, string>, name = 'quota') {
 async function checkCounted(lab: Lab, resource: string, plural: string, hard = '5'): Promise<void> {
   await createQuota(lab, { [resource]: hard });
   const initialQuota = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
-  const base = Number(valueAt(initialQuota.status, 'used', resource));
+  const initialUsage = Number(valueAt(initialQuota.status, 'used', resource));
   await lab.create(plural, await sample(plural).draft(lab));
-  await untilUsed(lab, { [resource]: String(base + 1) });
+  await untilUsed(lab, { [resource]: String(initialUsage + 1) });
   await lab.remove(plural);
-  await untilUsed(lab, { [resource]: String(base) });
+  await untilUsed(lab, { [resource]: String(initialUsage) });
 }
 
 /** Checks that a pod is charged to only one of two quotas with opposite scopes. */

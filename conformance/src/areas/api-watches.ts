@@ -1,10 +1,10 @@
 // Conformance checks for watches. Each check receives a `Lab`: an API client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 
-const check = areaOf('api-machinery');
+const check = checkFactoryFor('api-machinery');
 
 function createConfigMap(lab: Lab, name: string, group = 'a') {
   return lab.create('configmaps', { metadata: { name, labels: { group } }, data: { step: '0' } });
@@ -44,7 +44,7 @@ export const watches: readonly Behaviour[] = [
   }),
   check('watches see the events of their labels only', async (lab) => {
     const startWatch = (selector: string) => lab.watch('configmaps', { labelSelector: selector });
-    const [a, b, both] = [
+    const [watchA, watchB, combinedWatch] = [
       await startWatch('group=a'),
       await startWatch('group=b'),
       await startWatch(labelSelector),
@@ -55,12 +55,12 @@ export const watches: readonly Behaviour[] = [
     await lab.remove('configmaps', 'one');
     await lab.remove('configmaps', 'two');
     const eventsOfA = ['ADDED one', 'MODIFIED one', 'DELETED one'];
-    await both.until({ type: 'DELETED', object: { metadata: { name: 'two' } } });
-    await a.until({ type: 'DELETED' });
-    await b.until({ type: 'DELETED' });
-    expect(a.summary, eventsOfA);
-    expect(b.summary, ['ADDED two', 'DELETED two']);
-    expect(both.summary, ['ADDED one', 'MODIFIED one', 'ADDED two', 'DELETED one', 'DELETED two']);
+    await combinedWatch.until({ type: 'DELETED', object: { metadata: { name: 'two' } } });
+    await watchA.until({ type: 'DELETED' });
+    await watchB.until({ type: 'DELETED' });
+    expect(watchA.summary, eventsOfA);
+    expect(watchB.summary, ['ADDED two', 'DELETED two']);
+    expect(combinedWatch.summary, ['ADDED one', 'MODIFIED one', 'ADDED two', 'DELETED one', 'DELETED two']);
   }),
   check('an object that leaves the selector is deleted for the watch', async (lab) => {
     const watch = await lab.watch('configmaps', { labelSelector: 'group=a' });

@@ -5,14 +5,14 @@ import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
   type AdmissionRequest,
   patchAdding,
-  configMap,
+  createConfigMap,
   type HookKind,
   install,
   refuse,
   untilAdmittedWith,
   type Verdict,
 } from '../admission.js';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { crdManifest, define, groupOf, objectSchema, useVersion } from '../custom.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
@@ -21,8 +21,8 @@ import { startPod, untilRunning } from '../pods.js';
 import { idleContainer } from '../samples.js';
 
 const needs = ['webhooks'] as const;
-const area = areaOf('api-machinery');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs });
+const baseCheck = checkFactoryFor('api-machinery');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs });
 
 const responseByKind = { mutating: () => patchAdding('/data/hooked', 'yes'), validating: () => refuse() } as const;
 
@@ -32,7 +32,7 @@ async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Pro
   let attemptCount = 0;
   await lab.wait(async () => {
     attemptCount += 1;
-    const wasDenied = await configMap(lab, `try-${attemptCount}`).then(
+    const wasDenied = await createConfigMap(lab, `try-${attemptCount}`).then(
       () => false,
       (error: unknown) => {
         if (messageOf(error).includes('denied the request')) return true;
@@ -89,7 +89,7 @@ async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefine
   const extraFields = { failurePolicy, ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }) };
   await install(lab, 'validating', [{ respond: slow, extraFields }], { name });
   const startedMs = performance.now();
-  const isMade = await configMap(lab, name).then(
+  const isMade = await createConfigMap(lab, name).then(
     () => true,
     () => false,
   );
@@ -139,7 +139,7 @@ const denialChecks: readonly Behaviour[] = [
     await lab.expectRejected(isErrorCode, denial, lab.create('pods', makePod('bad')));
     await lab.expectRejected(isErrorCode, /timeout|deadline|timed out/i, lab.create('pods', makePod('hangs')));
     await lab.gone('pods', 'hangs');
-    await configMap(lab, 'good');
+    await createConfigMap(lab, 'good');
     await lab.expectRejected(isErrorCode, denial, lab.patch('configmaps', 'good', { data: { bad: 'yes' } }));
     const put = lab.replace('configmaps', 'good', (current) => ({ ...current, data: { bad: 'yes' } }));
     await lab.expectRejected(isErrorCode, denial, put);
@@ -147,7 +147,7 @@ const denialChecks: readonly Behaviour[] = [
     await lab.create('namespaces', { metadata: { name: namespace } });
     await lab.create('configmaps', { metadata: { name: 'bad' } }, { namespace });
   }),
-  area(
+  baseCheck(
     'webhooks refuse to attach',
     async (lab) => {
       await startPod(lab);
@@ -210,7 +210,7 @@ const denialChecks: readonly Behaviour[] = [
     let attemptCount = 0;
     await lab.wait(async () => {
       attemptCount += 1;
-      const response = await configMap(lab, `try-${attemptCount}`).catch((error: Error) => error);
+      const response = await createConfigMap(lab, `try-${attemptCount}`).catch((error: Error) => error);
       return response instanceof Error && /500.*failed calling webhook/.test(response.message)
         ? undefined
         : 'new ConfigMaps are accepted';
@@ -269,18 +269,18 @@ const mutationChecks: readonly Behaviour[] = [
   check('matchConditions exempt a ConfigMap by its name', async (lab) => {
     const matchConditions = [{ name: 'skip', expression: "object.metadata.name != 'skip-me'" }];
     await install(lab, 'mutating', [{ respond: responseByKind.mutating, extraFields: { matchConditions } }]);
-    expect(await configMap(lab, 'one'), { data: { hooked: 'yes' } });
-    expect(await configMap(lab, 'skip-me'), { data: { hooked: absent } });
+    expect(await createConfigMap(lab, 'one'), { data: { hooked: 'yes' } });
+    expect(await createConfigMap(lab, 'skip-me'), { data: { hooked: absent } });
   }),
   check('containers that webhooks add get their defaults', async (lab) => {
     const respond = () => patchAdding('/spec/initContainers', [{ name: 'added', image: 'busybox' }]);
     await install(lab, 'mutating', [{ respond, resources: ['/v1/pods'] }]);
-    const added = {
+    const addedContainer = {
       name: 'added',
       terminationMessagePolicy: 'File',
       terminationMessagePath: '/dev/termination-log',
     };
-    expect(await lab.create('pods', makePod('one')), { spec: { initContainers: [added] } });
+    expect(await lab.create('pods', makePod('one')), { spec: { initContainers: [addedContainer] } });
   }),
 ];
 
@@ -288,7 +288,7 @@ const mutationChecks: readonly Behaviour[] = [
  * Starts a webhook that converts between `size` in v1 and `spec.size` in v2, and returns the CRD's conversion
  * settings.
  */
-function conversion(lab: Lab): object {
+function startConversionWebhook(lab: Lab): object {
   const clientConfig = lab.webhooks.serve(lab, 'convert', (review) => {
     const { uid, desiredAPIVersion, objects } = propertiesOf(propertiesOf(review).request);
     const convert = ({ size, spec, ...rest }: { size?: string; spec?: { size: string } }) => ({
@@ -315,15 +315,15 @@ function twoVersions(more: object = {}, v2Fields: object = {}) {
   return [v1Version, { name: 'v2', schema: objectSchema({ spec: objectSchema({ size: string }) }), ...v2Fields }];
 }
 
-const conversions: readonly Behaviour[] = [
+const conversionChecks: readonly Behaviour[] = [
   check('a custom resource is converted by a webhook', async (lab) => {
-    await define(lab, twoVersions(), { conversion: conversion(lab) });
+    await define(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { size: 'big' });
     useVersion(lab, 'v2');
     expect(await lab.read('labs'), { apiVersion: `${groupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
-    const crd = await define(lab, twoVersions(), { conversion: conversion(lab) });
+    const crd = await define(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'one' });
     const storage = (index: number, value: boolean) => ({
       op: 'replace',
@@ -341,7 +341,7 @@ const conversions: readonly Behaviour[] = [
   check('fields of converted custom resources can be selected by', async (lab) => {
     const selectableBy = (jsonPath: string) => ({ selectableFields: [{ jsonPath }] });
     const versions = twoVersions(selectableBy('.size'), selectableBy('.spec.size'));
-    await define(lab, versions, { conversion: conversion(lab) });
+    await define(lab, versions, { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'big' });
     await lab.create('labs', { metadata: { name: 'two' }, size: 'small' });
     const includesExpected = including({ metadata: { name: 'one' } });
@@ -349,8 +349,8 @@ const conversions: readonly Behaviour[] = [
     expect([v1Items.length, includesExpected(v1Items)], [1, true], 'v1');
     useVersion(lab, 'v2');
     const watch = await lab.watch('labs', { fieldSelector: 'spec.size=big' });
-    const converted = (await lab.list('labs', { fieldSelector: 'spec.size=big' })).items;
-    expect(converted, [{ metadata: { name: 'one' }, spec: { size: 'big' } }], 'v2');
+    const v2Items = (await lab.list('labs', { fieldSelector: 'spec.size=big' })).items;
+    expect(v2Items, [{ metadata: { name: 'one' }, spec: { size: 'big' } }], 'v2');
     await lab.patch('labs', 'one', { spec: { size: 'small' } });
     await watch.until({ type: 'DELETED' });
   }),
@@ -360,5 +360,5 @@ export const webhooks: readonly Behaviour[] = [
   ...perKind,
   ...denialChecks,
   ...mutationChecks,
-  ...conversions,
+  ...conversionChecks,
 ];

@@ -1,14 +1,14 @@
 // Conformance checks for ReplicaSets, ReplicationControllers, Deployments and DaemonSets. Each check receives
 // a `Lab`: an API client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { idleContainer, template, workload } from '../samples.js';
 import type { ApiObject, Manifest } from '../thing.js';
-import { checkStatus, conditions } from '../verbs.js';
+import { checkStatus, testStatus } from '../verbs.js';
 
-const check = areaOf('apps');
+const check = checkFactoryFor('apps');
 const needs = ['nodes'] as const;
 const withNodes = { needs };
 /** Pods are stored and stay Pending, so that the check needs no node. */
@@ -121,7 +121,7 @@ export const replicas: readonly Behaviour[] = [
       await watch.until({ object: { status: { readyReplicas: 1 } } });
       const change = { metadata: { labels: { lab: lab.id } } };
       expect(await lab.patch('replicationcontrollers', 'web', change), change);
-      await checkStatus(lab, 'replicationcontrollers', 'web', conditions);
+      await checkStatus(lab, 'replicationcontrollers', 'web', testStatus);
       await lab.patch('replicationcontrollers', 'web', { spec: { replicas: 2 } }, { sub: 'scale' });
       await watch.until({ object: { status: { readyReplicas: 2 } } });
       await lab.removeAll('replicationcontrollers', `lab=${lab.id}`);
@@ -242,7 +242,7 @@ export const deployments: readonly Behaviour[] = [
       await lab.patch('deployments', 'web', { spec: { replicas: 2 } });
       await setTemplate(lab, 'deployments', stepEnvPatch('two'));
       await watch.until({ object: rolloutComplete(2) });
-      await checkStatus(lab, 'deployments', 'web', conditions);
+      await checkStatus(lab, 'deployments', 'web', testStatus);
       await lab.removeAll('deployments', `lab=${lab.id}`);
       await watch.until({ type: 'DELETED' });
     },

@@ -2,15 +2,15 @@
 // namespace.
 
 import { propertiesOf } from '@kubelab/world/helpers';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { busybox, template } from '../samples.js';
 import type { ApiObject, Manifest } from '../thing.js';
-import { checkStatus, conditions } from '../verbs.js';
+import { checkStatus, testStatus } from '../verbs.js';
 
-const area = areaOf('apps');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
+const baseCheck = checkFactoryFor('apps');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
 
 function job(script: string, spec: object = {}, podSpec: object = {}): Manifest {
   const containers = [{ name: 'main', image: busybox, command: ['sh', '-c', script] }];
@@ -92,9 +92,9 @@ export const jobs: readonly Behaviour[] = [
     await lab.create('jobs', job('exit 3', { backoffLimit: 6, podFailurePolicy: exitCodePolicy('FailJob') }));
     await untilJobStatus(lab, { ...finished('Failed', 'PodFailurePolicy'), failed: 1 });
   }),
-  area('Jobs take conditions and annotations at /status', async (lab) => {
+  baseCheck('Jobs take conditions and annotations at /status', async (lab) => {
     await lab.create('jobs', job('true', { suspend: true }));
-    await checkStatus(lab, 'jobs', 'job', conditions);
+    await checkStatus(lab, 'jobs', 'job', testStatus);
   }),
   check('pods of an Indexed Job know their index', async (lab) => {
     await createIndexedJob(lab, 'echo "index $JOB_COMPLETION_INDEX"', 2);
@@ -208,9 +208,9 @@ function sleepUntilNextMinute(lab: Lab, marginMs = 3_000): Promise<void> {
 }
 
 const cronCheck = (title: string, run: (lab: Lab) => Promise<void>) =>
-  area(title, run, { needs: ['nodes'], limitMs: 110_000 });
+  baseCheck(title, run, { needs: ['nodes'], limitMs: 110_000 });
 
-export const cronJobs: readonly Behaviour[] = [
+export const cronJobChecks: readonly Behaviour[] = [
   cronCheck('a suspended CronJob starts nothing', async (lab) => {
     await createCronJob(lab, 'Allow', { suspend: true });
     await sleepUntilNextMinute(lab);

@@ -2,7 +2,7 @@
 // an API client with a separate namespace.
 
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
@@ -10,8 +10,8 @@ import { busybox, workload } from '../samples.js';
 import type { ApiObject } from '../thing.js';
 import { startServer } from './network.js';
 
-const area = areaOf('apps');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
+const baseCheck = checkFactoryFor('apps');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
 
 /** Pods are ready while the file /lab/ready exists. */
 const fileReadinessSpec = {
@@ -162,7 +162,7 @@ async function createBudget(lab: Lab, minAvailable: number): Promise<void> {
   });
 }
 
-const budgets: readonly Behaviour[] = [
+const budgetChecks: readonly Behaviour[] = [
   check('a PodDisruptionBudget blocks an eviction', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
@@ -186,7 +186,7 @@ const budgets: readonly Behaviour[] = [
       status: { expectedPods: 2, currentHealthy: 2, disruptionsAllowed: 1 },
     });
   }),
-  area('a PodDisruptionBudget takes disrupted pods at /status', async (lab) => {
+  baseCheck('a PodDisruptionBudget takes disrupted pods at /status', async (lab) => {
     await createBudget(lab, 1);
     await lab.until('poddisruptionbudgets', 'budget', { status: { observedGeneration: 1 } });
     const disruptedPods = { pod: '2026-01-02T03:04:05Z' };
@@ -237,4 +237,4 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
   ),
 );
 
-export const statefulAppChecks: readonly Behaviour[] = [...statefulSetChecks, ...budgets, ...proxyChecks];
+export const statefulAppChecks: readonly Behaviour[] = [...statefulSetChecks, ...budgetChecks, ...proxyChecks];

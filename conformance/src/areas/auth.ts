@@ -3,14 +3,14 @@
 
 import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, including } from '../match.js';
 import { createUnscheduledPod, exec, output, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
-import { condition } from '../verbs.js';
+import { testCondition } from '../verbs.js';
 
-const check = areaOf('auth');
+const check = checkFactoryFor('auth');
 const needs = ['nodes'] as const;
 const tokenFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
 
@@ -36,7 +36,7 @@ async function review(lab: Lab, group: string, plural: string, body: object): Pr
 function withCondition(type: string) {
   return (current: ApiObject) => ({
     ...current,
-    status: { ...propertiesOf(current.status), conditions: [{ ...condition, type }] },
+    status: { ...propertiesOf(current.status), conditions: [{ ...testCondition, type }] },
   });
 }
 
@@ -46,15 +46,15 @@ async function checkCsrSubresources(lab: Lab): Promise<void> {
   const watch = await lab.watch(plural, { labelSelector: `lab=${lab.id}` });
   await lab.create(plural, { metadata: { labels: { lab: lab.id } }, spec });
   await watch.until({ type: 'ADDED' });
-  const annotated = (value: string) => ({ metadata: { annotations: { lab: value } } });
-  expect(await lab.patch(plural, lab.id, annotated('patched')), annotated('patched'));
+  const withAnnotation = (value: string) => ({ metadata: { annotations: { lab: value } } });
+  expect(await lab.patch(plural, lab.id, withAnnotation('patched')), withAnnotation('patched'));
   // Approves last: the patches replace all conditions, which is forbidden once the request is approved.
   for (const sub of ['status', 'approval']) {
     expect(await lab.read(plural, lab.id, { sub }), { metadata: { name: lab.id } }, `GET of /${sub}`);
     const type = sub === 'approval' ? 'ApprovalPatch' : 'StatusPatch';
-    const status = { conditions: [{ ...condition, type }] };
-    const change = { ...annotated(sub), status };
-    expect(await lab.patch(plural, lab.id, change, { sub }), annotated(sub), `PATCH of /${sub}`);
+    const status = { conditions: [{ ...testCondition, type }] };
+    const change = { ...withAnnotation(sub), status };
+    expect(await lab.patch(plural, lab.id, change, { sub }), withAnnotation(sub), `PATCH of /${sub}`);
     const expectedStatus = { status: { conditions: including({ type }) } };
     expect(await lab.read(plural, lab.id), expectedStatus, `after PATCH of /${sub}`);
     const put = sub === 'approval' ? 'Approved' : 'StatusUpdate';
@@ -69,11 +69,11 @@ async function checkCsrSubresources(lab: Lab): Promise<void> {
  * Whether the token is mounted, for each combination of automountServiceAccountToken on the ServiceAccount
  * and on the pod.
  */
-const automount = [undefined, true, false].flatMap((account) =>
+const automountCases = [undefined, true, false].flatMap((account) =>
   [undefined, true, false].map((pod) => ({ account, pod, isMounted: pod ?? account ?? true })),
 );
 
-export const auth: readonly Behaviour[] = [
+export const authChecks: readonly Behaviour[] = [
   check('certificate requests take approvals and status', checkCsrSubresources),
   check('the keys of tokens are published', async (lab) => {
     const token = await requestToken(lab);
@@ -98,14 +98,14 @@ export const auth: readonly Behaviour[] = [
     expect(isValid, true, 'the signature');
   }),
   check('pods can do without a token', async (lab) => {
-    for (const [index, { account, pod, isMounted }] of automount.entries()) {
+    for (const [index, { account, pod, isMounted }] of automountCases.entries()) {
       const name = `account-${index}`;
-      const choice = (automountServiceAccountToken?: boolean) =>
+      const automountField = (automountServiceAccountToken?: boolean) =>
         automountServiceAccountToken === undefined ? {} : { automountServiceAccountToken };
-      await lab.create('serviceaccounts', { metadata: { name }, ...choice(account) });
+      await lab.create('serviceaccounts', { metadata: { name }, ...automountField(account) });
       const createdPod = await createUnscheduledPod(lab, {
         name,
-        spec: { serviceAccountName: name, ...choice(pod) },
+        spec: { serviceAccountName: name, ...automountField(pod) },
       });
       const hasToken = JSON.stringify(fieldAt(createdPod, 'spec.containers.0.volumeMounts') ?? []).includes(
         tokenFolder,
@@ -173,13 +173,13 @@ export const auth: readonly Behaviour[] = [
     ] as const) {
       const resourceAttributes = { verb: 'list', resource, namespace: lab.id };
       const body = { metadata: { namespace: lab.id }, spec: { user, groups, resourceAttributes } };
-      const allowed = { status: { allowed: isAllowed || absent } };
+      const expectedReview = { status: { allowed: isAllowed || absent } };
       const isSame = (value: unknown) => Boolean(fieldAt(value, 'status.allowed')) === isAllowed;
       const path = `/apis/authorization.k8s.io/v1/namespaces/${lab.id}/localsubjectaccessreviews`;
       await lab.wait(async () => {
-        const clusterWide = await review(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
+        const clusterReview = await review(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });
         const local = await lab.request('POST', path, { body });
-        return isSame(clusterWide) && isSame(local) ? undefined : `${resource}: not ${formatValue(allowed)}`;
+        return isSame(clusterReview) && isSame(local) ? undefined : `${resource}: not ${formatValue(expectedReview)}`;
       }, 'the reviews');
       const headers = { 'Impersonate-User': user };
       const { code } = await lab.call('GET', lab.path(resource), { headers });

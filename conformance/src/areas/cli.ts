@@ -6,17 +6,17 @@ import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, nslookupAddress } from '../match.js';
 import { createUnscheduledPod, output, startPod, untilRunning } from '../pods.js';
 import { template } from '../samples.js';
 
-const area = areaOf('cli');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['kubectl'] });
+const baseCheck = checkFactoryFor('cli');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['kubectl'] });
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
-  area(title, run, { needs: ['kubectl', 'nodes'] });
+  baseCheck(title, run, { needs: ['kubectl', 'nodes'] });
 
 function createController(lab: Lab, replicas: number, podSpec: object = {}) {
   const spec = { replicas, selector: { app: 'web' }, template: template('web', podSpec) };
@@ -59,7 +59,7 @@ async function checkProxy(
   expect(JSON.parse(text), { kind: 'APIVersions', versions: ['v1'] });
 }
 
-export const cli: readonly Behaviour[] = [
+export const cliChecks: readonly Behaviour[] = [
   check('kubectl api-versions lists v1', async (lab) => {
     expect(await kubectlOutput(lab, ['api-versions']), /^v1$/m);
   }),
@@ -141,8 +141,8 @@ export const cli: readonly Behaviour[] = [
     const pods = await lab.untilList('pods', 'app=web', [{}, {}]);
     const patch = JSON.stringify({ metadata: { annotations: { x: 'y' } } });
     for (const { metadata } of pods) await kubectlOutput(lab, ['patch', 'pod', metadata.name, '-p', patch]);
-    const annotated = { metadata: { annotations: { x: 'y' } } };
-    expect((await lab.list('pods')).items, [annotated, annotated]);
+    const annotatedPod = { metadata: { annotations: { x: 'y' } } };
+    expect((await lab.list('pods')).items, [annotatedPod, annotatedPod]);
   }),
   check('kubectl patch with a dry run changes nothing', async (lab) => {
     await createUnscheduledPod(lab);
@@ -217,7 +217,7 @@ export const cli: readonly Behaviour[] = [
     expect(await logs('--since=1s'), '');
     expect(await logs('--since=24h'), 'one\ntwo\n');
   }),
-  area(
+  baseCheck(
     'a guestbook finds its database by name',
     async (lab) => {
       await startPod(lab, { name: 'store' });

@@ -1,4 +1,4 @@
-import { areaOf, type Behaviour, type BehaviourOptions } from '../contract.js';
+import { checkFactoryFor, type Behaviour, type BehaviourOptions } from '../contract.js';
 import { sample } from '../samples.js';
 import { checkDeleteCollection, checkEveryVerb } from '../verbs.js';
 
@@ -84,12 +84,12 @@ const withDeletion: readonly CheckCase[] = [
 
 function buildChecks(cases: readonly CheckCase[], check: typeof checkEveryVerb): Behaviour[] {
   return cases.map(([area, plural, title, options]) =>
-    areaOf(area)(title, (lab) => check(lab, sample(plural)), options),
+    checkFactoryFor(area)(title, (lab) => check(lab, sample(plural)), options),
   );
 }
 
 /** Table-driven conformance checks, which send the same sequence of API requests for each kind. */
-export const collections: readonly Behaviour[] = [
+export const collectionChecks: readonly Behaviour[] = [
   ...buildChecks(withEveryVerb, checkEveryVerb),
   ...buildChecks(withDeletion, checkDeleteCollection),
 ];

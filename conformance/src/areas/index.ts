@@ -1,6 +1,6 @@
 import type { Behaviour } from '../contract.js';
-import { aggregation } from './api-aggregation.js';
-import { customResources, strictness } from './api-custom-resources.js';
+import { aggregationChecks } from './api-aggregation.js';
+import { customResourceChecks, strictness } from './api-custom-resources.js';
 import { garbage, namespaces } from './api-deletion.js';
 import { discovery } from './api-discovery.js';
 import { openapi } from './api-openapi.js';
@@ -9,11 +9,11 @@ import { quotas } from './api-quotas.js';
 import { watches } from './api-watches.js';
 import { webhooks } from './api-webhooks.js';
 import { daemonSets, deployments, replicas } from './apps-controllers.js';
-import { cronJobs, jobs } from './apps-jobs.js';
+import { cronJobChecks, jobs } from './apps-jobs.js';
 import { statefulAppChecks } from './apps-stateful.js';
-import { auth } from './auth.js';
-import { cli } from './cli.js';
-import { collections } from './collections.js';
+import { authChecks } from './auth.js';
+import { cliChecks } from './cli.js';
+import { collectionChecks } from './collections.js';
 import { network } from './network.js';
 import { traffic } from './network-traffic.js';
 import { containers } from './node-containers.js';
@@ -24,11 +24,11 @@ import { storageObjects } from './storage-objects.js';
 import { volumes } from './storage-volumes.js';
 
 const unsortedChecks: readonly Behaviour[] = [
-  ...collections,
+  ...collectionChecks,
   ...discovery,
-  ...aggregation,
+  ...aggregationChecks,
   ...watches,
-  ...customResources,
+  ...customResourceChecks,
   ...strictness,
   ...openapi,
   ...garbage,
@@ -41,9 +41,9 @@ const unsortedChecks: readonly Behaviour[] = [
   ...daemonSets,
   ...statefulAppChecks,
   ...jobs,
-  ...cronJobs,
-  ...auth,
-  ...cli,
+  ...cronJobChecks,
+  ...authChecks,
+  ...cliChecks,
   ...scheduling,
   ...network,
   ...traffic,

@@ -1,16 +1,16 @@
 // Conformance checks for TCP and UDP traffic to pods, host ports and node ports. Each check receives a `Lab`:
 // an API client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
 import { respondingNames, createService, startServer, untilEndpoints, untilResponds } from './network.js';
 
-const area = areaOf('network');
+const baseCheck = checkFactoryFor('network');
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
-  area(title, run, { needs: ['nodes'] });
+  baseCheck(title, run, { needs: ['nodes'] });
 
 const nodeJsContainer = { image: 'node:22-alpine', command: undefined };
 
@@ -34,7 +34,7 @@ async function startEcho(lab: Lab, name: string, spec: object, port: object = {}
  * Sends datagrams from a pod until one gets a response. Returns that response, or the string 'nothing' after
  * 5 s.
  */
-async function datagramResponse(lab: Lab, client: string, to: string, spec: object = {}): Promise<string> {
+async function datagramResponse(lab: Lab, clientName: string, to: string, spec: object = {}): Promise<string> {
   const script = `const [host, port] = process.argv[1].split(':');
 const socket = require('dgram').createSocket('udp4');
 const end = (text) => { console.log(text); process.exit(0); };
@@ -42,7 +42,7 @@ socket.on('message', (text) => end(String(text))).on('error', () => {});
 setInterval(() => socket.send('?', Number(port), host, () => {}), 200);
 setTimeout(end, 5000, 'nothing');`;
   const container = { ...nodeJsContainer, args: ['-e', script, to] };
-  return (await output(lab, [], { name: client, container, spec })).trim();
+  return (await output(lab, [], { name: clientName, container, spec })).trim();
 }
 
 async function readyNodes(lab: Lab): Promise<ApiObject[]> {
@@ -55,23 +55,23 @@ async function readyNodes(lab: Lab): Promise<ApiObject[]> {
   );
 }
 
-function addressOf(node: ApiObject | undefined): string {
+function internalIpOf(node: ApiObject | undefined): string {
   const addresses = fieldAt(node, 'status.addresses') as { readonly type: string; readonly address: string }[];
   return addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
 }
 
 /** Checks that a client pod on the first node reaches a pod on every node. */
-async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: object): Promise<void> {
+async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', extraClientSpec: object): Promise<void> {
   const nodes = (await readyNodes(lab)).slice(0, 3);
-  const clientSpec = { nodeName: nodes[0]?.metadata.name, ...client };
+  const clientSpec = { nodeName: nodes[0]?.metadata.name, ...extraClientSpec };
   const reaches = async ({ metadata }: ApiObject, index: number) => {
-    const [name, caller, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
+    const [name, clientName, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
     if (protocol === 'UDP') {
       const ip = fieldAt(await startEcho(lab, name, spec), 'status.podIP');
-      expect(await datagramResponse(lab, caller, `${ip}:8080`, clientSpec), name);
+      expect(await datagramResponse(lab, clientName, `${ip}:8080`, clientSpec), name);
     } else {
       const ip = fieldAt(await startServer(lab, name, { app: name }, spec), 'status.podIP');
-      await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), caller, clientSpec);
+      await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), clientName, clientSpec);
     }
   };
   await Promise.all(nodes.map(reaches));
@@ -83,7 +83,7 @@ async function checkSharedHostPort(lab: Lab): Promise<void> {
   const [firstNode] = await readyNodes(lab);
   const spec = { nodeName: firstNode?.metadata.name };
   const hostPort = 54_323;
-  const address = addressOf(firstNode);
+  const address = internalIpOf(firstNode);
   const portAt = (hostIP: string) => ({ hostPort, hostIP });
   await Promise.all([
     startServer(lab, 'local', { app: 'local' }, spec, portAt('127.0.0.1')),
@@ -167,10 +167,10 @@ async function checkNodePorts(lab: Lab): Promise<void> {
   const requested = nodes
     .slice(0, 3)
     .map((node, index) =>
-      untilResponds(lab, `http://${addressOf(node)}:${port}/`, /^(one|two) /, `client-${index}`),
+      untilResponds(lab, `http://${internalIpOf(node)}:${port}/`, /^(one|two) /, `client-${index}`),
     );
   await Promise.all(requested);
-  const firstNodeAddress = `${addressOf(nodes[0])}:${port}`;
+  const firstNodeAddress = `${internalIpOf(nodes[0])}:${port}`;
   expect((await respondingNames(lab, firstNodeAddress, 'kept')).size, 1, 'pods with affinity');
   await lab.patch('services', 'web', { spec: { sessionAffinity: 'None' } });
   await lab.sleep(1_000);
@@ -178,7 +178,7 @@ async function checkNodePorts(lab: Lab): Promise<void> {
 }
 
 export const traffic: readonly Behaviour[] = [
-  areaOf('architecture')(
+  checkFactoryFor('architecture')(
     'two nodes take pods',
     async (lab) => {
       expect((await readyNodes(lab)).length, (count: number) => count >= 2);

@@ -2,18 +2,18 @@
 // API client with a separate namespace.
 
 import { propertiesOf } from '@kubelab/world/helpers';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, including, nslookupAddress } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
 import { sample } from '../samples.js';
 import type { ApiObject } from '../thing.js';
-import { checkDeleteCollection, checkStatus, condition } from '../verbs.js';
+import { checkDeleteCollection, checkStatus, testCondition } from '../verbs.js';
 
-const area = areaOf('network');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run);
+const baseCheck = checkFactoryFor('network');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run);
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
-  area(title, run, { needs: ['nodes'] });
+  baseCheck(title, run, { needs: ['nodes'] });
 const sliceLabel = 'kubernetes.io/service-name';
 
 export function createService(lab: Lab, spec: object = {}, name = 'web'): Promise<ApiObject> {
@@ -208,23 +208,23 @@ async function checkProxy(lab: Lab, path: string): Promise<void> {
   await startServer(lab);
   await createService(lab, { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8_080 }] });
   await untilEndpoints(lab, [{ addresses: [{}] }]);
-  for (const base of [
+  for (const proxyPath of [
     lab.path('pods', 'web:8080', { sub: 'proxy' }),
     lab.path('services', 'web:80', { sub: 'proxy' }),
   ])
     for (const method of ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']) {
-      const { code, text } = await lab.call(method, `${base}${path}`);
+      const { code, text } = await lab.call(method, `${proxyPath}${path}`);
       if (code !== 200 || !text.startsWith(`web 8080 ${method} ${path}`))
-        throw new Error(`${method} ${base}${path}: ${code} ${formatValue(text)}`);
+        throw new Error(`${method} ${proxyPath}${path}: ${code} ${formatValue(text)}`);
     }
 }
 
 const traffic: readonly Behaviour[] = [
-  area('slices made by hand lead to two pods', (lab) => checkManualSlices(lab, ['web', 'other']), {
+  baseCheck('slices made by hand lead to two pods', (lab) => checkManualSlices(lab, ['web', 'other']), {
     needs: ['nodes'],
     since: 34,
   }),
-  area('slices made by hand lead to two ports of a pod', (lab) => checkManualSlices(lab, ['web', 'web']), {
+  baseCheck('slices made by hand lead to two ports of a pod', (lab) => checkManualSlices(lab, ['web', 'web']), {
     needs: ['nodes'],
     since: 34,
   }),
@@ -289,7 +289,7 @@ export async function respondingNames(lab: Lab, address: unknown, name: string):
   return new Set((await output(lab, [], { name, container })).trim().split('\n'));
 }
 
-const affinity = checkOnNodes('a Service keeps a client at one pod while it is asked to', async (lab) => {
+const sessionAffinityCheck = checkOnNodes('a Service keeps a client at one pod while it is asked to', async (lab) => {
   const spec = {
     selector: { app: 'web' },
     ports: [{ port: 80, targetPort: 8_080 }],
@@ -320,9 +320,9 @@ const serviceChecks: readonly Behaviour[] = [
     await checkStatus(lab, 'services', 'web', { loadBalancer: { ingress: [{ ip: '203.0.113.1' }] } });
     const put = (current: ApiObject) => ({
       ...current,
-      status: { ...propertiesOf(current.status), conditions: [condition] },
+      status: { ...propertiesOf(current.status), conditions: [testCondition] },
     });
-    const expectedPattern = { status: { conditions: [{ type: condition.type }] } };
+    const expectedPattern = { status: { conditions: [{ type: testCondition.type }] } };
     expect(await lab.replace('services', 'web', put, { sub: 'status' }), expectedPattern);
   }),
   check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sample('endpoints'))),
@@ -348,7 +348,7 @@ const serviceChecks: readonly Behaviour[] = [
       { clusterIP: (ip: unknown) => !ip, ports: [{ nodePort: (port: unknown) => !port }] },
     ),
   ),
-  area(
+  baseCheck(
     'the default ServiceCIDR can be read',
     async (lab) => {
       expect(await lab.read('servicecidrs', 'kubernetes'), {
@@ -364,15 +364,15 @@ const serviceChecks: readonly Behaviour[] = [
 ];
 
 /** Runs nslookup in a pod until its output matches `expectedPattern`. */
-async function untilResolves(lab: Lab, name: string, expectedPattern: RegExp, client = 'client'): Promise<void> {
+async function untilResolves(lab: Lab, name: string, expectedPattern: RegExp, clientName = 'client'): Promise<void> {
   await lab.wait(async () => {
-    const text = await output(lab, ['nslookup', name], { name: `${client}-${Date.now()}` }).catch(String);
+    const text = await output(lab, ['nslookup', name], { name: `${clientName}-${Date.now()}` }).catch(String);
     return expectedPattern.test(text) ? undefined : `${name} is ${formatValue(text)}`;
   }, 'DNS');
 }
 
 const withDns = (title: string, run: (lab: Lab) => Promise<void>) =>
-  area(title, run, { needs: ['nodes', 'DNS'] });
+  baseCheck(title, run, { needs: ['nodes', 'DNS'] });
 
 const dns: readonly Behaviour[] = [
   withDns("pods resolve the API server's name", (lab) =>
@@ -416,7 +416,7 @@ const dns: readonly Behaviour[] = [
 const isolated = { needs: ['nodes', 'isolated containers'] as const };
 
 const dnsFileChecks: readonly Behaviour[] = [
-  area(
+  baseCheck(
     '/etc/hosts has the names of a pod',
     async (lab) => {
       const spec = { hostname: 'first', subdomain: 'web' };
@@ -425,7 +425,7 @@ const dnsFileChecks: readonly Behaviour[] = [
     },
     isolated,
   ),
-  area(
+  baseCheck(
     'a pod can have name servers of its own',
     async (lab) => {
       const spec = {
@@ -443,7 +443,7 @@ export const network: readonly Behaviour[] = [
   ...endpoints,
   ...serviceChecks,
   ...traffic,
-  affinity,
+  sessionAffinityCheck,
   ...dns,
   ...dnsFileChecks,
 ];

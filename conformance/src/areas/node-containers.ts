@@ -1,14 +1,14 @@
 // Conformance checks for container environments, commands, termination, and init and ephemeral containers.
 // Each check receives a `Lab`: an API client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 
-const area = areaOf('node');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
+const baseCheck = checkFactoryFor('node');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
 
 function shell(script: string, extraFields: object = {}): object {
   return { name: 'main', image: busybox, command: ['sh', '-c', script], ...extraFields };
@@ -54,7 +54,7 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
       const expectedLines = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
       await expectEnv(lab, { envFrom: [...envFrom, ...prefixed.envFrom] }, expectedLines);
     }),
-    area(
+    baseCheck(
       `a prefix of variables from ${noun} can be odd`,
       async (lab) => {
         await createSource(lab, { color: 'red' });
@@ -70,7 +70,7 @@ const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, ke
       },
       { needs: ['nodes'], since: 34 },
     ),
-    area(`${noun} has no empty key`, async (lab) => {
+    baseCheck(`${noun} has no empty key`, async (lab) => {
       await lab.expectRejected(422, /./, createSource(lab, { '': 'red' }));
     }),
   ];
@@ -187,7 +187,7 @@ const terminationChecks: readonly Behaviour[] = [
   check('the log has the termination message of a failure', (lab) =>
     expectMessage(lab, 'printf done; exit 1', 'done', fallbackToLogs),
   ),
-  area(
+  baseCheck(
     'another user than root writes a termination message',
     (lab) => {
       const securityContext = { runAsUser: 1000 };
@@ -238,7 +238,7 @@ const terminationChecks: readonly Behaviour[] = [
   }),
 ];
 
-const commands: readonly Behaviour[] = [
+const commandChecks: readonly Behaviour[] = [
   check("args replace the image's arguments", async (lab) => {
     // busybox has no entrypoint: the first argument is the program to run.
     expect(await output(lab, [], { container: { command: undefined, args: ['echo', 'args'] } }), 'args\n');
@@ -305,7 +305,7 @@ const initContainers: readonly Behaviour[] = [
 
 const ephemeral = (name: string) => ({ name, image: busybox, command: ['sleep', '3600'] });
 
-async function addEphemeral(lab: Lab, name: string): Promise<void> {
+async function addEphemeralContainer(lab: Lab, name: string): Promise<void> {
   const spec = { ephemeralContainers: [ephemeral(name)] };
   await lab.patch('pods', 'pod', { spec }, { sub: 'ephemeralcontainers', type: 'strategic' });
   const running = (list: unknown) => including({ name, state: { running: {} } })(list);
@@ -316,14 +316,14 @@ const runningPodChecks: readonly Behaviour[] = [
   check('a running pod gets an ephemeral container', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
-    await addEphemeral(lab, 'debug');
+    await addEphemeralContainer(lab, 'debug');
     expect(await exec(lab, ['echo', 'hello']), { out: 'hello\n', status: { status: 'Success' } });
   }),
   check('a running pod gets a second ephemeral container', async (lab) => {
     await startPod(lab);
     await untilRunning(lab);
-    await addEphemeral(lab, 'debug');
-    await addEphemeral(lab, 'more');
+    await addEphemeralContainer(lab, 'debug');
+    await addEphemeralContainer(lab, 'more');
     const { spec } = await lab.read('pods', 'pod');
     for (const name of ['debug', 'more']) expect(fieldAt(spec, 'ephemeralContainers'), including({ name }));
   }),
@@ -358,7 +358,7 @@ const runningPodChecks: readonly Behaviour[] = [
     await startPod(lab);
     await lab.until('pods', 'pod', { status: { hostIP: /^[\da-f.:]+$/ } });
   }),
-  area('a pod with equal requests and limits is Guaranteed', async (lab) => {
+  baseCheck('a pod with equal requests and limits is Guaranteed', async (lab) => {
     const equal = { resources: { requests: resources.requests, limits: resources.requests } };
     expect(await createUnscheduledPod(lab, { container: equal }), { status: { qosClass: 'Guaranteed' } });
   }),
@@ -368,7 +368,7 @@ export const containers: readonly Behaviour[] = [
   ...envSourceChecks,
   ...downward,
   ...terminationChecks,
-  ...commands,
+  ...commandChecks,
   ...initContainers,
   ...runningPodChecks,
 ];

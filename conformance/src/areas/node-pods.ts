@@ -3,17 +3,17 @@
 
 import { propertiesOf } from '@kubelab/world/helpers';
 import WebSocket from 'ws';
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue } from '../match.js';
 import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
-import { checkStatus, condition } from '../verbs.js';
+import { checkStatus, testCondition } from '../verbs.js';
 
-const area = areaOf('node');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run);
+const baseCheck = checkFactoryFor('node');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run);
 const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
-  area(title, run, { needs: ['nodes'] });
+  baseCheck(title, run, { needs: ['nodes'] });
 
 const podApiChecks: readonly Behaviour[] = [
   checkOnNodes('a watch tells a pod from creation to deletion', async (lab) => {
@@ -54,7 +54,7 @@ const podApiChecks: readonly Behaviour[] = [
       spec: { containers: [{ name: 'main', image: 'busybox:1.37' }] },
     };
     expect(await lab.patch('pods', 'pod', change, { type: 'strategic' }), change);
-    await checkStatus(lab, 'pods', 'pod', { conditions: [{ ...condition, type: 'Ready' }] });
+    await checkStatus(lab, 'pods', 'pod', { conditions: [{ ...testCondition, type: 'Ready' }] });
     await lab.removeAll('pods', `lab=${lab.id}`);
     await lab.gone('pods', 'pod');
   }),
@@ -62,7 +62,7 @@ const podApiChecks: readonly Behaviour[] = [
 
 /** Kubernetes' suite checks pod generations from 1.35 on. */
 const generations: readonly Behaviour[] = [
-  area(
+  baseCheck(
     "a pod's generation counts its deletion",
     async (lab) => {
       const metadata = { name: 'pod', generation: 100, finalizers: ['example.com/lab'] };
@@ -84,7 +84,7 @@ const generations: readonly Behaviour[] = [
     { since: 35 },
   ),
   ...[5, 500].map((generation) =>
-    area(
+    baseCheck(
       `a pod's generation counts ${generation === 5 ? 'changes of its spec only' : 'hundreds of changes'}`,
       async (lab) => {
         expect(await startPod(lab), { metadata: { generation: 1 } });
@@ -365,7 +365,7 @@ async function checkResize(
 }
 
 const resize = (title: string, run: (lab: Lab) => Promise<void>) =>
-  area(title, run, { needs: ['nodes'], since: 35 });
+  baseCheck(title, run, { needs: ['nodes'], since: 35 });
 const subresource = { sub: 'resize' };
 
 const resizes: readonly Behaviour[] = [
@@ -414,7 +414,7 @@ const resizes: readonly Behaviour[] = [
       '20m',
     ),
   ),
-  area(
+  baseCheck(
     'a pod has resources of its own',
     async (lab) => {
       const amounts = { cpu: '100m', memory: '64Mi' };
@@ -446,7 +446,7 @@ const otherChecks: readonly Behaviour[] = [
     });
     expect(Buffer.concat(chunks).toString(), 'container is alive\n');
   }),
-  area(
+  baseCheck(
     'an image volume contains the files of its image',
     async (lab) => {
       // kubelab's built-in image contains only image.json, but it needs no registry.

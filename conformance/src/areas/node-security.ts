@@ -1,12 +1,12 @@
 // Conformance checks for security contexts, sysctls and /etc/hosts. Each check receives a `Lab`: an API
 // client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod, output } from '../pods.js';
 
-const area = areaOf('node');
+const check = checkFactoryFor('node');
 const isolated = { needs: ['nodes', 'isolated containers'] as const };
 
 /** Runs `id` with a security context. */
@@ -19,7 +19,7 @@ async function expectUser(
   expect(await output(lab, ['id'], { [where]: { securityContext } }), expectedOutput);
 }
 
-const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, isolated);
+const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => check(title, run, isolated);
 
 export const security: readonly Behaviour[] = [
   checkIsolated('a container runs as user 65534', (lab) =>
@@ -64,7 +64,7 @@ export const security: readonly Behaviour[] = [
       '1\n',
     );
   }),
-  area('bad names of kernel settings are refused', async (lab) => {
+  check('bad names of kernel settings are refused', async (lab) => {
     const sysctls = ['foo-', 'kernel.shmmax', 'bar..'].map((name) => ({ name, value: '1' }));
     const { message } = await lab.expectRejected(
       422,

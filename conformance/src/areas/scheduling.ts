@@ -1,12 +1,12 @@
 // Conformance checks for scheduling, preemption and LimitRanges. Each check receives a `Lab`: an API client
 // with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { createUnscheduledPod, startPod } from '../pods.js';
 
-const check = areaOf('scheduling');
+const check = checkFactoryFor('scheduling');
 const scheduled = { spec: { nodeName: /./ } };
 const unschedulable = {
   status: { conditions: including({ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }) },
@@ -16,7 +16,7 @@ const unschedulable = {
  * Creates a Node without a kubelet and taints it, so that only this check's pods are scheduled there. The
  * Node stays Ready until the node monitor grace period expires.
  */
-async function createTestNode(lab: Lab, amounts: Record<string, string> = {}): Promise<void> {
+async function createTestNode(lab: Lab, extraResources: Record<string, string> = {}): Promise<void> {
   await lab.create('nodes', {
     metadata: { labels: { lab: lab.id } },
     spec: { taints: [{ key: 'lab', value: lab.id, effect: 'NoSchedule' }] },
@@ -24,7 +24,7 @@ async function createTestNode(lab: Lab, amounts: Record<string, string> = {}): P
   const now = `${new Date().toISOString().slice(0, 19)}Z`;
   const times = { lastHeartbeatTime: now, lastTransitionTime: now };
   const readyCondition = { type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'ready', ...times };
-  const allocatable = { cpu: '4', memory: '8Gi', pods: '20', ...amounts };
+  const allocatable = { cpu: '4', memory: '8Gi', pods: '20', ...extraResources };
   const status = { capacity: allocatable, allocatable, conditions: [readyCondition] };
   await lab.patch('nodes', lab.id, { status }, { sub: 'status', type: 'strategic' });
   const hasOnlyTestTaint = (taints: unknown) => Array.isArray(taints) && taints.length === 1;
@@ -36,7 +36,7 @@ function onTestNode(lab: Lab, spec: object = {}): object {
   return { nodeSelector: { lab: lab.id }, tolerations: [{ key: 'lab', operator: 'Exists' }], ...spec };
 }
 
-function cpu(amount: string): object {
+function withCpu(amount: string): object {
   return { resources: { requests: { cpu: amount }, limits: { cpu: amount } } };
 }
 
@@ -68,15 +68,15 @@ async function checkPreemption(
   const middle = { priorityClassName: await createPriorityClass(lab, 100) };
   await startPod(lab, {
     name: 'low',
-    container: cpu('2'),
+    container: withCpu('2'),
     spec: onTestNode(lab, low),
     metadata: { finalizers },
   });
-  await startPod(lab, { name: 'middle', container: cpu('2'), spec: onTestNode(lab, middle) });
+  await startPod(lab, { name: 'middle', container: withCpu('2'), spec: onTestNode(lab, middle) });
   await lab.until('pods', 'low', scheduled);
   await lab.until('pods', 'middle', scheduled);
   const spec = {
-    containers: [{ name: 'main', image: 'busybox', ...cpu('2') }],
+    containers: [{ name: 'main', image: 'busybox', ...withCpu('2') }],
     ...onTestNode(lab, preemptorSpec),
   };
   const metadata = { name: lab.id };
@@ -126,24 +126,24 @@ export const scheduling: readonly Behaviour[] = [
     await lab.expectRejected(
       403,
       /minimum cpu usage/,
-      createUnscheduledPod(lab, { name: 'small', container: cpu('10m') }),
+      createUnscheduledPod(lab, { name: 'small', container: withCpu('10m') }),
     );
     await lab.expectRejected(
       403,
       /maximum cpu usage/,
-      createUnscheduledPod(lab, { name: 'large', container: cpu('2') }),
+      createUnscheduledPod(lab, { name: 'large', container: withCpu('2') }),
     );
     await lab.replace('limitranges', lab.id, (current) => ({ ...current, spec: range('3') }));
     await lab.wait(async () => {
-      await createUnscheduledPod(lab, { name: 'larger', container: cpu('2') });
+      await createUnscheduledPod(lab, { name: 'larger', container: withCpu('2') });
       return undefined;
     }, 'a pod within the new range');
   }),
   check('a pod that asks for too much stays Pending', async (lab) => {
     await createTestNode(lab);
-    await startPod(lab, { name: 'first', container: cpu('3'), spec: onTestNode(lab) });
+    await startPod(lab, { name: 'first', container: withCpu('3'), spec: onTestNode(lab) });
     await lab.until('pods', 'first', scheduled);
-    await startPod(lab, { name: 'second', container: cpu('2'), spec: onTestNode(lab) });
+    await startPod(lab, { name: 'second', container: withCpu('2'), spec: onTestNode(lab) });
     await lab.until('pods', 'second', unschedulable);
   }),
   check('a nodeSelector finds its node', async (lab) => {

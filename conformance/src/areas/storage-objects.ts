@@ -1,13 +1,13 @@
 // Conformance checks for storage API objects, which need no running pods. Each check receives a `Lab`: an API
 // client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod } from '../pods.js';
 import { sample } from '../samples.js';
-import { checkEveryVerb, checkStatus, condition } from '../verbs.js';
+import { checkEveryVerb, checkStatus, testCondition } from '../verbs.js';
 
-const check = areaOf('storage');
+const check = checkFactoryFor('storage');
 
 const immutables = (['configmaps', 'secrets'] as const).map((plural) =>
   check(`immutable ${plural === 'secrets' ? 'Secrets' : 'ConfigMaps'} stay as they are`, async (lab) => {
@@ -51,7 +51,7 @@ export const storageObjects: readonly Behaviour[] = [
       lab,
       'persistentvolumeclaims',
       lab.id,
-      { conditions: [condition] },
+      { conditions: [testCondition] },
       { annotations: false },
     );
     const status = { message: 'from a client', reason: 'Checked' };
@@ -62,9 +62,9 @@ export const storageObjects: readonly Behaviour[] = [
     const isNotAttached = (attached: unknown) => attached !== true;
     expect(await lab.create('volumeattachments', draft), { status: { attached: isNotAttached } });
     const subresource = { sub: 'status' };
-    const attached = (value: boolean) => ({ status: { attached: value } });
-    expect(await lab.patch('volumeattachments', lab.id, attached(true), subresource), attached(true));
-    const put = (current: object) => ({ ...current, ...attached(false) });
-    expect(await lab.replace('volumeattachments', lab.id, put, subresource), attached(false));
+    const attachedStatus = (value: boolean) => ({ status: { attached: value } });
+    expect(await lab.patch('volumeattachments', lab.id, attachedStatus(true), subresource), attachedStatus(true));
+    const put = (current: object) => ({ ...current, ...attachedStatus(false) });
+    expect(await lab.replace('volumeattachments', lab.id, put, subresource), attachedStatus(false));
   }),
 ];

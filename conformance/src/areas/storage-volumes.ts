@@ -1,15 +1,15 @@
 // Conformance checks for ConfigMap, Secret, downward API, projected and emptyDir volumes. Each check receives
 // a `Lab`: an API client with a separate namespace.
 
-import { areaOf, type Behaviour } from '../contract.js';
+import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { fieldAt, expect, formatValue } from '../match.js';
 import { exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 import type { Manifest } from '../thing.js';
 
-const area = areaOf('storage');
-const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
+const baseCheck = checkFactoryFor('storage');
+const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
 const isolated = { needs: ['nodes', 'isolated containers'] as const };
 
 const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
@@ -150,12 +150,12 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
         'redbig',
       );
     }),
-    area(
+    baseCheck(
       `${title} can be read by other users than root`,
       (lab) => checkAsNonRoot(lab, { defaultMode: 0o440 }, '/lab/color'),
       isolated,
     ),
-    area(
+    baseCheck(
       `${title} follows optional objects that come, change and go`,
       async (lab) => {
         await startWithVolumes(lab, [{ name: 'lab', ...volume('settings', { optional: true }) }]);
@@ -176,7 +176,7 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
   if (plural === 'secrets') return commonChecks;
   return [
     ...commonChecks,
-    area(
+    baseCheck(
       `${title} follows changes`,
       async (lab) => {
         await createSettings(lab);
@@ -186,7 +186,7 @@ const perKind: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volu
       },
       slowCheck,
     ),
-    area(
+    baseCheck(
       `${title} with chosen paths can be read by other users than root`,
       (lab) => checkAsNonRoot(lab, item, '/lab/deep/er/hue'),
       isolated,
@@ -206,7 +206,7 @@ function downward(items: object[], isProjected: boolean, extraFields: object = {
 
 const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProjected) => {
   const title = isProjected ? 'a projected downward file' : 'a downward file';
-  const amount = (resource: string, extraFields: object = {}) => {
+  const resourceVolume = (resource: string, extraFields: object = {}) => {
     const resourceFieldRef = { containerName: 'main', resource, ...extraFields };
     return downward([{ path: 'amount', resourceFieldRef }], isProjected);
   };
@@ -217,12 +217,12 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
     { divisor, limited = true }: { divisor?: string; limited?: boolean } = {},
   ) =>
     check(`${title} has the ${name}`, async (lab) => {
-      const volume = amount(resource, divisor === undefined ? {} : { divisor });
+      const volume = resourceVolume(resource, divisor === undefined ? {} : { divisor });
       expect(await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), expectedContent);
     });
   const podNameItems = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
   const updateCheck = (metadataField: 'labels' | 'annotations') =>
-    area(
+    baseCheck(
       `${title} follows the pod's ${metadataField}`,
       async (lab) => {
         const volume = downward([{ path: metadataField, fieldRef: { fieldPath: `metadata.${metadataField}` } }], isProjected);
@@ -277,7 +277,7 @@ const emptyDirs: readonly Behaviour[] = [
         check(`an emptyDir ${name} keeps a file of mode ${mode}`, async (lab) => {
           expect(await runWithVolume(lab, { emptyDir }, command), `${mode}\nhello\n`);
         }),
-        area(
+        baseCheck(
           `an emptyDir ${name} keeps a file of mode ${mode} of another user than root`,
           async (lab) => {
             const securityContext = { runAsUser: 1001 };
@@ -347,7 +347,7 @@ const subPaths: readonly Behaviour[] = [
     await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
     await checkSubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red');
   }),
-  area(
+  baseCheck(
     "a key of a ConfigMap is mounted over the image's file",
     async (lab) => {
       await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
@@ -370,7 +370,7 @@ const subPaths: readonly Behaviour[] = [
 ];
 
 /** Kubernetes' conformance suite lists the subPathExpr checks under sig-node. */
-const nodeArea = areaOf('node');
+const nodeArea = checkFactoryFor('node');
 const needsNodes = { needs: ['nodes'] as const };
 
 const expressions: readonly Behaviour[] = [

@@ -9,7 +9,7 @@ import { stringify } from 'yaml';
 import { type TestCluster, testCluster } from '../../src/cluster.js';
 import { kubelabEntry, scratchFolder } from '../../src/failover.js';
 import { run, sleep } from '../../src/run.js';
-import { applicationOf, type Mistake, patched, writeScenario } from './corpus.js';
+import { renderApplication, type Mistake, patched, writeScenario } from './corpus.js';
 
 const poolKey = 'kubelab.test/pool';
 const clientKey = 'kubelab.dev/client';
@@ -100,8 +100,8 @@ async function startCluster(t: Test, folder: string): Promise<TestCluster> {
     ...workers.map((pool) => ({ labels: { [poolKey]: pool } })),
     { labels: { [clientKey]: 'true' }, taints: [`${clientKey}=true:NoSchedule`] },
   ];
-  const config = join(folder, 'cluster.yaml');
-  writeFileSync(config, stringify({ nodes, ...settings }));
+  const configFile = join(folder, 'cluster.yaml');
+  writeFileSync(configFile, stringify({ nodes, ...settings }));
   const cluster = testCluster({ port: settings.port });
   t.teardown(cluster.remove);
   await cluster.kubelab(
@@ -109,7 +109,7 @@ async function startCluster(t: Test, folder: string): Promise<TestCluster> {
     '--strict',
     '--detach',
     '--config',
-    config,
+    configFile,
     '--until-exit-of',
     String(process.pid),
   );
@@ -123,7 +123,7 @@ async function checkTrial(
 ): Promise<void> {
   const { name, row, mistake } = trial;
   const placement = { scenario: { namespace: idOf(trial) }, 'pod/*': { nodeSelector: { [poolKey]: pool } } };
-  const scenarioFile = writeScenario(patched(applicationOf(name), placement), folder);
+  const scenarioFile = writeScenario(patched(renderApplication(name), placement), folder);
   const reportFolder = join(folder, 'report');
   const args = ['--data', cluster.dataDirectory, 'scenario', 'run', scenarioFile, '--only', row, '--report', reportFolder];
   const { code, stdout, stderr } = await run(process.execPath, [kubelabEntry, ...args], {

@@ -38,7 +38,7 @@ export interface Application {
 const folder = fileURLToPath(new URL('../../../failover/corpus', import.meta.url));
 const readCorpusFile = (...path: string[]) => readFileSync(join(folder, ...path), 'utf8');
 const programs = (...names: string[]) => names.map((name) => [name, readCorpusFile('programs', name)] as const);
-const bases: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(readCorpusFile('bases.yaml'), {
+const baseApplications: Readonly<Record<string, { tiers?: string[]; patch?: Patch }>> = parse(readCorpusFile('bases.yaml'), {
   merge: true,
 });
 
@@ -50,14 +50,14 @@ export const mistakes: readonly Mistake[] = readdirSync(join(folder, 'mistakes')
 );
 
 /** Renders an application with a mistake, or a correct base application. */
-export function applicationOf(name: string): Application {
+export function renderApplication(name: string): Application {
   const mistake = mistakes.find((known) => known.name === name);
   if (mistake !== undefined)
-    return patched(patched(applicationOf(mistake.twin), mistake.patch), {
+    return patched(patched(renderApplication(mistake.twin), mistake.patch), {
       scenario: { title: mistake.title },
     });
-  if (bases[name] === undefined) throw new Error(`the corpus has no application '${name}'`);
-  const { tiers = ['web'], patch = {} } = bases[name];
+  if (baseApplications[name] === undefined) throw new Error(`the corpus has no application '${name}'`);
+  const { tiers = ['web'], patch = {} } = baseApplications[name];
   const data = Object.fromEntries(programs('request.mjs', 'serve.mjs', 'server.mjs', 'store.mjs'));
   const objects = [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'programs' }, data },

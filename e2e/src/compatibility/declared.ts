@@ -28,7 +28,7 @@ interface Command {
   readonly registeredArguments: readonly Parameter[];
 }
 
-const components = [
+const componentNames = [
   'apiserver',
   'chaos',
   'cloud-controller-manager',
@@ -68,7 +68,7 @@ export async function declaredFacts(checkout: string): Promise<Facts> {
     ...(await settingFacts(checkout)),
     ...(await scenarioFacts(checkout)),
   };
-  for (const component of components) {
+  for (const component of componentNames) {
     const help = await mustRun(process.execPath, [join(checkout, `dist/${component}.mjs`), '--help']);
     facts[`dist/${component}.mjs`] = [
       ...(help.match(/(?<=^ {2})--[\w-]+/gm) ?? []),

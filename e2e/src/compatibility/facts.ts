@@ -63,17 +63,17 @@ const untypedPaths = /\.(old|new|before|after|value|targetPort)\b/;
  * by path, so their number and order do not matter.
  */
 export function jsonFacts(documents: readonly unknown[], selection: JsonSelection): string[] {
-  const byPath = new Map<string, Set<unknown>>();
+  const valuesByPath = new Map<string, Set<unknown>>();
   const visit = (value: unknown, path: string): void => {
     if (value === null || value === undefined || selection.skip?.test(path)) return;
-    byPath.set(path, (byPath.get(path) ?? new Set()).add(value));
+    valuesByPath.set(path, (valuesByPath.get(path) ?? new Set()).add(value));
     if (typeof value !== 'object') return;
     for (const [name, child] of Object.entries(value))
       visit(child, Array.isArray(value) ? `${path}[]` : `${path}.${name}`);
   };
   for (const document of documents) visit(document, '');
   return [
-    ...new Set([...byPath].flatMap(([path, values]) => pathFacts(path, [...values], selection))),
+    ...new Set([...valuesByPath].flatMap(([path, values]) => pathFacts(path, [...values], selection))),
   ].sort();
 }
 

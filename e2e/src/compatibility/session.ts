@@ -37,7 +37,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
     const flags = `--detach --port ${port} --runtime process --dns-upstream none --until-exit-of ${process.pid}`;
     await cluster.kubelab('up', ...flags.split(' '), '--config', join(fixtures, 'cluster.yaml'));
     const requestRoute = await signIn(cluster);
-    const command = async ({ line }: CompatibilityCall) => {
+    const runCommand = async ({ line }: CompatibilityCall) => {
       const args = line.split(' ').map((word) => word.replace('DATA', cluster.dataDirectory));
       const program = [join(checkout, 'dist/kubelab.mjs'), '--data', cluster.dataDirectory];
       const { code, stdout } = await run(process.execPath, [...program, ...args], {
@@ -50,7 +50,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
     };
     const perform = async (call: CompatibilityCall): Promise<Output> => {
       if (call.line.startsWith('/')) return requestRoute(call);
-      if (!call.line.startsWith('DATA/')) return command(call);
+      if (!call.line.startsWith('DATA/')) return runCommand(call);
       const text = await readFile(call.line.replace('DATA', cluster.dataDirectory), 'utf8');
       return { outcome: 'exists', text, isJson: call.line.endsWith('.json') };
     };

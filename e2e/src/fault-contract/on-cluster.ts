@@ -54,7 +54,7 @@ export async function startServer(
     command: ['sleep', '3600'],
     readinessProbe: { ...probe, httpGet: undefined, [type]: handler },
   }));
-  const common = { apiVersion: 'v1', metadata: { name, labels: { ...labels, server: name } } };
+  const commonFields = { apiVersion: 'v1', metadata: { name, labels: { ...labels, server: name } } };
   const ports = ['TCP', 'UDP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, port: 7_000 }));
   const spec = {
     nodeName,
@@ -64,8 +64,8 @@ export async function startServer(
     tolerations: [{ operator: 'Exists' }],
   };
   const items = [
-    { ...common, kind: 'Pod', spec },
-    { ...common, kind: 'Service', spec: { selector: { server: name }, ports } },
+    { ...commonFields, kind: 'Pod', spec },
+    { ...commonFields, kind: 'Service', spec: { selector: { server: name }, ports } },
   ];
   await kubectl.applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   await kubectl('wait', '--for=condition=Ready', `pod/${name}`, '--timeout=55s');
@@ -115,7 +115,7 @@ export async function checkRow(
   let id = '';
   let injectedAtMs = 0;
   const [direct, proxied] = await observe(row, {
-    client: [
+    clientCommand: [
       kubectl.path,
       `--kubeconfig=${kubeconfig}`,
       ...peerExecArgs('client', 'client', ...hosts.slice(0, row.hitsProxy ? 1 : 2)),
@@ -124,7 +124,7 @@ export async function checkRow(
       ({ id, injectedAtMs } = await inject(cluster, commandOf(row, { node, pod })));
     },
     heal: async () => {
-      const apiMatches = async () => (await apiView(kubectl, { node, pod, injectedAtMs })) === row.api;
+      const apiMatches = async () => (await readStateFromApi(kubectl, { node, pod, injectedAtMs })) === row.api;
       const title = `${pod}: the API shows ${row.api}`;
       // A brief run does not wait for the heartbeat timeout, which the in-browser cluster's test covers in
       // virtual time.
@@ -151,7 +151,7 @@ async function probesMatch(kubectl: Kubectl, row: ContractRow): Promise<boolean>
   return sidecarProbes.every(({ name, type }) => readiness.get(name) === !row.probes?.includes(type));
 }
 
-async function apiView(
+async function readStateFromApi(
   kubectl: Kubectl,
   { node, pod, injectedAtMs }: { node: string; pod: string; injectedAtMs: number },
 ): Promise<ContractRow['api']> {
@@ -169,7 +169,7 @@ async function apiView(
  * Checks effects that table.ts does not cover: the measured packet loss, jitter and bandwidth, and a pod's
  * isolation from the API.
  */
-export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void> {
+export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promise<void> {
   const hosts = await startServer(cluster, 'measured', 'node-2');
   const runPeerIn = async (pod: string, ...args: string[]) =>
     JSON.parse(await cluster.kubectl(...peerExecArgs(pod, ...args)));

@@ -30,13 +30,13 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     await readLine();
     return child;
   };
-  const boot = () => startProcess('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
+  const createHost = () => startProcess('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
   /**
    * Connects a new host to the router, and returns the command that runs the test client or server on that
    * host.
    */
-  const attach = async (router: ChildProcess, side: keyof typeof nets) => {
-    const host = await boot();
+  const attachHost = async (router: ChildProcess, side: keyof typeof nets) => {
+    const host = await createHost();
     await shell(
       router,
       `ip link add name ${side} up type veth peer name eth0 netns ${host.pid}; ip addr add ${nets[side]}.1/24 dev ${side}`,
@@ -48,13 +48,13 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     return ['nsenter', netnsFlag(host), process.execPath, ...peerArgs, side];
   };
   try {
-    const router = await boot();
+    const router = await createHost();
     await shell(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
-    const server = await startProcess(...(await attach(router, 'server')));
-    const { router: action, server: signal, reboots } = row.onHosts;
-    const route = () => shell(router, action === undefined ? ':' : routerCommands[action]);
+    const server = await startProcess(...(await attachHost(router, 'server')));
+    const { router: routerAction, server: signal, reboots } = row.onHosts;
+    const route = () => shell(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
     const [view] = await observe(row, {
-      client: [...(await attach(router, 'client')), `${nets.server}.2`],
+      clientCommand: [...(await attachHost(router, 'client')), `${nets.server}.2`],
       inject: async () => {
         if (reboots) await route();
         if (signal !== undefined) server.kill(signal);
@@ -63,7 +63,7 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
       },
       heal: async () => {
         server.kill('SIGCONT');
-        if (reboots) await shell(router, 'ip link del server').then(() => attach(router, 'server'));
+        if (reboots) await shell(router, 'ip link del server').then(() => attachHost(router, 'server'));
         await shell(router, 'nft flush ruleset');
       },
     });

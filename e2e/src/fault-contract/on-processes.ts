@@ -3,20 +3,20 @@
 import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
 import { testCluster, unreplicated } from '../cluster.js';
-import { checkAmounts, checkRow, startServer } from './on-cluster.js';
-import { type ContractRow, contract, hitsNode } from './table.js';
+import { checkMeasuredFaults, checkRow, startServer } from './on-cluster.js';
+import { type ContractRow, faultContract, hitsNode } from './table.js';
 
-interface ClusterChoice {
+interface ClusterOptions {
   readonly port: number;
   readonly proxyMode: 'userspace' | 'nftables';
 }
 
-const selectedRows = contract.filter(({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name));
+const selectedRows = faultContract.filter(({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name));
 
 /** Starts an unreplicated cluster whose pods run in containers. */
 export async function startCluster(
   t: Test,
-  { port, nodes, proxyMode }: ClusterChoice & { readonly nodes: number },
+  { port, nodes, proxyMode }: ClusterOptions & { readonly nodes: number },
 ) {
   const config = { ...unreplicated, without: ['cloud-controller-manager'] };
   const processes = testCluster({ port, nodes, config });
@@ -27,15 +27,15 @@ export async function startCluster(
 }
 
 /** Rows run in parallel: pod faults on node-1, and each node fault on a node of its own. */
-export async function checkContract(t: Test, choice: ClusterChoice): Promise<void> {
+export async function checkContract(t: Test, options: ClusterOptions): Promise<void> {
   const waves = [selectedRows.filter(({ hitsProxy }) => !hitsProxy), selectedRows.filter(({ hitsProxy }) => hitsProxy)];
   // For a pod fault, indexOf returns -1, which selects node-1.
   const nodeOf = (wave: readonly ContractRow[], row: ContractRow) =>
     `node-${2 + wave.filter(hitsNode).indexOf(row)}`;
   const nodes = 1 + Math.max(...waves.map((wave) => wave.filter(hitsNode).length));
-  const cluster = await startCluster(t, { ...choice, nodes });
+  const cluster = await startCluster(t, { ...options, nodes });
   await startServer(cluster, 'client', 'node-1');
   for (const wave of waves)
     await Promise.all(wave.map((row) => checkRow(t, cluster, row, nodeOf(wave, row))));
-  if (!isBrief) await checkAmounts(t, cluster);
+  if (!isBrief) await checkMeasuredFaults(t, cluster);
 }

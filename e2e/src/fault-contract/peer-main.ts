@@ -72,7 +72,7 @@ async function connectWithRetry(host: string): Promise<Connection> {
  * Opens a busy and an idle connection to each host, and prints their states during and after a fault. The
  * test writes a line to stdin after it has injected the fault, and another after healing.
  */
-async function client(hosts: string[]): Promise<void> {
+async function runClient(hosts: string[]): Promise<void> {
   const input = createInterface({ input: process.stdin }).on('close', () => process.exit());
   const connectionPairs = await Promise.all(
     hosts.map(async (host) => ({
@@ -131,13 +131,13 @@ async function measure([host = '', protocol]: string[]): Promise<void> {
   process.exit();
 }
 
-async function api(): Promise<void> {
+async function probeApi(): Promise<void> {
   const socket = connect(Number(process.env.KUBERNETES_SERVICE_PORT), process.env.KUBERNETES_SERVICE_HOST);
   print(await Promise.race([once(socket, 'connect').then(() => 'works'), sleep(3_000, 'silent')]));
   process.exit();
 }
 
-const roles: Readonly<Record<string, (args: string[]) => unknown>> = { server, client, measure, api };
+const roles: Readonly<Record<string, (args: string[]) => unknown>> = { server, client: runClient, measure, api: probeApi };
 const [role = '', ...args] = process.argv.slice(1);
 setTimeout(() => process.exit(1), lifetimeMs);
 await roles[role]?.(args);

@@ -26,7 +26,7 @@ export function startPeer([command = '', ...args]: readonly string[]) {
 
 interface Experiment {
   /** The command line that starts peer-main.ts as the client. */
-  readonly client: readonly string[];
+  readonly clientCommand: readonly string[];
   inject(): Promise<unknown>;
   heal(): Promise<unknown>;
 }
@@ -37,9 +37,9 @@ interface Experiment {
  */
 export async function observe(
   { peer }: ContractRow,
-  { client, inject, heal }: Experiment,
+  { clientCommand, inject, heal }: Experiment,
 ): Promise<PeerView[]> {
-  const { child, readLine } = startPeer(client);
+  const { child, readLine } = startPeer(clientCommand);
   try {
     await readLine();
     await inject();

@@ -63,7 +63,7 @@ const disconnected: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout'
 const frozen: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
 const working: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
-export const contract: readonly ContractRow[] = [
+export const faultContract: readonly ContractRow[] = [
   {
     name: 'power-off',
     command: 'power-off NODE',
@@ -180,7 +180,7 @@ export function withContractTable(page: string): string {
     'Busy, after healing',
     'API',
   ];
-  const rows = contract.map((row) => {
+  const rows = faultContract.map((row) => {
     const { fresh, busy, idle, healed } = row.peer;
     const outcomes = [fresh, busy, idle, healed].map((outcome) => (outcome ? outcomeTexts[outcome] : '-'));
     return [`\`${commandOf(row, { node: 'node-2', pod: 'db-0' })}\``, ...outcomes, apiTextOf(row)];

@@ -90,7 +90,7 @@ export class ResettableCluster {
   }
 
   /** Applies a manifest with server-side apply, as earlier releases of the built-in kubectl did. */
-  async applyAsReleased(text: string): Promise<void> {
+  async applyLikeOldRelease(text: string): Promise<void> {
     for (const object of parseManifests(text).map(withDefaultNamespace))
       await this.#client
         .for(kindOf(object.kind))

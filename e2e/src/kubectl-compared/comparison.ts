@@ -9,7 +9,7 @@ import { describedObjects } from './described-objects.js';
 import { knownDifferences, maskedObjects, maskedOutput } from './masks.js';
 import { runningObjects, staticObjects } from './objects.js';
 
-interface Command {
+interface RunningCommand {
   readonly output: { stdout: string; stderr: string };
   readonly code: Promise<number>;
   stop(): unknown;
@@ -44,10 +44,10 @@ export class Comparison {
 
   async run({ name, steps }: Case): Promise<Outcome> {
     const needsKubelet = /^(logs|exec|attach|top)/.test(name);
-    const fixture = await this.#clusterFor(name, needsKubelet);
+    const fixture = await this.#ensureCluster(name, needsKubelet);
     // Upgrade cases compare neither output nor managedFields, because both differed for `apply` in earlier
     // kubelab releases.
-    const isUpgrade = steps.some(({ by }) => by === 'released');
+    const isUpgrade = steps.some(({ client }) => client === 'released');
     const runSteps = async (sequence: readonly Step[]) => {
       const outputs: string[] = [];
       for (const step of sequence) outputs.push(await this.#runStep(fixture, step));
@@ -63,7 +63,7 @@ export class Comparison {
     const actual = await runSteps(steps);
     if (/the built-in kubectl refuses .*\nexit: [12]\nchanges: \{\}$/.test(actual))
       return { verdict: 'refused', expected: '', actual };
-    const expected = await runSteps(steps.map((step) => ({ ...step, by: 'kubectl' })));
+    const expected = await runSteps(steps.map((step) => ({ ...step, client: 'kubectl' })));
     const isKnownDifference = knownDifferences.some((pattern) => pattern.test(name));
     return { verdict: actual === expected ? 'same' : isKnownDifference ? 'known' : 'differs', expected, actual };
   }
@@ -73,7 +73,7 @@ export class Comparison {
       await (await fixture)?.cluster.stop();
   }
 
-  #clusterFor(name: string, needsKubelet: boolean): Promise<ResettableCluster> {
+  #ensureCluster(name: string, needsKubelet: boolean): Promise<ResettableCluster> {
     if (/^describe \w+$/.test(name)) {
       this.#describeCluster ??= ResettableCluster.start(
         { controllers: false, scheduler: false },
@@ -89,11 +89,11 @@ export class Comparison {
     return this.#staticCluster;
   }
 
-  async #runStep(fixture: ResettableCluster, { line, input = 'input\n', by }: Step): Promise<string> {
-    if (by === 'released') return fixture.applyAsReleased(input).then(() => '');
+  async #runStep(fixture: ResettableCluster, { line, input = 'input\n', client }: Step): Promise<string> {
+    if (client === 'released') return fixture.applyLikeOldRelease(input).then(() => '');
     const { server, directory } = fixture;
     const command =
-      by === 'kubectl'
+      client === 'kubectl'
         ? this.#startStockKubectl(fixture, line, input)
         : startBuiltInKubectl(wordsOf(line), { server, directory, input });
     const mayStaySilent = /--watch-only |^debug --container.* --attach /.test(`${line} `);
@@ -106,7 +106,7 @@ export class Comparison {
     return `stdout:\n${maskedOutput(line, stdout)}\nstderr:\n${maskedOutput(line, stderr).trimEnd()}\nexit: ${code}\n`;
   }
 
-  #startStockKubectl({ cluster, directory }: ResettableCluster, line: string, input: string): Command {
+  #startStockKubectl({ cluster, directory }: ResettableCluster, line: string, input: string): RunningCommand {
     const env = {
       PATH: process.env.PATH,
       HOME: directory,
@@ -129,7 +129,7 @@ export class Comparison {
   }
 }
 
-async function untilOutputSettles({ output, code }: Command, waitMsMax: number): Promise<number | 'runs'> {
+async function untilOutputSettles({ output, code }: RunningCommand, waitMsMax: number): Promise<number | 'runs'> {
   for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += quietMs) {
     const previousStdout = output.stdout;
     const ended = await Promise.race([code, sleep(quietMs)]);

@@ -6,7 +6,7 @@ export interface Step {
    * Runs this step with another client in place of the built-in kubectl. `kubectl` is the stock kubectl, and
    * `released` imitates the server-side apply of earlier kubelab releases.
    */
-  readonly by?: 'kubectl' | 'released' | undefined;
+  readonly client?: 'kubectl' | 'released' | undefined;
 }
 
 /**
@@ -19,7 +19,7 @@ export interface Case {
 }
 
 /** Creates a case from a command line, in which ` && ` separates the steps. */
-export const caseOf = (name: string): Case => ({ name, steps: name.split(' && ').map((line) => ({ line })) });
+export const parseCase = (name: string): Case => ({ name, steps: name.split(' && ').map((line) => ({ line })) });
 
 /** Splits a line at spaces outside single quotes. Within quotes, `''` stands for one literal quote. */
 export function wordsOf(line: string): string[] {

@@ -34,9 +34,9 @@ const volume = (name: string, spec: string) =>
     name,
     `spec: { capacity: { storage: 1Gi }, accessModes: [ReadWriteMany, ReadWriteOnce], ${spec} }`,
   );
-const average = 'target: { type: AverageValue, averageValue: 5 }';
+const averageTarget = 'target: { type: AverageValue, averageValue: 5 }';
 const cpuUtilization = 'name: cpu, target: { type: Utilization, averageUtilization: 50 }';
-const autoscaler = (name: string, spec: string, status = '') =>
+const makeHpa = (name: string, spec: string, status = '') =>
   objectYaml(
     'autoscaling/v2 HorizontalPodAutoscaler',
     name,
@@ -51,14 +51,14 @@ export const describedObjects = [
     'rich',
     `spec: { template: { metadata: { labels: { a: b, c: d } }, spec: { ${podSpec} } } }`,
   ),
-  autoscaler('plain', ''),
-  autoscaler(
+  makeHpa('plain', ''),
+  makeHpa(
     'rich',
     `behavior: { scaleDown: { stabilizationWindowSeconds: 60 } }, metrics: [{ type: Resource, resource: { ${cpuUtilization} } },
-      { type: Resource, resource: { name: memory, ${average} } }, { type: Pods, pods: { metric: { name: a }, ${average} } },
+      { type: Resource, resource: { name: memory, ${averageTarget} } }, { type: Pods, pods: { metric: { name: a }, ${averageTarget} } },
       { type: ContainerResource, containerResource: { container: a, ${cpuUtilization} } },
       { type: External, external: { metric: { name: a }, target: { type: Value, value: 2 } } },
-      { type: Object, object: { metric: { name: a }, describedObject: { kind: Service, name: a }, ${average} } }]`,
+      { type: Object, object: { metric: { name: a }, describedObject: { kind: Service, name: a }, ${averageTarget} } }]`,
     `status: { desiredReplicas: 2, conditions: [{ type: AbleToScale, status: "True", reason: Ready, message: a text }],
       currentMetrics: [{ type: Resource, resource: { name: cpu, current: { averageUtilization: 3, averageValue: 1m } } }] }`,
   ),

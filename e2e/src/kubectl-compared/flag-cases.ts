@@ -3,7 +3,7 @@
  * kubectl, they cover each value of each flag, and each pair of flags.
  */
 import { commonFlags, titleOf, verbs } from '@kubelab/kubectl';
-import { type Case, caseOf } from './contract.js';
+import { type Case, parseCase } from './contract.js';
 
 /**
  * The default arguments of each verb. `<...>` marks the target objects: they are omitted if the case uses
@@ -230,5 +230,5 @@ export function flagCases(): Case[] {
     );
     return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) => lineOf(title, chosenFlags));
   });
-  return [...new Set(lines)].map(caseOf);
+  return [...new Set(lines)].map(parseCase);
 }

@@ -1,4 +1,4 @@
-import { caseOf } from './contract.js';
+import { parseCase } from './contract.js';
 import { describedTypes } from './described-objects.js';
 
 /**
@@ -152,4 +152,4 @@ exec db -c app -- sh -c 'exit 3'
 `
   .trim()
   .split('\n')
-  .map(caseOf);
+  .map(parseCase);

@@ -49,13 +49,13 @@ export const knownDifferences: readonly RegExp[] = [
   /^get widgets --sort-by=.spec.odd$/,
 ];
 
-const apply = (masks: readonly Mask[], text: string) =>
+const applyMasks = (masks: readonly Mask[], text: string) =>
   masks.reduce((rest, [pattern, replacement]) => rest.replace(pattern, replacement), text);
 
-export const maskedObjects = (text: string): string => apply(randomValueMasks, text);
+export const maskedObjects = (text: string): string => applyMasks(randomValueMasks, text);
 
 export function maskedOutput(commandLine: string, output: string): string {
-  const text = apply(
+  const text = applyMasks(
     [...randomValueMasks, ...wordingMasks],
     commandLine.startsWith('top') ? output.replace(/\b\d+(m|Mi|%) */g, 'N ') : output,
   );

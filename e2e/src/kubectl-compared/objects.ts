@@ -11,13 +11,13 @@ const containersYaml = (image = 'old') =>
   `containers: [{ name: app, image: ${image}, ports: [{ containerPort: 80 }], env: [{ name: A, value: a }] }, { name: side, image: side }]`;
 const workload = (app: string, image?: string) =>
   `selector: { matchLabels: { app: ${app} } }, template: { metadata: { labels: { app: ${app} } }, spec: { ${containersYaml(image)} } }`;
-const available =
+const availableStatus =
   'status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1, conditions: [{ type: Available, status: "True" }] }';
 const deployment = (name: string, extraMetadata = '') =>
   objectYaml(
     'apps/v1 Deployment',
     name,
-    `spec: { ${workload(name)} }, ${available}`,
+    `spec: { ${workload(name)} }, ${availableStatus}`,
     `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${extraMetadata}`,
   );
 const revision = (image: string, index: number) =>

@@ -5,7 +5,7 @@ import type { Random } from '@kubelab/world';
 import type { Case, Step } from './contract.js';
 import { sample } from './objects.js';
 
-function choices(random: Random) {
+function createPickers(random: Random) {
   return {
     pick: <T>(...options: T[]) => options[random.int(options.length)],
     /** Returns a random subset in random order. */
@@ -19,16 +19,16 @@ function choices(random: Random) {
 }
 
 function manifests(random: Random, hasNulls: boolean) {
-  const { pick, some } = choices(random);
+  const { pick, some } = createPickers(random);
   const maybe = <T>(value: T) => pick(value, value, value, undefined, hasNulls ? null : undefined);
   const map = () => maybe({ a: maybe(pick('1', '2')), b: maybe('3') });
-  const amounts = () => maybe({ cpu: maybe(pick<unknown>(0.5, '1')), memory: maybe('1Gi') });
+  const pickResources = () => maybe({ cpu: maybe(pick<unknown>(0.5, '1')), memory: maybe('1Gi') });
   const makeContainer = (name: string) => ({
     name,
     image: pick('a', 'b'),
     args: maybe(some('x', 'y')),
     env: maybe(some('A', 'B', 'C').map((key) => ({ name: key, value: maybe(pick('1', '2')) }))),
-    resources: maybe({ limits: amounts() }),
+    resources: maybe({ limits: pickResources() }),
   });
   const volume = (name: string) => ({ name, ...pick<object>({ emptyDir: {} }, { configMap: { name } }) });
   const metadata = {
@@ -62,7 +62,7 @@ function manifests(random: Random, hasNulls: boolean) {
       },
     },
     { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: map(), ports } },
-    { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec: { hard: amounts() } },
+    { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec: { hard: pickResources() } },
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: map() },
     {
       apiVersion: 'policy/v1',
@@ -91,25 +91,25 @@ const interferences = [
  * Applies changing manifests with a mix of the stock and the built-in kubectl, while other commands change
  * the same fields.
  */
-export function applyCase(random: Random, caseNumber: number): Case {
-  const { pick } = choices(random);
-  const apply = (by?: Step['by']): Step => ({
+export function generateApplyCase(random: Random, caseNumber: number): Case {
+  const { pick } = createPickers(random);
+  const makeApplyStep = (client?: Step['client']): Step => ({
     line: 'apply -f -',
-    input: manifests(random, by !== 'released')
+    input: manifests(random, client !== 'released')
       .map((manifest) => JSON.stringify(manifest))
       .join('\n'),
-    by,
+    client,
   });
   const name = `apply in turns ${caseNumber}`;
-  if (caseNumber % 3 === 0) return { name, steps: [apply('released'), apply()] };
+  if (caseNumber % 3 === 0) return { name, steps: [makeApplyStep('released'), makeApplyStep()] };
   const interfere = () => ({ line: pick(...interferences) ?? '' });
-  const finalApply = apply();
+  const finalApply = makeApplyStep();
   return {
     name,
     steps: [
-      apply(pick('kubectl', undefined)),
+      makeApplyStep(pick('kubectl', undefined)),
       interfere(),
-      apply(pick('kubectl', undefined)),
+      makeApplyStep(pick('kubectl', undefined)),
       interfere(),
       finalApply,
       finalApply,
@@ -118,22 +118,22 @@ export function applyCase(random: Random, caseNumber: number): Case {
 }
 
 function template(random: Random): string {
-  const { pick } = choices(random);
+  const { pick } = createPickers(random);
   const pickWord = (words: string) => pick(...words.split(' '));
   const pickField = () =>
     pickWord(String.raw`.a .a .m .n .s .f .b .odd ['a'] ['n','s'] .k\.e/y ['k\.e/y'] ['k.e/y'] .9`);
-  const bound = () => pickWord('  0 1 2 3 -1 -2 -4');
+  const pickBound = () => pickWord('  0 1 2 3 -1 -2 -4');
   const filter = () =>
     `[?(@${pickField()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
   const subscript = () =>
-    pick('[*]', `[${bound()}]`, `[${bound()}:${bound()}]`, `[::${bound()}]`, '[0,2]', filter(), filter());
+    pick('[*]', `[${pickBound()}]`, `[${pickBound()}:${pickBound()}]`, `[::${pickBound()}]`, '[0,2]', filter(), filter());
   const pickPathSteps = () =>
     Array.from({ length: random.int(3) }, () => pick(pickField(), pickField(), subscript())).join('');
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
   // affect the order of the results, but not which values are selected.
   const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${pickPathSteps()}`;
   const plain = `{${path}${pickWord('    .* ..n ..s')}}`;
-  const broken = `{${path}${pickWord('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
+  const malformedTemplate = `{${path}${pickWord('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
   return (
     pick(
       plain,
@@ -141,7 +141,7 @@ function template(random: Random): string {
       plain,
       `x{ ${path} }{"\\t\\u00e9"}`,
       `{range .spec.a[*]}{@${pickPathSteps()}}{','}{range .a[*]}{@};{end}{end}`,
-      broken,
+      malformedTemplate,
     ) ?? ''
   );
 }

@@ -15,7 +15,7 @@ const secretTypes = [
 ];
 const rbac = 'rbac.authorization.k8s.io';
 const rule = 'apiGroups: [a.io], resources: [things], resourceNames: [a], verbs: [get]';
-const binding = `{roleRef: {apiGroup: ${rbac}, kind: ClusterRole, name: none},
+const bindingBody = `{roleRef: {apiGroup: ${rbac}, kind: ClusterRole, name: none},
   subjects: [{kind: ServiceAccount, name: a, namespace: a}, {kind: User, apiGroup: ${rbac}, name: a}]}`;
 const event = `reason: Seen, type: Normal, action: Look, reportingInstance: a, eventTime: ${microTime},
   series: {count: 2, lastObservedTime: ${microTime}}`;
@@ -32,7 +32,7 @@ export const configSamples: readonly Sample[] = [
     body: `{metadata: {generateName: generated-, labels: {a: b}, annotations: {a: b}, finalizers: [a.io/b],
       ownerReferences: [{apiVersion: a.io/v1, kind: Thing, name: a, uid: a, controller: true}]}}`,
     only: ['metadata'],
-    also: {
+    extraValues: {
       apiVersion: [undefined, '', 'v2'],
       kind: [undefined, '', 'Other'],
       'metadata.finalizers': [['orphan', 'foregroundDeletion']],
@@ -44,12 +44,12 @@ export const configSamples: readonly Sample[] = [
   {
     kind: 'v1 ConfigMap',
     body: '{data: {a: b}, binaryData: {c: YQ==}, immutable: true}',
-    also: { data: [{ c: 'b' }, { '.': '' }, { '..a': '' }] },
+    extraValues: { data: [{ c: 'b' }, { '.': '' }, { '..a': '' }] },
   },
   {
     kind: 'v1 Secret',
     body: '{type: Opaque, data: {a: YQ==}, immutable: true}',
-    also: { type: secretTypes.map((type) => `kubernetes.io/${type}`) },
+    extraValues: { type: secretTypes.map((type) => `kubernetes.io/${type}`) },
   },
   {
     kind: 'v1 Secret',
@@ -65,7 +65,7 @@ export const configSamples: readonly Sample[] = [
   {
     kind: 'v1 ServiceAccount',
     body: '{secrets: [{name: a}], imagePullSecrets: [{name: a}]}',
-    also: { 'metadata.annotations': [{ 'kubernetes.io/enforce-mountable-secrets': 'true' }] },
+    extraValues: { 'metadata.annotations': [{ 'kubernetes.io/enforce-mountable-secrets': 'true' }] },
   },
   {
     kind: 'v1 Namespace',
@@ -83,7 +83,7 @@ export const configSamples: readonly Sample[] = [
   {
     kind: 'events.k8s.io/v1 Event',
     body: `{regarding: {namespace: a}, reportingController: a, note: a, ${event}}`,
-    also: { note: ['b'.repeat(1025)] },
+    extraValues: { note: ['b'.repeat(1025)] },
   },
 ];
 
@@ -100,7 +100,7 @@ export const policySamples: readonly Sample[] = [
         scopeSelector: {matchExpressions: [{scopeName: PriorityClass, operator: In, values: [a]},
           {scopeName: Terminating, operator: Exists}]}},
       status: {hard: {pods: 1}, used: {pods: 1}}}`,
-    also: {
+    extraValues: {
       'spec.scopes': [['BestEffort', 'NotBestEffort'], ['VolumeAttributesClass']],
       'spec.hard': [
         { services: '1' },
@@ -117,23 +117,23 @@ export const policySamples: readonly Sample[] = [
     body: `{aggregationRule: {clusterRoleSelectors: [${selector}]}}`,
     createOnly: true,
   },
-  { kind: `${rbac}/v1 RoleBinding`, body: binding },
-  { kind: `${rbac}/v1 ClusterRoleBinding`, body: binding, also: { 'roleRef.kind': ['Role'] } },
+  { kind: `${rbac}/v1 RoleBinding`, body: bindingBody },
+  { kind: `${rbac}/v1 ClusterRoleBinding`, body: bindingBody, extraValues: { 'roleRef.kind': ['Role'] } },
   {
     kind: 'scheduling.k8s.io/v1 PriorityClass',
     body: '{value: 1, preemptionPolicy: Never}',
-    also: { 'metadata.name': ['system-a', 'system-node-critical'] },
+    extraValues: { 'metadata.name': ['system-a', 'system-node-critical'] },
   },
   {
     kind: 'node.k8s.io/v1 RuntimeClass',
     body: '{handler: a, overhead: {podFixed: {cpu: 1}}, scheduling: {nodeSelector: {a: b}, tolerations: [{key: a, value: b}]}}',
-    also: { 'scheduling.nodeSelector': [{ 'beta.kubernetes.io/os': 'linux' }] },
+    extraValues: { 'scheduling.nodeSelector': [{ 'beta.kubernetes.io/os': 'linux' }] },
   },
   {
     kind: 'certificates.k8s.io/v1 CertificateSigningRequest',
     body: `{spec: {request: ${certificateRequest}, signerName: a.io/b, usages: [client auth], expirationSeconds: 600},
       status: {conditions: [{type: Failed, status: 'True', lastUpdateTime: ${timestamp}}]}}`,
-    also: {
+    extraValues: {
       'spec.signerName': ['a/b', 'A.io/B', 'a.io/', 'kubernetes.io/legacy-unknown'],
       'status.conditions.0.type': ['Approved', 'Denied'],
     },

@@ -4,7 +4,7 @@
 import { conditions, nodeSelector } from './parts.js';
 import type { Sample } from './sample.js';
 
-const admission = 'admissionregistration.k8s.io/v1';
+const admissionApiVersion = 'admissionregistration.k8s.io/v1';
 /** No request matches this rule, so no webhook is called. */
 const rule =
   'apiGroups: [fields.invalid], apiVersions: [v1], resources: [things], operations: [CREATE], scope: Cluster';
@@ -15,10 +15,10 @@ const webhook =
 
 export const admissionSamples: readonly Sample[] = [
   {
-    kind: `${admission} ValidatingWebhookConfiguration`,
+    kind: `${admissionApiVersion} ValidatingWebhookConfiguration`,
     body: `{webhooks: [{${webhook}, rules: [{${rule}}], ${matching}, ${matchConditions},
       clientConfig: {service: {namespace: a, name: a, path: /a, port: 443}}}]}`,
-    also: {
+    extraValues: {
       'webhooks.0.sideEffects': ['Some'],
       'webhooks.0.rules.0.apiGroups': [['*', 'a']],
       'webhooks.0.rules.0.apiVersions': [['*', 'a']],
@@ -32,28 +32,28 @@ export const admissionSamples: readonly Sample[] = [
     },
   },
   {
-    kind: `${admission} MutatingWebhookConfiguration`,
+    kind: `${admissionApiVersion} MutatingWebhookConfiguration`,
     body: `{webhooks: [{${webhook}, reinvocationPolicy: IfNeeded, clientConfig: {url: 'https://a.invalid/b'}}]}`,
-    also: { 'webhooks.0.clientConfig.url': ['http://a@b.invalid/?c#d'] },
+    extraValues: { 'webhooks.0.clientConfig.url': ['http://a@b.invalid/?c#d'] },
   },
   {
-    kind: `${admission} ValidatingAdmissionPolicy`,
+    kind: `${admissionApiVersion} ValidatingAdmissionPolicy`,
     body: `{spec: {failurePolicy: Ignore, paramKind: {apiVersion: a.io/v1, kind: Thing}, ${matchConditions},
         matchConstraints: {${matching}, resourceRules: [{${rule}, resourceNames: [a]}]}, variables: [{name: a, expression: '1'}],
         validations: [{expression: 'true', message: a, messageExpression: '"a"', reason: Invalid}],
         auditAnnotations: [{key: a, valueExpression: '"a"'}]},
       status: {conditions: ${conditions}, typeChecking: {expressionWarnings: [{fieldRef: spec, warning: a}]}}}`,
-    also: {
+    extraValues: {
       'spec.validations.0.expression': ['1'],
       'spec.validations.0.message': [' ', 'a\nb'],
       'spec.auditAnnotations.0.valueExpression': ['1'],
     },
   },
   {
-    kind: `${admission} ValidatingAdmissionPolicyBinding`,
+    kind: `${admissionApiVersion} ValidatingAdmissionPolicyBinding`,
     body: `{spec: {policyName: none, validationActions: [Deny], paramRef: {name: a, namespace: a, parameterNotFoundAction: Deny},
       matchResources: {excludeResourceRules: [{${rule}}]}}}`,
-    also: { 'spec.validationActions': [['Deny', 'Warn']] },
+    extraValues: { 'spec.validationActions': [['Deny', 'Warn']] },
   },
 ];
 
@@ -74,7 +74,7 @@ export const serverSamples: readonly Sample[] = [
           resourceRules: [{verbs: [get], apiGroups: [a], resources: [a], namespaces: [a]}],
           nonResourceRules: [{verbs: [get], nonResourceURLs: [/a]}]}]},
       status: {conditions: ${conditions}}}`,
-    also: {
+    extraValues: {
       'spec.matchingPrecedence': [1],
       'spec.rules.0.resourceRules.0': [
         { verbs: ['*', 'a'], apiGroups: ['*', 'a'], resources: ['*', 'a'], namespaces: ['*', 'a'] },
@@ -92,7 +92,7 @@ export const serverSamples: readonly Sample[] = [
     kind: `${flowControl} PriorityLevelConfiguration`,
     body: `{spec: {type: Limited, limited: {nominalConcurrencyShares: 1, lendablePercent: 1, borrowingLimitPercent: 1,
       limitResponse: {type: Queue, queuing: {queues: 16, handSize: 4, queueLengthLimit: 5}}}}}`,
-    also: { 'spec.type': ['Exempt'], 'spec.limited.limitResponse.type': ['Reject'] },
+    extraValues: { 'spec.type': ['Exempt'], 'spec.limited.limitResponse.type': ['Reject'] },
   },
 ];
 

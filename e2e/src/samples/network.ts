@@ -4,7 +4,7 @@
 import { conditions } from './parts.js';
 import type { Sample } from './sample.js';
 
-const balancer = 'ip: 10.0.0.1, hostname: a.b, ports: [{port: 80, protocol: TCP}]';
+const loadBalancerIngress = 'ip: 10.0.0.1, hostname: a.b, ports: [{port: 80, protocol: TCP}]';
 
 export const serviceSamples: readonly Sample[] = [
   {
@@ -13,7 +13,7 @@ export const serviceSamples: readonly Sample[] = [
       ports: [{name: a, port: 80, targetPort: web, protocol: TCP, appProtocol: http}, {name: a2, port: 81}],
       sessionAffinity: ClientIP, sessionAffinityConfig: {clientIP: {timeoutSeconds: 5}},
       internalTrafficPolicy: Local, trafficDistribution: PreferClose}}`,
-    also: {
+    extraValues: {
       'metadata.name': ['1a'],
       'spec.ipFamilies': [['IPv6'], ['IPv4', 'IPv6']],
       'spec.ipFamilyPolicy': ['PreferDualStack', 'RequireDualStack'],
@@ -29,8 +29,8 @@ export const serviceSamples: readonly Sample[] = [
     kind: 'v1 Service',
     body: `{spec: {type: LoadBalancer, ports: [{port: 80, nodePort: 30041}], externalTrafficPolicy: Local, healthCheckNodePort: 30043,
         loadBalancerClass: a.io/b, loadBalancerSourceRanges: [10.0.0.0/8], loadBalancerIP: 10.0.0.1, allocateLoadBalancerNodePorts: true},
-      status: {conditions: ${conditions}, loadBalancer: {ingress: [{${balancer}, ipMode: Proxy}]}}}`,
-    also: { 'status.loadBalancer.ingress.0.hostname': ['10.0.0.1'] },
+      status: {conditions: ${conditions}, loadBalancer: {ingress: [{${loadBalancerIngress}, ipMode: Proxy}]}}}`,
+    extraValues: { 'status.loadBalancer.ingress.0.hostname': ['10.0.0.1'] },
   },
   {
     kind: 'v1 Service',
@@ -55,7 +55,7 @@ export const networkSamples: readonly Sample[] = [
     // Not mutated: Kubernetes drops this field from an update but, unlike kubelab, still increments the
     // generation (docs/reference/differences.md).
     fixed: ['endpoints.0.deprecatedTopology'],
-    also: { addressType: ['IPv6', 'FQDN'], 'metadata.labels': [{ a: 'b' }] },
+    extraValues: { addressType: ['IPv6', 'FQDN'], 'metadata.labels': [{ a: 'b' }] },
   },
   {
     kind: 'discovery.k8s.io/v1 EndpointSlice',
@@ -74,8 +74,8 @@ export const networkSamples: readonly Sample[] = [
         tls: [{hosts: [a.b], secretName: a}],
         rules: [{host: a.b, http: {paths: [{path: /a, pathType: Prefix, backend: {service: {name: a, port: {number: 80}}}},
           {path: /b, pathType: ImplementationSpecific, backend: {service: {name: a, port: {name: web}}}}]}}]},
-      status: {loadBalancer: {ingress: [{${balancer}}]}}}`,
-    also: {
+      status: {loadBalancer: {ingress: [{${loadBalancerIngress}}]}}}`,
+    extraValues: {
       'spec.rules.0.host': ['*.a', 'a.*', '10.0.0.1'],
       'spec.tls.0.hosts.0': ['*'],
       'spec.rules.0.http.paths.0.path': ['//a/..'],
@@ -85,7 +85,7 @@ export const networkSamples: readonly Sample[] = [
   {
     kind: 'networking.k8s.io/v1 IngressClass',
     body: '{spec: {controller: a.io/b, parameters: {apiGroup: a.io, kind: Config, name: a, scope: Namespace, namespace: a}}}',
-    also: { 'spec.controller': ['A/b c'] },
+    extraValues: { 'spec.controller': ['A/b c'] },
   },
   {
     kind: 'networking.k8s.io/v1 NetworkPolicy',

@@ -10,13 +10,13 @@ export function podSample(spec: string, only: readonly string[], overrides: Part
 }
 
 /** A pod whose container has these fields. All paths are relative to the container. */
-function containerSample(fields: string, only: readonly string[], also: Sample['also'] = {}): Sample {
-  const entries = Object.entries(also).map(([path, values]) => [`spec.containers.0.${path}`, values]);
+function containerSample(fields: string, only: readonly string[], extraValues: Sample['extraValues'] = {}): Sample {
+  const entries = Object.entries(extraValues).map(([path, values]) => [`spec.containers.0.${path}`, values]);
   return podSample(
     `containers: [{name: c, image: 'i:1', ${fields}}], resourceClaims: [{name: gpu, resourceClaimName: gpu}],
      volumes: [{name: v, emptyDir: {}}, {name: w, persistentVolumeClaim: {claimName: w}}]`,
     only.map((path) => `containers.0.${path}`),
-    { also: Object.fromEntries(entries), unordered: only.includes('resources') },
+    { extraValues: Object.fromEntries(entries), unordered: only.includes('resources') },
   );
 }
 
@@ -32,7 +32,7 @@ export const containerSamples: readonly Sample[] = [
        resizePolicy: [{resourceName: cpu, restartPolicy: RestartContainer}]}]`,
     ['containers'],
     {
-      also: {
+      extraValues: {
         'spec.restartPolicy': ['Never'],
         'spec.hostNetwork': [true],
         'spec.containers.0.image': [
@@ -120,14 +120,14 @@ export const containerSamples: readonly Sample[] = [
     },
   ),
   podSample(`${containers}, initContainers: [{name: i, image: 'i:1'}]`, ['initContainers'], {
-    also: { 'spec.initContainers.0.name': ['c'] },
+    extraValues: { 'spec.initContainers.0.name': ['c'] },
   }),
   podSample(`${containers}, initContainers: [{name: i, image: 'i:1', restartPolicy: Always}]`, ['initContainers']),
 ];
 
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
-const annotations = [
+const specialAnnotations = [
   ['kubernetes.io/config.mirror', 'a'],
   ['controller.kubernetes.io/pod-deletion-cost', '+1'],
   ['scheduler.alpha.kubernetes.io/critical-pod', ''],
@@ -151,9 +151,9 @@ export const podSamples: readonly Sample[] = [
       tolerations: [{key: a, operator: Equal, value: b, effect: NoExecute, tolerationSeconds: 5}, {operator: Exists},
         {operator: Exists, effect: NoExecute}]}}`,
     skip: ['spec.containers'],
-    also: {
+    extraValues: {
       'metadata.name': ['a.b'],
-      'metadata.annotations': annotations,
+      'metadata.annotations': specialAnnotations,
       'spec.containers.0.image': ['j', '', ' j'],
       'spec.containers.0.args': [['a']],
       'spec.nodeSelector': [
@@ -170,10 +170,10 @@ export const podSamples: readonly Sample[] = [
        supplementalGroupsPolicy: Strict, seLinuxChangePolicy: Recursive, sysctls: [{name: net.a, value: b}, {name: kernel.sem, value: b}]}`,
     ['securityContext', 'hostPID', 'hostIPC', 'hostNetwork', 'os'],
     {
-      also: {
+      extraValues: {
         'spec.os': [{ name: 'windows' }],
         'spec.securityContext.seLinuxChangePolicy': ['MountOption'],
-        'metadata.annotations': annotations,
+        'metadata.annotations': specialAnnotations,
       },
     },
   ),
@@ -181,12 +181,12 @@ export const podSamples: readonly Sample[] = [
     `containers: [{name: c, image: 'i:1', securityContext: {${security}, ${windows}, privileged: false, capabilities: {},
        readOnlyRootFilesystem: true, allowPrivilegeEscalation: true, procMount: Default}}]`,
     ['os'],
-    { also: { 'spec.os': [{ name: 'windows' }], 'metadata.annotations': annotations } },
+    { extraValues: { 'spec.os': [{ name: 'windows' }], 'metadata.annotations': specialAnnotations } },
   ),
   podSample(
     `containers: [{name: c, image: 'i:1', resources: {limits: {cpu: 1}}}], resources: {limits: {cpu: 2, memory: 1Gi}, requests: {cpu: 1}}`,
     ['resources'],
-    { unordered: true, also: { 'spec.os': [{ name: 'windows' }] } },
+    { unordered: true, extraValues: { 'spec.os': [{ name: 'windows' }] } },
   ),
   podSample(
     `${containers}, schedulingGates: [{name: a}], affinity: {nodeAffinity: {
@@ -205,7 +205,7 @@ export const podSamples: readonly Sample[] = [
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: a, whenUnsatisfiable: DoNotSchedule, minDomains: 1,
         labelSelector: {matchLabels: {a: b}}, nodeAffinityPolicy: Honor, nodeTaintsPolicy: Ignore, matchLabelKeys: [e]}]}}`,
     only: ['spec.affinity', 'spec.topologySpreadConstraints'],
-    also: {
+    extraValues: {
       [`spec.affinity.podAffinity.${required}.0.matchLabelKeys`]: [['a'], ['g']],
       'spec.topologySpreadConstraints.0.matchLabelKeys': [['a']],
       'spec.topologySpreadConstraints.0.topologyKey': ['failure-domain.beta.kubernetes.io/zone'],
@@ -226,6 +226,6 @@ export const podSamples: readonly Sample[] = [
     body: `{template: {metadata: {labels: {a: b}, annotations: {a: b}}, spec: {${containers}, overhead: {cpu: 1},
       serviceAccountName: a, priorityClassName: a, runtimeClassName: a, preemptionPolicy: Never, nodeName: a}}}`,
     skip: ['template.spec.containers'],
-    also: { 'template.metadata.annotations': annotations, 'template.spec.containers.0.image': [' i'] },
+    extraValues: { 'template.metadata.annotations': specialAnnotations, 'template.spec.containers.0.image': [' i'] },
   },
 ];

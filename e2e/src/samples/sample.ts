@@ -16,7 +16,7 @@ export interface Sample {
   /** These paths are never mutated. */
   readonly fixed?: readonly string[];
   /** Additional values to try in create and update requests, by path. */
-  readonly also?: Readonly<Record<string, readonly unknown[]>>;
+  readonly extraValues?: Readonly<Record<string, readonly unknown[]>>;
   /** Tests only create requests. The object is never stored or updated. */
   readonly createOnly?: boolean;
   /**

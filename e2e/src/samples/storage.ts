@@ -67,7 +67,7 @@ export const volumeSamples: readonly Sample[] = [
     body: `{spec: {${volume}, hostPath: {path: /}, storageClassName: fields, volumeMode: Block,
         persistentVolumeReclaimPolicy: Retain, nodeAffinity: {required: ${nodeSelector}}},
       status: {phase: Released}}`,
-    also: {
+    extraValues: {
       'spec.accessModes': [['ReadWriteOncePod', 'ReadWriteOnce']],
       'spec.persistentVolumeReclaimPolicy': ['Recycle'],
       'metadata.annotations': [{ 'volume.beta.kubernetes.io/storage-class': 'a' }],
@@ -77,7 +77,7 @@ export const volumeSamples: readonly Sample[] = [
     kind: 'v1 PersistentVolume',
     body: `{spec: {${volume}, ${source}, nodeAffinity: {required: ${nodeSelector}}}}`,
     only: [`spec.${sourceTypeOf(source)}`],
-    also: { 'spec.nodeAffinity': [undefined], 'spec.persistentVolumeReclaimPolicy': ['Recycle'] },
+    extraValues: { 'spec.nodeAffinity': [undefined], 'spec.persistentVolumeReclaimPolicy': ['Recycle'] },
     createOnly: true,
   })),
 ];
@@ -90,7 +90,7 @@ export const storageSamples: readonly Sample[] = [
       status: {phase: Bound, accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, allocatedResources: {storage: 1Gi},
         allocatedResourceStatuses: {storage: NodeResizePending}, conditions: ${conditions}}}`,
 
-    also: { 'metadata.annotations': [{ 'volume.beta.kubernetes.io/storage-class': 'a' }] },
+    extraValues: { 'metadata.annotations': [{ 'volume.beta.kubernetes.io/storage-class': 'a' }] },
   },
   {
     kind: 'v1 PersistentVolumeClaim',
@@ -101,7 +101,7 @@ export const storageSamples: readonly Sample[] = [
     kind: 'storage.k8s.io/v1 StorageClass',
     body: `{provisioner: a.io/b, parameters: {a: b}, reclaimPolicy: Retain, volumeBindingMode: WaitForFirstConsumer,
       allowedTopologies: [{matchLabelExpressions: [{key: a, values: [b]}]}]}`,
-    also: { 'allowedTopologies.0.matchLabelExpressions.0.key': ['beta.kubernetes.io/os'] },
+    extraValues: { 'allowedTopologies.0.matchLabelExpressions.0.key': ['beta.kubernetes.io/os'] },
   },
   { kind: 'storage.k8s.io/v1 VolumeAttributesClass', body: '{driverName: a.io, parameters: {a: b}}' },
   {

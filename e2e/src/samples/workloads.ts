@@ -11,7 +11,7 @@ const statusFields = `replicas: 2, readyReplicas: 1, availableReplicas: 1, obser
  * Builds a workload sample. Only a few fields of its pod template are mutated, because pods.ts covers the
  * rest.
  */
-function workload(kind: string, body: string, also: Sample['also'] = {}, podSpecPath = 'spec.template.spec'): Sample {
+function workload(kind: string, body: string, extraValues: Sample['extraValues'] = {}, podSpecPath = 'spec.template.spec'): Sample {
   const templateValues = {
     'metadata.name': ['a.b', 'a'.repeat(53), 'a'.repeat(63), 'a'.repeat(64)],
     [`${podSpecPath}.restartPolicy`]: [undefined, 'Never', 'OnFailure', 'Other'],
@@ -20,7 +20,7 @@ function workload(kind: string, body: string, also: Sample['also'] = {}, podSpec
     [`${podSpecPath}.containers.0.volumeMounts`]: [[{ name: 'data', mountPath: '/a' }]],
     [`${podSpecPath}.nodeSelector`]: [{ 'beta.kubernetes.io/os': 'linux' }],
   };
-  return { kind, body, skip: [podSpecPath], also: { ...templateValues, ...also } };
+  return { kind, body, skip: [podSpecPath], extraValues: { ...templateValues, ...extraValues } };
 }
 
 export const appSamples: readonly Sample[] = [
@@ -106,19 +106,19 @@ export const batchSamples: readonly Sample[] = [
 
 const scaleTargetFields =
   'scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}, minReplicas: 1, maxReplicas: 2';
-const average = 'target: {type: AverageValue, averageValue: 1}';
+const averageValueTarget = 'target: {type: AverageValue, averageValue: 1}';
 
 export const scalingSamples: readonly Sample[] = [
   {
     kind: 'autoscaling/v2 HorizontalPodAutoscaler',
     body: `{spec: {${scaleTargetFields}, metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 50}}},
-        {type: ContainerResource, containerResource: {name: cpu, container: c, ${average}}},
-        {type: Pods, pods: {metric: {name: a, selector: {matchLabels: {a: b}}}, ${average}}},
+        {type: ContainerResource, containerResource: {name: cpu, container: c, ${averageValueTarget}}},
+        {type: Pods, pods: {metric: {name: a, selector: {matchLabels: {a: b}}}, ${averageValueTarget}}},
         {type: Object, object: {describedObject: {kind: Service, name: a}, metric: {name: a}, target: {type: Value, value: 1}}},
-        {type: External, external: {metric: {name: a}, ${average}}}],
+        {type: External, external: {metric: {name: a}, ${averageValueTarget}}}],
         behavior: {scaleUp: {stabilizationWindowSeconds: 1, selectPolicy: Min, policies: [{type: Pods, value: 1, periodSeconds: 1}]}}},
       status: {currentReplicas: 1, desiredReplicas: 1}}`,
-    also: { 'spec.metrics.4.external.target.value': ['1'] },
+    extraValues: { 'spec.metrics.4.external.target.value': ['1'] },
     unordered: true,
   },
   {

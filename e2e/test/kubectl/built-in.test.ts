@@ -24,10 +24,10 @@ const waitFor = (description: string, condition: () => Promise<boolean>) =>
 
 function startKubectl(args: readonly string[], options: { input?: string; inputIsTerminal?: boolean } = {}) {
   const { output, code } = startBuiltInKubectl(args, { server, directory: cluster.directory, ...options });
-  const printed = code.then((exitCode) => printedLines(output.both, exitCode));
+  const printed = code.then((exitCode) => printedLines(output.combined, exitCode));
   return {
     printed,
-    shows: (pattern: RegExp) => waitFor(`${pattern} is printed`, async () => pattern.test(output.both)),
+    shows: (pattern: RegExp) => waitFor(`${pattern} is printed`, async () => pattern.test(output.combined)),
   };
 }
 
@@ -98,10 +98,10 @@ t.test('manifests are read from files and directories, and custom resources work
     /^error: error reading .* recognized file extensions/,
   );
   t.match(await kubectl('wait --for=condition=Established -f manifests/cats.yaml'), /condition met$/);
-  const cat = '{ apiVersion: example.com/v1, kind: Cat, metadata: { name: tom } }';
+  const catManifest = '{ apiVersion: example.com/v1, kind: Cat, metadata: { name: tom } }';
   await waitFor(
     'cats are served',
-    async () => (await kubectl('create -f -', cat)) === 'cat.example.com/tom created',
+    async () => (await kubectl('create -f -', catManifest)) === 'cat.example.com/tom created',
   );
   t.match(await kubectl('get cats'), /^NAME +AGE\ntom +\ds$/);
   t.match(await kubectl('explain deploy.spec.replicas'), /FIELD: replicas <integer>/);
@@ -109,11 +109,11 @@ t.test('manifests are read from files and directories, and custom resources work
   t.match(made, /^\{"notes":"grün"\}\{"cats.yaml":"\/\/5h/);
 });
 
-const configMap = (name: string, data: string) =>
+const configMapYaml = (name: string, data: string) =>
   `---\n{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name}, labels: { app: ${name} } }, data: ${data} }\n`;
 
 t.test('a selector narrows the objects of a file', async (t) => {
-  const two = configMap('web', '{}') + configMap('db', '{}');
+  const two = configMapYaml('web', '{}') + configMapYaml('db', '{}');
   await kubectl('apply -f -', two);
   t.match(await kubectl('get -f - -l app=web --no-headers', two), /^web .*$/);
   t.equal(await kubectl('label -f - -l app=web a=b', two), 'configmap/web labeled');
@@ -124,7 +124,7 @@ t.test('a selector narrows the objects of a file', async (t) => {
 
 t.test('apply removes nulls and dropped keys, whoever applied or changed them', async (t) => {
   const apply = (name: string, data: string) =>
-    kubectl('apply -f - -o jsonpath={.data}', configMap(name, data));
+    kubectl('apply -f - -o jsonpath={.data}', configMapYaml(name, data));
   t.equal(await apply('own', '{ a: a, b: b, c: null }'), '{"a":"a","b":"b"}');
   await kubectl('patch cm own -p {"data":{"b":"patched","z":"z"}}');
   t.equal(await apply('own', '{ a: null }'), '{"z":"z"}');
@@ -134,14 +134,14 @@ t.test('apply removes nulls and dropped keys, whoever applied or changed them', 
   for (const [name, flags] of Object.entries({ stock: [], released })) {
     const { code } = await cluster
       .kubectl()
-      .result(['apply', '-f', '-', ...flags], configMap(name, '{ a: a, b: b }'));
+      .result(['apply', '-f', '-', ...flags], configMapYaml(name, '{ a: a, b: b }'));
     t.strictSame([code, await apply(name, '{ a: a }')], [0, '{"a":"a"}'], name);
   }
 });
 
 t.test('--sort-by orders quantities numerically, and --for accepts a quoted value', async (t) => {
   const sizes = ['2', '500m', '-1', '1500m', '-3']
-    .map((size, at) => configMap(`s${at}`, `{ size: "${size}" }`))
+    .map((size, at) => configMapYaml(`s${at}`, `{ size: "${size}" }`))
     .join('');
   await kubectl('create -f -', sizes);
   t.equal(await kubectl('get -f - --sort-by=data.size -o jsonpath={..size}', sizes), '-3 -1 500m 1500m 2');
@@ -158,7 +158,7 @@ t.test('--sort-by orders quantities numerically, and --for accepts a quoted valu
 t.test('apply skips other files in a manifest directory, and files over 64 MiB are rejected', async (t) => {
   const pathOf = (name: string) => join(cluster.directory, 'mixed', name);
   mkdirSync(pathOf(''));
-  writeFileSync(pathOf('a.yaml'), configMap('mixed', '{}'));
+  writeFileSync(pathOf('a.yaml'), configMapYaml('mixed', '{}'));
   writeFileSync(pathOf('large.tar'), '');
   truncateSync(pathOf('large.tar'), 3 * 2 ** 30);
   symlinkSync('nowhere', pathOf('link'));
@@ -177,11 +177,11 @@ t.test('comparison test cases can be generated for every verb and flag', async (
 });
 
 t.test('unsupported commands and flags are reported, with how to get the real kubectl', async (t) => {
-  const advice = /install kubectl .*'\.\/kubelab env' prints the KUBECONFIG/;
+  const installHint = /install kubectl .*'\.\/kubelab env' prints the KUBECONFIG/;
   t.match(await kubectl('cp a b'), /^error: unknown command "cp" .* get, describe, .*\n.*\n\[1\]$/);
   t.match(await kubectl('create pod x'), /unknown command "create pod" .* create deployment, /);
   for (const line of ['cp a b', 'get pods --chunk-size=1', 'help', '--help', 'rollout'])
-    t.match(await kubectl(line), advice);
+    t.match(await kubectl(line), installHint);
   t.match(await kubectl('create --help'), /kubectl create secret generic NAME.*--filename=FILE/s);
   t.match(await kubectl('delete cm/'), /must have a single resource and name/);
   t.match(await kubectl('get cm -n ..'), /invalid namespace/);

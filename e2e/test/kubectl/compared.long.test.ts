@@ -7,23 +7,23 @@ import { fetchFromCondaForge } from '../../src/foreign-clients.js';
 import { Comparison } from '../../src/kubectl-compared/comparison.js';
 import { flagCases } from '../../src/kubectl-compared/flag-cases.js';
 import { listedCases } from '../../src/kubectl-compared/listed-cases.js';
-import { applyCase, jsonPathCase } from '../../src/kubectl-compared/random-cases.js';
+import { generateApplyCase, jsonPathCase } from '../../src/kubectl-compared/random-cases.js';
 import { kubernetesVersion } from '../../src/kubernetes.js';
 
 const { KUBELAB_KUBECTL_CASES: caseFilter, KUBELAB_SEED: seed = '1' } = process.env;
 const { random } = createSimulation({ seed: Number(seed) });
 const generated = Array.from({ length: 30 }, (_, index) => [
-  applyCase(random, index),
+  generateApplyCase(random, index),
   jsonPathCase(random, index),
 ]).flat();
-const commands = [...listedCases, ...flagCases()];
+const commandCases = [...listedCases, ...flagCases()];
 /** The sample omits these cases, because they need a second cluster or spend time waiting. */
 const isSlow =
   /^(logs|exec|attach|top|wait|rollout status|describe \w+$)|--(watch|watch-only|wait|attach|stdin)( |$)/;
 const cases =
   caseFilter === undefined
-    ? [...generated.slice(1, 3), ...commands.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
-    : [...generated, ...commands].filter(
+    ? [...generated.slice(1, 3), ...commandCases.filter(({ name }) => !isSlow.test(name) && random.int(50) === 0)]
+    : [...generated, ...commandCases].filter(
         ({ name }) => caseFilter === 'all' || new RegExp(caseFilter).test(name),
       );
 

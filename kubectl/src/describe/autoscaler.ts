@@ -4,7 +4,7 @@ import { indented, type Lines, labelLines, nameLines, section, table, timeText }
 /** Returns the output of `kubectl describe` for a HorizontalPodAutoscaler. */
 export function describeAutoscaler({ metadata, spec, status }: HorizontalPodAutoscaler): Lines {
   const { scaleTargetRef: target, metrics = [], behavior } = spec ?? {};
-  const conditions = (status?.conditions ?? []).map((condition) => [
+  const conditionRows = (status?.conditions ?? []).map((condition) => [
     condition.type,
     condition.status,
     condition.reason,
@@ -24,7 +24,7 @@ export function describeAutoscaler({ metadata, spec, status }: HorizontalPodAuto
       section('Scale Down', ruleLines(behavior?.scaleDown)),
     ]),
     `${target?.kind} pods:\t${status?.currentReplicas ?? 0} current / ${status?.desiredReplicas ?? 0} desired`,
-    section('Conditions', table(['Type', 'Status', 'Reason', 'Message'], conditions)),
+    section('Conditions', table(['Type', 'Status', 'Reason', 'Message'], conditionRows)),
   ];
 }
 
@@ -41,14 +41,14 @@ function metricLine(
     status?.external
   )?.current;
   const field = target?.averageValue === undefined ? 'value' : 'averageValue';
-  const amounts = `${currentValue?.[field] ?? '<unknown>'} / ${target?.[field]}`;
-  const goal = `(target ${field === 'value' ? '' : 'average '}value):\t${amounts}`;
+  const currentAndTarget = `${currentValue?.[field] ?? '<unknown>'} / ${target?.[field]}`;
+  const goal = `(target ${field === 'value' ? '' : 'average '}value):\t${currentAndTarget}`;
   if (external) return `"${external.metric.name}" ${goal}`;
   if (object)
     return `"${object.metric.name}" on ${object.describedObject.kind}/${object.describedObject.name} ${goal}`;
-  if (pods) return `"${pods.metric.name}" on pods:\t${amounts}`;
+  if (pods) return `"${pods.metric.name}" on pods:\t${currentAndTarget}`;
   const subject = `resource ${resource?.name ?? `${containerResource?.name} of container "${containerResource?.container}"`} on pods`;
-  if (field === 'averageValue') return `${subject}:\t${amounts}`;
+  if (field === 'averageValue') return `${subject}:\t${currentAndTarget}`;
   const utilization =
     currentValue?.averageUtilization === undefined
       ? '<unknown>'

@@ -19,7 +19,7 @@ import {
 } from './config.js';
 import { describeAny, eventLines } from './generic.js';
 import { describeCronJob, describeJob } from './jobs.js';
-import { aligned, type Lines } from './layout.js';
+import { alignColumns, type Lines } from './layout.js';
 import { describeIngress, describeNetworkPolicy, describeService } from './network.js';
 import { describeNode } from './node.js';
 import { describePod } from './pod.js';
@@ -88,7 +88,7 @@ const describers = new Map<string, Describer>([
 export async function descriptionOf(session: Session, { kind, object }: ObjectWithKind): Promise<string[]> {
   const describer = describers.get(qualifiedResource(kind)) ?? { describe: describeAny, hasEvents: true };
   if (!describer.hasEvents || !session.args.has('show-events', true))
-    return aligned(await describer.describe(object, session));
+    return alignColumns(await describer.describe(object, session));
   const { namespace, name, uid } = object.metadata;
   // A Node's Events are selected by name, because kubelets write them without the Node's uid.
   const fieldSelector =
@@ -97,5 +97,5 @@ export async function descriptionOf(session: Session, { kind, object }: ObjectWi
       : `involvedObject.uid=${uid}`;
   const events = await listRelated<Event>(session, eventKind, { namespace, fieldSelector });
   const nowMs = session.context.clock.nowMs();
-  return aligned([await describer.describe(object, session), eventLines(events, nowMs)]);
+  return alignColumns([await describer.describe(object, session), eventLines(events, nowMs)]);
 }

@@ -18,7 +18,7 @@ export const indented = (lines: Lines): string[] => flat(lines).map((line) => ` 
  * Pads tab-terminated cells so that they line up, like Go's tabwriter. A column spans the consecutive lines
  * that have such a cell in that position.
  */
-export function aligned(lines: Lines, padding = 2): string[] {
+export function alignColumns(lines: Lines, padding = 2): string[] {
   const rows = flat(lines)
     .flatMap((line) => line.split('\n'))
     .map((line) => line.split('\t'));

@@ -114,8 +114,8 @@ function allocationLines(
         (total, { spec }) => addQuantities(total, (spec && podResources(spec, which)[resource]) ?? '0'),
         '0',
       );
-      const available = quantityValue(allocatable[resource]);
-      return `${sum} (${available === 0 ? 0 : Math.floor((quantityValue(sum) / available) * 100)}%)`;
+      const allocatableAmount = quantityValue(allocatable[resource]);
+      return `${sum} (${allocatableAmount === 0 ? 0 : Math.floor((quantityValue(sum) / allocatableAmount) * 100)}%)`;
     });
   const rows = pods.map((pod) => {
     const { namespace, name, creationTimestamp = '' } = pod.metadata;

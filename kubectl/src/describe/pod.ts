@@ -32,7 +32,7 @@ const emptySpec: PodSpec = { containers: [] };
 
 export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { context }: Session): Lines {
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
-  const conditions = (status.conditions ?? []).map((condition) => `${condition.type} \t${condition.status} `);
+  const conditionRows = (status.conditions ?? []).map((condition) => `${condition.type} \t${condition.status} `);
   const gates = (spec.readinessGates ?? []).map(
     ({ conditionType }) =>
       `${conditionType} \t${status.conditions?.find(({ type }) => type === conditionType)?.status ?? none} `,
@@ -65,7 +65,7 @@ export function describePod({ metadata, spec = emptySpec, status = {} }: Pod, { 
     optional('NominatedNodeName', status.nominatedNodeName),
     containerSections(spec, status, metadata),
     gates.length > 0 && section('Readiness Gates', ['Type\tStatus', gates]),
-    conditions.length > 0 && section('Conditions', ['Type\tStatus', conditions]),
+    conditionRows.length > 0 && section('Conditions', ['Type\tStatus', conditionRows]),
     volumeSection(spec),
     optional('QoS Class', status.qosClass),
     placementLines(spec),

@@ -5,7 +5,7 @@ import { type CertificateSigningRequest, formatAge } from '@kubelab/api';
 import { type Lines, nameLines, optional, pairsText, timeText } from './layout.js';
 
 /** The last number of each attribute's OID, 2.5.4.N. */
-const attributes = {
+const subjectOidSuffixes = {
   Organization: 10,
   'Organizational Unit': 11,
   Country: 6,
@@ -63,7 +63,7 @@ function subjectLines(request: string): Lines {
   const fieldLine = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${subjectValues(3)}\n\tSerial Number:\t${subjectValues(5)}`,
-    Object.entries(attributes).map(([title, oidSuffix]) => fieldLine(title, subjectValues(oidSuffix))),
+    Object.entries(subjectOidSuffixes).map(([title, oidSuffix]) => fieldLine(title, subjectValues(oidSuffix))),
     alternativeNames.length > 0 && 'Subject Alternative Names:',
     Object.entries(nameTags).map(([title, nameTag]) =>
       fieldLine(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),

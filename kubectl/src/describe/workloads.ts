@@ -115,8 +115,8 @@ export function describeReplicationController(
   { metadata, spec, status }: ReplicationController,
   session: Session,
 ): Promise<Lines> {
-  const asSet = { metadata, spec: { ...spec, selector: { matchLabels: spec?.selector } }, status };
-  return describeReplicaSet({ apiVersion: 'apps/v1', kind: 'ReplicaSet', ...asSet }, session);
+  const replicaSetFields = { metadata, spec: { ...spec, selector: { matchLabels: spec?.selector } }, status };
+  return describeReplicaSet({ apiVersion: 'apps/v1', kind: 'ReplicaSet', ...replicaSetFields }, session);
 }
 
 async function podsLine(session: Session, owner: ObjectMeta): Promise<string> {

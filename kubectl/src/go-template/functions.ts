@@ -1,5 +1,5 @@
 import { getField, goText, isObject } from '@kubelab/api';
-import { badTemplate } from './parse.js';
+import { templateError } from './parse.js';
 
 export const isTrue = (value: unknown): boolean =>
   typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : Boolean(value);
@@ -7,18 +7,18 @@ export const isTrue = (value: unknown): boolean =>
 function indexInto(value: unknown, key: unknown): unknown {
   if (isObject(value) && typeof key === 'string') return getField(value, key);
   if (Array.isArray(value) && typeof key === 'number' && key in value) return value[key];
-  throw badTemplate(`the index ${goText(key)} does not fit its value`);
+  throw templateError(`the index ${goText(key)} does not fit its value`);
 }
 
 function isLess(a: unknown, b: unknown): boolean {
   if (typeof a === 'string' && typeof b === 'string') return a < b;
   if (typeof a === 'number' && typeof b === 'number') return a < b;
-  throw badTemplate('incompatible types for comparison');
+  throw templateError('incompatible types for comparison');
 }
 
 function isEqual(a: unknown = null, b: unknown = null): boolean {
   if (a === null || b === null || (typeof a === typeof b && typeof a !== 'object')) return a === b;
-  throw badTemplate('incompatible types for comparison');
+  throw templateError('incompatible types for comparison');
 }
 
 function formatVerb(verb: string, value: unknown): string {
@@ -26,7 +26,7 @@ function formatVerb(verb: string, value: unknown): string {
   if (verb === 'q' && isText) return JSON.stringify(value);
   const matchesType = { v: true, s: isText, d: Number.isInteger(value), t: typeof value === 'boolean' }[verb];
   if (matchesType) return goText(value);
-  throw badTemplate(`%${verb} does not match the value's type; %v accepts any type`);
+  throw templateError(`%${verb} does not match the value's type; %v accepts any type`);
 }
 
 function printf(format: unknown, ...values: unknown[]): string {
@@ -34,11 +34,11 @@ function printf(format: unknown, ...values: unknown[]): string {
     /%(-?)([1-9]\d{0,2})?(.?)/gs,
     (_all, leftAlignFlag: string, width = '0', verb = '') => {
       if (verb === '%') return verb;
-      if (values.length === 0) throw badTemplate('printf has too few values');
+      if (values.length === 0) throw templateError('printf has too few values');
       return formatVerb(verb, values.shift())[leftAlignFlag ? 'padEnd' : 'padStart'](Number(width));
     },
   );
-  if (values.length > 0) throw badTemplate('printf has too many values');
+  if (values.length > 0) throw templateError('printf has too many values');
   return text;
 }
 
@@ -59,7 +59,7 @@ export const functions = new Map(
     len: (value) => {
       if (typeof value === 'string') return Buffer.byteLength(value);
       if (typeof value === 'object' && value !== null) return Object.keys(value).length;
-      throw badTemplate(`${goText(value)} has no length`);
+      throw templateError(`${goText(value)} has no length`);
     },
     printf,
     println: (...values) => `${values.map(goText).join(' ')}\n`,
@@ -72,7 +72,7 @@ export const functions = new Map(
         .join(''),
     base64decode: (value) => {
       if (typeof value !== 'string' || value.length % 4 !== 0 || /[^A-Za-z\d+/=]/.test(value))
-        throw badTemplate('base64decode needs a base64 string');
+        throw templateError('base64decode needs a base64 string');
       return Buffer.from(value, 'base64').toString();
     },
   }),

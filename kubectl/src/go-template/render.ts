@@ -2,7 +2,7 @@ import { getField, goText, isObject } from '@kubelab/api';
 import { functions, isTrue } from './functions.js';
 import {
   type Action,
-  badTemplate,
+  templateError,
   type Operand,
   type Pipeline,
   parseTemplate,
@@ -26,7 +26,7 @@ export function goTemplate(text: string): (value: unknown) => string {
   return (value) => {
     const outputParts: string[] = [];
     for (const piece of renderNodes(template, new Map().set('$', { value }).set('.', { value })))
-      if (outputParts.push(piece) > stepsMax) throw badTemplate(`it takes more than ${stepsMax} steps`);
+      if (outputParts.push(piece) > stepsMax) throw templateError(`it takes more than ${stepsMax} steps`);
     return outputParts.join('');
   };
 }
@@ -35,7 +35,7 @@ function* renderNodes(pieces: readonly TemplateNode[], scope: Scope): Generator<
   for (const piece of pieces) {
     if (typeof piece === 'string') yield piece;
     else if (piece.keyword !== '') yield* renderBlock(piece, new Map(scope));
-    else if (piece.variables.length > 0) bind(piece, scope, [evaluatePipeline(piece.pipeline, scope)]);
+    else if (piece.variables.length > 0) bindVariables(piece, scope, [evaluatePipeline(piece.pipeline, scope)]);
     else yield goText(evaluatePipeline(piece.pipeline, scope) ?? '<no value>');
   }
 }
@@ -43,36 +43,36 @@ function* renderNodes(pieces: readonly TemplateNode[], scope: Scope): Generator<
 function* renderBlock(action: Action, scope: Scope): Generator<string> {
   const { keyword, body, otherwise } = action;
   const value = evaluatePipeline(action.pipeline, scope);
-  if (keyword !== 'range') bind(action, scope, [value]);
+  if (keyword !== 'range') bindVariables(action, scope, [value]);
   if (!isTrue(value)) yield* renderNodes(otherwise, scope);
   else if (keyword !== 'range')
     yield* renderNodes(body, keyword === 'if' ? scope : scope.set('.', { value }));
   else
     for (const entry of entriesOf(value)) {
-      bind(action, scope, entry);
+      bindVariables(action, scope, entry);
       yield* renderNodes(body, new Map(scope).set('.', { value: entry[1] }));
     }
 }
 
 function entriesOf(value: unknown): [unknown, unknown][] {
   if (Array.isArray(value)) return [...value.entries()];
-  if (!isObject(value)) throw badTemplate(`range can't iterate over ${goText(value)}`);
+  if (!isObject(value)) throw templateError(`range can't iterate over ${goText(value)}`);
   return Object.entries(value)
     .filter(([, item]) => item !== undefined)
     .sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function bind({ variables, assigns }: Action, scope: Scope, values: readonly unknown[]): void {
+function bindVariables({ variables, isAssignment }: Action, scope: Scope, values: readonly unknown[]): void {
   for (const [index, name] of variables.entries()) {
-    if (!assigns) scope.set(name, { value: undefined });
-    cellOf(name, scope).value = values.at(index - variables.length);
+    if (!isAssignment) scope.set(name, { value: undefined });
+    lookUpVariable(name, scope).value = values.at(index - variables.length);
   }
 }
 
-function cellOf(name: string, scope: Scope): { value: unknown } {
-  const cell = scope.get(name);
-  if (cell === undefined) throw badTemplate(`"${name}" is not defined`);
-  return cell;
+function lookUpVariable(name: string, scope: Scope): { value: unknown } {
+  const variable = scope.get(name);
+  if (variable === undefined) throw templateError(`"${name}" is not defined`);
+  return variable;
 }
 
 function evaluatePipeline(pipeline: Pipeline, scope: Scope): unknown {
@@ -84,34 +84,34 @@ function evaluateCommand(
   piped: readonly unknown[],
   scope: Scope,
 ): unknown {
-  if (firstOperand === undefined) throw badTemplate('a command is empty');
+  if (firstOperand === undefined) throw templateError('a command is empty');
   const { head, fields } = firstOperand;
-  const args = [
+  const lazyArgs = [
     ...operands.map((operand) => () => evaluateCommand([operand], [], scope)),
     ...piped.map((value) => () => value),
   ];
   if (head === 'and' || head === 'or')
-    return args.reduce<unknown>(
+    return lazyArgs.reduce<unknown>(
       (value, next) => (isTrue(value) === (head === 'and') ? next() : value),
       head === 'and',
     );
   const templateFunction = typeof head === 'string' ? functions.get(head) : undefined;
-  if (templateFunction !== undefined) return templateFunction(...args.map((argument) => argument()));
+  if (templateFunction !== undefined) return templateFunction(...lazyArgs.map((argument) => argument()));
   const value = typeof head === 'string' ? evaluateWord(head, scope) : evaluatePipeline(head, scope);
-  if (args.length > 0) throw badTemplate('only functions take arguments; for a key such as a-b, use index');
+  if (lazyArgs.length > 0) throw templateError('only functions take arguments; for a key such as a-b, use index');
   return fields.reduce((parent, name) => {
     if (parent === undefined || isObject(parent)) return parent && getField(parent, name);
-    throw badTemplate(`can't evaluate field ${name}`);
+    throw templateError(`can't evaluate field ${name}`);
   }, value);
 }
 
 function evaluateWord(word: string, scope: Scope): unknown {
   if (/^-?\d/.test(word)) return Number(word);
   if (word.startsWith('`')) return word.slice(1, -1);
-  if (!word.startsWith('"')) return cellOf(word, scope).value;
+  if (!word.startsWith('"')) return lookUpVariable(word, scope).value;
   try {
     return JSON.parse(word.replaceAll('\t', '\\t'));
   } catch (error) {
-    throw error instanceof SyntaxError ? badTemplate(`${word} has an unknown escape`) : error;
+    throw error instanceof SyntaxError ? templateError(`${word} has an unknown escape`) : error;
   }
 }

@@ -91,7 +91,7 @@ async function applyOnServer(
   // does not support that.
   if (live?.metadata.managedFields?.some(({ manager }) => manager === applyManager))
     throw new RefusedError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
-  const applied = await session
+  const appliedObject = await session
     .requestObject({
       method: 'PATCH',
       path,
@@ -109,7 +109,7 @@ async function applyOnServer(
         `${error.message}\nPlease review the fields above: --force-conflicts takes them over.`,
       );
     });
-  return [{ kind, object: applied }, 'serverside-applied'];
+  return [{ kind, object: appliedObject }, 'serverside-applied'];
 }
 
 async function applyOnClient(

@@ -1,6 +1,6 @@
 import { attachTo } from '../attachment.js';
 import { KubectlError } from '../contract.js';
-import { containerFlag, containerOf, resolvePods, streamFlags } from '../pods.js';
+import { containerFlag, selectContainer, resolvePods, streamFlags } from '../pods.js';
 import type { Verb } from '../session.js';
 
 export const attach: Verb = {
@@ -13,7 +13,7 @@ export const attach: Verb = {
     const phase = pod.status?.phase;
     if (phase === 'Succeeded' || phase === 'Failed')
       throw new KubectlError(`cannot attach a container in a completed pod; current phase is ${phase}`);
-    const containerName = containerOf(session, pod);
+    const containerName = selectContainer(session, pod);
     const { containers = [], ephemeralContainers = [] } = pod.spec ?? {};
     const hasTty = [...containers, ...ephemeralContainers].some(
       (container) => container.name === containerName && container.tty,

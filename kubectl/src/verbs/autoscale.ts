@@ -29,7 +29,7 @@ export const autoscale: Verb = {
       throw new KubectlError(
         `--max=MAXPODS must be larger or equal to --min=MINPODS, max: ${max}, min: ${min}`,
       );
-    const target = cpuTarget(session);
+    const target = parseCpuTarget(session);
     await session.each(await readSelectedObjects(session), async (workload) => {
       const { apiVersion, kind, metadata } = workload.object;
       if (!(await canScale(session, workload.kind)))
@@ -54,7 +54,7 @@ export const autoscale: Verb = {
   },
 };
 
-function cpuTarget({ args }: Session) {
+function parseCpuTarget({ args }: Session) {
   const percent = args.integer('cpu-percent') ?? 0;
   if (percent > 0 && args.text('cpu'))
     throw new KubectlError('--cpu-percent and --cpu are mutually exclusive');

@@ -67,7 +67,7 @@ const buildBindingCommand = (kind: KindInfo): Verb => ({
   },
 });
 
-export const createRoles: readonly Verb[] = [
+export const rbacCreateCommands: readonly Verb[] = [
   buildRoleCommand(roleKind),
   buildRoleCommand(clusterRoleKind),
   buildBindingCommand(roleBindingKind),
@@ -92,20 +92,20 @@ async function rulesOf(session: Session) {
   }
   for (const verb of verbs)
     if (!resourceVerbs.test(verb)) session.warn(`Warning: '${verb}' is not a standard resource verb`);
-  const byGroup = new Map<string, string[]>();
+  const resourcesByGroup = new Map<string, string[]>();
   for (const resourceArg of requireFlagValues('resource')) {
     const [type = '', ...subresource] = resourceArg.split('/');
     const kinds = /^(\*($|\.)|users$|groups$)/.test(type)
       ? [{ group: type.replace(/^[^.]*\.?/, ''), resource: type.replace(/\..*/, '') }]
       : await resolveKinds(session, type);
     for (const { group, resource } of kinds)
-      byGroup.set(group, [...(byGroup.get(group) ?? []), [resource, ...subresource].join('/')]);
+      resourcesByGroup.set(group, [...(resourcesByGroup.get(group) ?? []), [resource, ...subresource].join('/')]);
   }
   const resourceNames =
     args.allValues('resource-name').length === 0 ? undefined : [...new Set(args.allValues('resource-name'))];
-  return [...byGroup.keys()].sort().map((group) => ({
+  return [...resourcesByGroup.keys()].sort().map((group) => ({
     apiGroups: [group],
-    resources: [...new Set(byGroup.get(group))],
+    resources: [...new Set(resourcesByGroup.get(group))],
     resourceNames,
     verbs,
   }));

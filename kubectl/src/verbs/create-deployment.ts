@@ -16,7 +16,7 @@ export const createDeployment: Verb = {
       throw new KubectlError('cannot specify multiple --image options and command');
     const port = args.integer('port');
     const containers = images.map((image, index) => ({
-      name: containerName(image),
+      name: containerNameOf(image),
       image,
       resources: {},
       command: args.command.length > 0 ? args.command : undefined,
@@ -42,7 +42,7 @@ export const createDeployment: Verb = {
 };
 
 /** Derives a container name from an image: `registry.example/team/my_app:1.2` becomes `my-app`. */
-function containerName(image: string): string {
+function containerNameOf(image: string): string {
   return image
     .replace(/^.*\/|[:@].*/g, '')
     .replace(/[_.]/g, '-')

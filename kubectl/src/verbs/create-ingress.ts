@@ -23,7 +23,7 @@ export const createIngress: Verb = {
       throw new KubectlError(
         'not enough information provided: every ingress has to either specify a default-backend (which catches all traffic) or a list of rules (which catch specific paths)',
       );
-    const byHost = distinct(rules.map(({ host }) => host)).map((host) => ({
+    const hostRules = distinct(rules.map(({ host }) => host)).map((host) => ({
       host,
       http: { paths: rules.filter((rule) => rule.host === host).map(({ path }) => path) },
     }));
@@ -40,8 +40,8 @@ export const createIngress: Verb = {
     }));
     const spec = {
       ingressClassName: args.text('class'),
-      defaultBackend: fallback === undefined ? undefined : backendOf(fallback),
-      rules: undefinedIfEmpty(byHost),
+      defaultBackend: fallback === undefined ? undefined : parseBackend(fallback),
+      rules: undefinedIfEmpty(hostRules),
       tls: undefinedIfEmpty(tls),
     };
     const pairs = args.allValues('annotation').map((pair) => splitKeyValue(pair, 'annotation'));
@@ -74,10 +74,10 @@ function parseRule(text: string) {
       `rule ${text} is invalid and should be in format host/path=svcname:svcport[,tls[=secret]]`,
     );
   const pathType = star === undefined ? 'Exact' : 'Prefix';
-  return { host, hasTls: tls !== undefined, secret, path: { path, pathType, backend: backendOf(backend) } };
+  return { host, hasTls: tls !== undefined, secret, path: { path, pathType, backend: parseBackend(backend) } };
 }
 
-function backendOf(text: string) {
+function parseBackend(text: string) {
   const [name, port] = text.split(':');
   if (!port) throw new KubectlError('default-backend should be in format servicename:serviceport');
   return { service: { name, port: /^\d+$/.test(port) ? { number: Number(port) } : { name: port } } };

@@ -42,7 +42,7 @@ function portOf(text: string) {
   };
 }
 
-export const createServices: readonly Verb[] = [
+export const createServiceVerbs: readonly Verb[] = [
   buildServiceVerb('ClusterIP', ['--clusterip=ADDRESS']),
   buildServiceVerb('NodePort', ['--node-port=NUMBER']),
   buildServiceVerb('LoadBalancer', []),

@@ -53,13 +53,13 @@ export const debug: Verb = {
 
 function validateFlags(session: Session): void {
   const { args } = session;
-  const [copy, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) => args.text(flag));
+  const [copyName, target, profile = 'legacy'] = ['copy-to', 'target', 'profile'].map((flag) => args.text(flag));
   if (args.positionals.length !== 1) throw new RefusedError('debug without exactly one pod or node');
   if (!profiles.has(profile)) throw new RefusedError(`--profile=${profile}`);
-  if (!copy && args.text('set-image')) throw new KubectlError('--set-image may only be used with --copy-to.');
-  if (!copy && !args.text('image'))
+  if (!copyName && args.text('set-image')) throw new KubectlError('--set-image may only be used with --copy-to.');
+  if (!copyName && !args.text('image'))
     throw new KubectlError('you must specify --image when not using --copy-to.');
-  if (copy && target)
+  if (copyName && target)
     throw new KubectlError('--target is incompatible with --copy-to. Use --share-processes instead.');
   if (target)
     session.print(
@@ -88,15 +88,15 @@ function debugContainerName(session: Session): string {
   return name;
 }
 
-function debugContainer({ args }: Session, base: Container): Container {
+function debugContainer({ args }: Session, baseContainer: Container): Container {
   const privileges = profiles.get(args.text('profile') ?? 'legacy');
   return {
-    ...base,
-    image: args.text('image') ?? base.image ?? args.required('image'),
+    ...baseContainer,
+    image: args.text('image') ?? baseContainer.image ?? args.required('image'),
     ...(args.command.length > 0 && { command: args.command, args: [] }),
     stdin: args.has('stdin'),
     tty: args.has('tty'),
-    ...(privileges && { securityContext: { ...base.securityContext, ...privileges } }),
+    ...(privileges && { securityContext: { ...baseContainer.securityContext, ...privileges } }),
   };
 }
 

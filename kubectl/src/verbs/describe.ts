@@ -18,13 +18,13 @@ export const describe: Verb = {
   async run(session) {
     const resolvedTargets = await resolveTargets(session, { allowsBareType: true, trustsFiles: true });
     const targets = resolvedTargets.map(({ manifest: _unused, ...target }) => target);
-    const byPrefix = await prefixedObjects(session, targets);
-    const objects = byPrefix.length > 0 ? byPrefix : await readObjects(session, targets);
+    const prefixMatches = await prefixedObjects(session, targets);
+    const objects = prefixMatches.length > 0 ? prefixMatches : await readObjects(session, targets);
     if (objects.length === 0) reportNoResources(session);
     for (const [index, described] of objects.entries()) {
-      if (index > 0 && byPrefix.length === 0) session.print('\n');
+      if (index > 0 && prefixMatches.length === 0) session.print('\n');
       for (const line of await descriptionOf(session, described)) session.print(line);
-      if (byPrefix.length > 0) session.print('');
+      if (prefixMatches.length > 0) session.print('');
     }
   },
 };

@@ -20,7 +20,7 @@ export const diff: Verb = {
   isDryRun: true,
   async run(session) {
     const diffsByObject = new Map<string, string[]>();
-    const collect = async () => {
+    const collectDiffs = async () => {
       requireOnlyFiles(session);
       await forEachManifest(session, async (manifest, file) => {
         const { apiVersion, kind, metadata } = manifest.object;
@@ -32,7 +32,7 @@ export const diff: Verb = {
           );
       });
     };
-    await collect().catch((error: unknown) => session.errors.push(toKubectlError(error)));
+    await collectDiffs().catch((error: unknown) => session.errors.push(toKubectlError(error)));
     const [failure] = session.errors.splice(0);
     if (failure !== undefined) throw new KubectlError(failure.text, { prefix: '', exitCode: failureCode });
     for (const [name, lines] of [...diffsByObject].sort())

@@ -1,5 +1,5 @@
 import { KubectlError } from '../contract.js';
-import { connectTo, containerFlag, resolvePods, streamFlags } from '../pods.js';
+import { execOrAttach, containerFlag, resolvePods, streamFlags } from '../pods.js';
 import type { Verb } from '../session.js';
 
 export const exec: Verb = {
@@ -18,7 +18,7 @@ export const exec: Verb = {
     const phase = pod.status?.phase;
     if (phase === 'Succeeded' || phase === 'Failed')
       throw new KubectlError(`cannot exec into a container in a completed pod; current phase is ${phase}`);
-    const exitCode = await connectTo(session, pod, command);
+    const exitCode = await execOrAttach(session, pod, command);
     if (exitCode !== 0)
       throw new KubectlError(`command terminated with exit code ${exitCode}`, { prefix: '', exitCode });
   },

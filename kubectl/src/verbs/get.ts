@@ -81,7 +81,7 @@ async function printRaw(session: Session, path: string): Promise<void> {
   // `query` holds one value per name, so a path with a repeated parameter is sent unchanged.
   const request =
     new Map(pairs).size < pairs.length ? { path } : { path: route, query: Object.fromEntries(pairs) };
-  for await (const bytes of session.chunks({ method: 'GET', ...request })) context.terminal.write(bytes);
+  for await (const bytes of session.streamChunks({ method: 'GET', ...request })) context.terminal.write(bytes);
 }
 
 async function readTable(session: Session, target: Target): Promise<Table> {

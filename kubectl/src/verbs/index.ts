@@ -8,7 +8,7 @@ import { certificateDecisions } from './certificate.js';
 import { clusterInfo } from './cluster-info.js';
 import { cordon, uncordon } from './cordon.js';
 import { create } from './create.js';
-import { createRoles, createServiceAccount } from './create-access.js';
+import { rbacCreateCommands, createServiceAccount } from './create-access.js';
 import { createConfigMap } from './create-configmap.js';
 import { createDeployment } from './create-deployment.js';
 import { createIngress } from './create-ingress.js';
@@ -17,7 +17,7 @@ import { createNamespace } from './create-namespace.js';
 import { createDisruptionBudget, createPriorityClass } from './create-policies.js';
 import { createQuota } from './create-quota.js';
 import { createRegistrySecret, createSecret, createTlsSecret } from './create-secret.js';
-import { createServices } from './create-service.js';
+import { createServiceVerbs } from './create-service.js';
 import { createToken } from './create-token.js';
 import { debug } from './debug.js';
 import { remove } from './delete.js';
@@ -76,7 +76,7 @@ export const verbs: readonly Verb[] = [
   createSecret,
   createRegistrySecret,
   createTlsSecret,
-  ...createServices,
+  ...createServiceVerbs,
   createIngress,
   createJob,
   createCronJob,
@@ -85,7 +85,7 @@ export const verbs: readonly Verb[] = [
   createPriorityClass,
   createServiceAccount,
   createToken,
-  ...createRoles,
+  ...rbacCreateCommands,
   expose,
   run,
   remove,

@@ -32,13 +32,13 @@ export const label: Verb = {
     }
     await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
       const currentValues = new Map(Object.entries(target.object.metadata.labels ?? {}));
-      const conflicting = conflicts(session, currentValues, changes).map(
+      const overwriteConflicts = describeConflicts(session, currentValues, changes).map(
         (text) => new KubectlError(`${text}, and --overwrite is false`),
       );
       for (const [key, value] of changes)
         if (value === null && !currentValues.has(key) && session.dryRun !== 'client')
           session.print(`label "${key}" not found.`);
-      if (conflicting.length > 0) return session.errors.push(...conflicting);
+      if (overwriteConflicts.length > 0) return session.errors.push(...overwriteConflicts);
       await patchMetadata(session, target, 'labels', changes);
       const pairs = [...new Map<string, string | null>([...currentValues, ...changes])];
       const labels = Object.fromEntries(
@@ -65,14 +65,14 @@ export const annotate: Verb = {
     await session.each(await readSelectedObjects(session, { objectArgs }), async (target) => {
       const currentValues = new Map(Object.entries(target.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it again.
-      const conflicting = conflicts(
+      const overwriteConflicts = describeConflicts(
         session,
         currentValues,
         changes.filter(([key]) => key !== 'kubernetes.io/change-cause'),
       );
-      if (conflicting.length > 0)
+      if (overwriteConflicts.length > 0)
         throw new KubectlError(
-          `--overwrite is false but found the following declared annotation(s): ${conflicting.join('; ')}`,
+          `--overwrite is false but found the following declared annotation(s): ${overwriteConflicts.join('; ')}`,
         );
       session.report(await patchMetadata(session, target, 'annotations', changes), 'annotated');
     });
@@ -94,18 +94,18 @@ function parseChanges(session: Session, metadataKind: string): { words: string[]
   if (changeArgs.length === 0) throw new KubectlError(`at least one ${metadataKind} update is required`);
   const newValues = new Map(changeArgs.filter((text) => text.includes('=')).map((text) => splitKeyValue(text, metadataKind)));
   const removed = changeArgs.filter((text) => !text.includes('=')).map((text) => text.slice(0, -1));
-  const both = removed.filter((key) => newValues.has(key)).join(', ');
-  if (both !== '')
+  const setAndRemovedKeys = removed.filter((key) => newValues.has(key)).join(', ');
+  if (setAndRemovedKeys !== '')
     throw new KubectlError(
       metadataKind === 'label'
         ? 'can not both modify and remove a label in the same command'
-        : `can not both modify and remove the following annotation(s) in the same command: ${both}`,
+        : `can not both modify and remove the following annotation(s) in the same command: ${setAndRemovedKeys}`,
     );
   return { words, changes: [...newValues, ...removed.map((key): Change => [key, null])] };
 }
 
 /** Names the keys that already have another value, unless `--overwrite` allows replacing it. */
-function conflicts(
+function describeConflicts(
   { args }: Session,
   currentValues: ReadonlyMap<string, string>,
   changes: readonly Change[],

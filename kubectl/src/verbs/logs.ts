@@ -1,6 +1,6 @@
 import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { containerFlag, containerOf, podPath, resolvePods } from '../pods.js';
+import { containerFlag, selectContainer, podPath, resolvePods } from '../pods.js';
 import type { Session, Verb } from '../session.js';
 import { reportNoResources } from '../targets.js';
 
@@ -41,7 +41,7 @@ export const logs: Verb = {
     if (args.text('since') && args.text('since-time'))
       throw new KubectlError('at most one of `sinceTime` or `sinceSeconds` may be specified');
     const sources = (await podsOf(session)).flatMap((pod) =>
-      containersOf(session, pod).map((container) => ({ pod, container })),
+      selectContainers(session, pod).map((container) => ({ pod, container })),
     );
     const tail = args.integer('tail') ?? (args.text('selector') === undefined ? -1 : selectorTailLines);
     const sinceMs = args.durationMs('since');
@@ -61,7 +61,7 @@ export const logs: Verb = {
       const prefix =
         args.has('prefix') || args.has('all-pods') ? `[pod/${pod.metadata.name}/${container}] ` : '';
       if (sources.length === 1 && prefix === '')
-        for await (const bytes of session.chunks(request)) write(bytes);
+        for await (const bytes of session.streamChunks(request)) write(bytes);
       else for await (const line of session.streamLines(request)) write(encoder.encode(prefix + line));
     };
     if (args.has('follow')) await Promise.all(sources.map(print));
@@ -87,11 +87,11 @@ async function podsOf(session: Session): Promise<Pod[]> {
   return items;
 }
 
-function containersOf(session: Session, pod: Pod): string[] {
+function selectContainers(session: Session, pod: Pod): string[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const containerNames = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name);
   if (session.args.has('all-containers')) return containerNames;
-  const selectedName = session.args.positionals[1] ?? containerOf(session, pod);
+  const selectedName = session.args.positionals[1] ?? selectContainer(session, pod);
   if (!containerNames.includes(selectedName))
     throw new KubectlError(`container ${selectedName} is not valid for pod ${pod.metadata.name}`);
   return [selectedName];

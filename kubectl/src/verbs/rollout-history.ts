@@ -7,7 +7,7 @@ import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
 import type { ObjectWithKind, Verb } from '../session.js';
 import { readSelectedObjects, selectorFlags } from '../targets.js';
 
-const changeCause = 'kubernetes.io/change-cause';
+const changeCauseKey = 'kubernetes.io/change-cause';
 
 export const rolloutHistory: Verb = {
   name: 'rollout history',
@@ -29,15 +29,15 @@ export const rolloutHistory: Verb = {
       session.print('REVISION  CHANGE-CAUSE');
       for (const { number, object } of revisions)
         session.print(
-          `${String(number).padEnd(10)}${object.metadata.annotations?.[changeCause] ?? '<none>'}`,
+          `${String(number).padEnd(10)}${object.metadata.annotations?.[changeCauseKey] ?? '<none>'}`,
         );
       session.print('');
     }),
 };
 
 function templateOf({ kind, object }: ObjectWithKind, { object: revision }: Revision) {
-  const cause = revision.metadata.annotations?.[changeCause];
-  const note = cause ? { spec: { template: { metadata: { annotations: { [changeCause]: cause } } } } } : {};
+  const cause = revision.metadata.annotations?.[changeCauseKey];
+  const note = cause ? { spec: { template: { metadata: { annotations: { [changeCauseKey]: cause } } } } } : {};
   const { spec }: Partial<ReplicaSet> =
     kind.kind === 'Deployment'
       ? strategicMergePatch(kind.schema, revision, note)

@@ -43,7 +43,7 @@ function deploymentProgress({ metadata: { name }, spec, status }: Deployment, st
   const {
     replicas = 0,
     updatedReplicas: updated = 0,
-    availableReplicas: available = 0,
+    availableReplicas: availableCount = 0,
     conditions = [],
   } = status ?? {};
   if (conditions.some(({ reason }) => reason === 'ProgressDeadlineExceeded'))
@@ -55,7 +55,7 @@ function deploymentProgress({ metadata: { name }, spec, status }: Deployment, st
   if (stage === 'terminating')
     return `${waitingPrefix} ${replicas - updated} old replicas are pending termination...`;
   if (stage === 'unavailable')
-    return `${waitingPrefix} ${available} of ${updated} updated replicas are available...`;
+    return `${waitingPrefix} ${availableCount} of ${updated} updated replicas are available...`;
   return `deployment "${name}" successfully rolled out`;
 }
 
@@ -64,11 +64,11 @@ function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stag
   const {
     desiredNumberScheduled: desired = 0,
     updatedNumberScheduled: updated = 0,
-    numberAvailable: available = 0,
+    numberAvailable: availableCount = 0,
   } = status ?? {};
   const waitingPrefix = `Waiting for daemon set "${name}" rollout to finish:`;
   if (stage === 'updating') return `${waitingPrefix} ${updated} out of ${desired} new pods have been updated...`;
-  if (stage === 'unavailable') return `${waitingPrefix} ${available} of ${desired} updated pods are available...`;
+  if (stage === 'unavailable') return `${waitingPrefix} ${availableCount} of ${desired} updated pods are available...`;
   return `daemon set "${name}" successfully rolled out`;
 }
 

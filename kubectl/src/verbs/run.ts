@@ -38,13 +38,13 @@ export const run: Verb = {
   async run(session) {
     const { args } = session;
     const pod = applyOverrides(podFromFlags(session), args.text('overrides'));
-    const attaches = args.has('attach', args.has('stdin'));
+    const shouldAttach = args.has('attach', args.has('stdin'));
     if (args.has('tty') && !args.has('stdin'))
       throw session.usageError('-i/--stdin is required for containers with -t/--tty=true');
     if (args.has('expose')) return createPodAndService(session, pod);
-    if (args.has('rm') && !attaches)
+    if (args.has('rm') && !shouldAttach)
       throw session.usageError('--rm should only be used for attached containers');
-    if (!attaches) return session.create(podKind, pod);
+    if (!shouldAttach) return session.create(podKind, pod);
     if (session.dryRun !== 'none')
       throw session.usageError(
         "--dry-run=[server|client] can't be used with attached containers options (--attach, --stdin, or --tty)",

@@ -49,15 +49,15 @@ async function setReplicas(session: Session, workload: ObjectWithKind, replicas:
     });
   } else {
     const currentScale = await session.requestObject({ method: 'GET', path });
-    const actual = (isObject(currentScale.spec) && currentScale.spec.replicas) || 0;
-    if (actual !== expected) throw new KubectlError(`Expected replicas to be ${expected}, was ${actual}`);
+    const actualReplicas = (isObject(currentScale.spec) && currentScale.spec.replicas) || 0;
+    if (actualReplicas !== expected) throw new KubectlError(`Expected replicas to be ${expected}, was ${actualReplicas}`);
     await session.send({
       method: 'PUT',
       path,
       body: encoder.encode(jsonText({ ...currentScale, spec: { replicas } })),
     });
   }
-  const cause = 'kubernetes.io/change-cause';
+  const changeCauseKey = 'kubernetes.io/change-cause';
   if (session.args.has('record'))
-    await session.patch(workload, 'merge', { metadata: { annotations: { [cause]: annotations?.[cause] } } });
+    await session.patch(workload, 'merge', { metadata: { annotations: { [changeCauseKey]: annotations?.[changeCauseKey] } } });
 }

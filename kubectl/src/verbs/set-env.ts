@@ -29,13 +29,13 @@ export const setEnv: Verb = {
     const assignments = changes
       .filter((change) => !isRemoval(change))
       .map((change) => splitKeyValue(change, 'environment variable'));
-    const added = [
+    const addedVariables = [
       ...assignments.map(([name, value]) => (value === '' ? { name } : { name, value })),
       ...(await variablesFromSource(session)),
     ];
-    if (changes.length + added.length === 0 && !args.has('list'))
+    if (changes.length + addedVariables.length === 0 && !args.has('list'))
       throw new RefusedError('set env without a variable');
-    const prefixed = added.map((variable) => ({
+    const prefixed = addedVariables.map((variable) => ({
       ...variable,
       name: (args.text('prefix') ?? '') + variable.name,
     }));

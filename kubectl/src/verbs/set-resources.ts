@@ -23,7 +23,7 @@ export const setResources: Verb = {
       throw new KubectlError(
         'you must specify an update to requests or limits (in the form of --requests/--limits)',
       );
-    const changed = (currentResources: ResourceRequirements = {}) => ({
+    const mergeResources = (currentResources: ResourceRequirements = {}) => ({
       ...currentResources,
       ...(requests && { requests: { ...currentResources.requests, ...requests } }),
       ...(limits && { limits: { ...currentResources.limits, ...limits } }),
@@ -33,7 +33,7 @@ export const setResources: Verb = {
         throw new KubectlError(
           `error: unable to find container named ${session.args.text('containers') ?? ''}`,
         );
-      for (const container of containers) container.resources = changed(container.resources);
+      for (const container of containers) container.resources = mergeResources(container.resources);
     };
     await changeContainers(session, {
       objectArgs: session.args.positionals,

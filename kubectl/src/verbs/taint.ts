@@ -13,17 +13,17 @@ export const taint: Verb = {
     const { args } = session;
     const [objectArgs, changes] = splitObjectsAndChanges(args.positionals, 'taint', /[=:]|-$/);
     if (changes.length === 0) throw new KubectlError('at least one taint update is required');
-    const added = changes.filter((taintArg) => !taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
+    const addedTaints = changes.filter((taintArg) => !taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
     const removed = changes.filter((taintArg) => taintArg.endsWith('-')).map((taintArg) => parseTaint(session, taintArg));
     const [type = '', ...nodeNames] = objectArgs;
     if (findResourceByName(type) !== nodeKind)
       throw new KubectlError(`invalid resource type ${type}, only node types are supported`);
-    const both = removed
-      .filter((change) => added.some((other) => matchesTaint(change, other)))
+    const contradictoryTaints = removed
+      .filter((change) => addedTaints.some((other) => matchesTaint(change, other)))
       .map(({ key, effect }) => `${key}=${effect}`);
-    if (both.length > 0)
+    if (contradictoryTaints.length > 0)
       throw new KubectlError(
-        `can not both modify and remove the following taint(s) in the same command: ${both.join(', ')}`,
+        `can not both modify and remove the following taint(s) in the same command: ${contradictoryTaints.join(', ')}`,
       );
     if (args.has('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
@@ -32,24 +32,24 @@ export const taint: Verb = {
       const { name } = node.object.metadata;
       const currentTaints = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
       const exists = (change: Taint) => currentTaints.some((present) => matchesTaint(change, present));
-      const conflicts = added.filter(exists).map(({ key }) => key);
-      if (conflicts.length > 0 && !args.has('overwrite'))
+      const conflictingKeys = addedTaints.filter(exists).map(({ key }) => key);
+      if (conflictingKeys.length > 0 && !args.has('overwrite'))
         throw new KubectlError(
-          `node ${name} already has ${conflicts} taint(s) with same effect(s) and --overwrite is false`,
+          `node ${name} already has ${conflictingKeys} taint(s) with same effect(s) and --overwrite is false`,
         );
       const missingTaint = removed.find((change) => !exists(change));
       if (missingTaint !== undefined)
         throw new KubectlError(`taint "${missingTaint.key}${missingTaint.effect && `:${missingTaint.effect}`}" not found`);
       const remaining = currentTaints.filter(
-        (present) => ![...added, ...removed].some((change) => matchesTaint(change, present)),
+        (present) => ![...addedTaints, ...removed].some((change) => matchesTaint(change, present)),
       );
-      const taints = [...added, ...remaining];
+      const taints = [...addedTaints, ...remaining];
       const patched = await session.patch(node, 'merge', {
         spec: { taints: taints.length > 0 ? taints : null },
       });
-      if (args.has('overwrite') || (added.length > 0 && removed.length > 0))
+      if (args.has('overwrite') || (addedTaints.length > 0 && removed.length > 0))
         session.reportWithoutDryRunNote(patched, 'modified');
-      else session.reportWithoutDryRunNote(patched, added.length > 0 ? 'tainted' : 'untainted');
+      else session.reportWithoutDryRunNote(patched, addedTaints.length > 0 ? 'tainted' : 'untainted');
     });
   },
 };

@@ -18,8 +18,8 @@ export const version: Verb = {
     const serverVersion = session.args.has('client')
       ? undefined
       : await session.send({ method: 'GET', path: '/version' });
-    const both = { clientVersion: { gitVersion }, serverVersion };
-    if (output) session.print(output === 'json' ? JSON.stringify(both, null, 2) : `${yamlOutput(both)}\n`);
+    const versions = { clientVersion: { gitVersion }, serverVersion };
+    if (output) session.print(output === 'json' ? JSON.stringify(versions, null, 2) : `${yamlOutput(versions)}\n`);
     else if (isObject(serverVersion)) session.print(`Server Version: ${serverVersion.gitVersion}`);
   },
 };

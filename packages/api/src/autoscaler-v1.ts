@@ -82,8 +82,8 @@ function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
 
 function withType(target: JsonObject): JsonObject {
   if ('averageUtilization' in target) return { type: 'Utilization', ...target };
-  const { value, ...average } = target;
-  if ('averageValue' in target) return { type: 'AverageValue', ...(value === '0' ? average : target) };
+  const { value, ...withoutValue } = target;
+  if ('averageValue' in target) return { type: 'AverageValue', ...(value === '0' ? withoutValue : target) };
   return { type: 'Value', ...target };
 }
 
@@ -114,13 +114,13 @@ function cpuUtilization(metric: JsonObject, side: Side): unknown {
 export function autoscalerToV1(object: KubeObject): KubeObject {
   const { metrics, behavior, ...spec } = fieldsOf(object.spec);
   const { currentMetrics, conditions, ...status } = fieldsOf(object.status);
-  const cpu = listOf(metrics).find((metric) => cpuUtilization(metric, 'target') !== undefined);
+  const cpuSpec = listOf(metrics).find((metric) => cpuUtilization(metric, 'target') !== undefined);
   const currentCpu = listOf(currentMetrics).find((metric) => cpuUtilization(metric, 'current') !== undefined);
-  if (cpu) spec.targetCPUUtilizationPercentage = cpuUtilization(cpu, 'target');
+  if (cpuSpec) spec.targetCPUUtilizationPercentage = cpuUtilization(cpuSpec, 'target');
   if (currentCpu) status.currentCPUUtilizationPercentage = cpuUtilization(currentCpu, 'current');
   const metadata = withAnnotations(object, {
     metrics: listOf(metrics)
-      .filter((metric) => metric !== cpu)
+      .filter((metric) => metric !== cpuSpec)
       .map((metric) => metricToV1(metric, 'target')),
     behavior: isObject(behavior) ? behaviorToV1(behavior) : [],
     'current-metrics': listOf(currentMetrics).map((metric) => metricToV1(metric, 'current')),

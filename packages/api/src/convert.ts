@@ -33,13 +33,13 @@ export function fromStored(kind: KindInfo, object: KubeObject): KubeObject {
  */
 function customFromStored(kind: KindInfo, custom: CustomKind, object: KubeObject): KubeObject {
   const converted: KubeObject = { ...object, apiVersion: groupVersionOf(kind), kind: kind.kind };
-  const customVersion =
+  const storedVersion =
     object.apiVersion === converted.apiVersion ? custom : custom.version?.(object.apiVersion)?.custom;
-  if (customVersion === undefined && custom.prune(converted).length > 0)
+  if (storedVersion === undefined && custom.prune(converted).length > 0)
     throw removedVersionError(object.apiVersion);
-  customVersion?.prune(converted);
-  (customVersion ?? custom).applyDefaults(converted);
-  if (customVersion !== custom) custom.prune(converted);
+  storedVersion?.prune(converted);
+  (storedVersion ?? custom).applyDefaults(converted);
+  if (storedVersion !== custom) custom.prune(converted);
   return converted;
 }
 

@@ -23,7 +23,7 @@ export interface Feature {
 }
 
 const never = Number.POSITIVE_INFINITY;
-const alpha: Feature = { since: never };
+const alphaFeature: Feature = { since: never };
 
 /**
  * All differences between the supported Kubernetes versions. The names are those of Kubernetes' feature
@@ -193,11 +193,11 @@ export function featureOf(name: string): Feature | undefined {
 /** Returns the feature that gates a field, or undefined if the field is not gated. */
 export function featureOfField(typeName: string, { name, since }: Field): Feature | undefined {
   const listed = featureOf(`${typeName.slice(typeName.lastIndexOf('.') + 1)}.${name}`);
-  return listed ?? (since === undefined ? undefined : alpha);
+  return listed ?? (since === undefined ? undefined : alphaFeature);
 }
 
 export const isAlphaField = (typeName: string, field: Field): boolean =>
-  featureOfField(typeName, field) === alpha;
+  featureOfField(typeName, field) === alphaFeature;
 
 /**
  * Whether the field exists in the cluster's Kubernetes version. An existing field is still dropped if its

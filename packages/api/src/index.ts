@@ -58,7 +58,7 @@ export { programName } from './shared/program-name.js';
 export {
   addResources,
   containerResources,
-  countedBy,
+  quotaAppliesToKind,
   isPodLevelResource,
   matchesQuotaScopes,
   missingResourcesMessage,
@@ -97,7 +97,7 @@ export {
   ipFamilyOf,
   serviceFamilyErrors,
 } from './validate/network/service-addresses.js';
-export { annotatedProfile, appArmorPrefix } from './validate/pod/annotations.js';
+export { profileFromAnnotation, appArmorPrefix } from './validate/pod/annotations.js';
 export { generatedJobLabels } from './validate/workloads/job.js';
 export { type ConditionLike, conditionPatch, withCondition } from './values/conditions.js';
 export {

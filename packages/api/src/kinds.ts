@@ -40,7 +40,7 @@ function defineKind(fields: KindDefinition): KindInfo {
   };
 }
 
-const core = (kind: string, resource: string, overrides: Partial<KindInfo> = {}) =>
+const coreKind = (kind: string, resource: string, overrides: Partial<KindInfo> = {}) =>
   defineKind({ group: '', version: 'v1', kind, resource, ...overrides });
 const review = (group: string, kind: string, resource: string, namespaced = false) =>
   defineKind({ group, version: 'v1', kind, resource, namespaced, verbs: ['create'] });
@@ -104,14 +104,14 @@ export const reviewKinds: readonly KindInfo[] = [
 ];
 
 /** The state of control plane components. It is served, but not stored. */
-export const componentStatusKind = core('ComponentStatus', 'componentstatuses', {
+export const componentStatusKind = coreKind('ComponentStatus', 'componentstatuses', {
   shortNames: ['cs'],
   namespaced: false,
   verbs: ['get', 'list'],
   deprecation: 'v1 ComponentStatus is deprecated in v1.19+',
 });
 /** Like the subresource `pods/binding`, but with the pod's name in the body. */
-export const bindingKind = core('Binding', 'bindings', { verbs: ['create'] });
+export const bindingKind = coreKind('Binding', 'bindings', { verbs: ['create'] });
 
 /** Kinds of bodies that clients send to subresources. They are not stored. */
 export const evictionKind = defineKind({ group: 'policy', version: 'v1', kind: 'Eviction', resource: 'evictions' });

@@ -13,7 +13,7 @@ import { qualifiedResource } from './kinds.js';
 type Details = NonNullable<Status['details']>;
 type Resource = Pick<KindInfo, 'group' | 'resource'>;
 
-const codes: Readonly<Record<StatusReason, number>> = {
+const httpCodeByReason: Readonly<Record<StatusReason, number>> = {
   '': 500,
   BadRequest: 400,
   Unauthorized: 401,
@@ -49,7 +49,7 @@ export function apiError(
     message,
     ...(reason === '' ? {} : { reason }),
     ...(options.details === undefined ? {} : { details: options.details }),
-    code: options.code ?? codes[reason],
+    code: options.code ?? httpCodeByReason[reason],
   });
 }
 
@@ -115,12 +115,12 @@ export const statusErrors = {
         details: { ...(resource.group === '' ? {} : { group: resource.group }), kind: resource.resource },
       },
     ),
-  notAcceptable: (accepted: readonly string[]) =>
-    apiError('NotAcceptable', `only the following media types are accepted: ${accepted.join(', ')}`),
-  unsupportedMediaType: (accepted: readonly string[]) =>
+  notAcceptable: (mediaTypes: readonly string[]) =>
+    apiError('NotAcceptable', `only the following media types are accepted: ${mediaTypes.join(', ')}`),
+  unsupportedMediaType: (mediaTypes: readonly string[]) =>
     apiError(
       'UnsupportedMediaType',
-      `the body of the request was in an unknown format - accepted media types include: ${accepted.join(', ')}`,
+      `the body of the request was in an unknown format - accepted media types include: ${mediaTypes.join(', ')}`,
     ),
   tooLarge: (limitBytes: number) =>
     apiError('RequestEntityTooLarge', `Request entity too large: limit is ${limitBytes}`),

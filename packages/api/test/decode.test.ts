@@ -80,14 +80,14 @@ t.test('a body with a different kind or apiVersion is rejected', async (t) => {
 });
 
 t.test('schema fields that allow several types are decoded by the type of their value', async (t) => {
-  const crd = kinds.find((kind) => kind.kind === 'CustomResourceDefinition');
-  if (crd === undefined) throw new Error('no such kind');
-  const body = (schema: unknown) => ({
+  const crdKind = kinds.find((kind) => kind.kind === 'CustomResourceDefinition');
+  if (crdKind === undefined) throw new Error('no such kind');
+  const crdWithSchema = (schema: unknown) => ({
     metadata: { name: 'a' },
     spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema: schema } }] },
   });
   const decoded = (schema: unknown) => {
-    const { object, unknownFields } = decodeObject(crd, body(schema));
+    const { object, unknownFields } = decodeObject(crdKind, crdWithSchema(schema));
     return {
       kept: JSON.parse(JSON.stringify(object)).spec.versions[0].schema.openAPIV3Schema,
       unknownFields,
@@ -112,11 +112,11 @@ t.test('schema fields that allow several types are decoded by the type of their 
   for (const [input, kept, unknownFields] of rows)
     t.strictSame(decoded(input), { kept, unknownFields }, JSON.stringify(input));
   t.match(
-    apiErrorOf(() => decodeObject(crd, body({ additionalProperties: 'a' }))),
+    apiErrorOf(() => decodeObject(crdKind, crdWithSchema({ additionalProperties: 'a' }))),
     /boolean or JSON schema expected/,
   );
   t.match(
-    apiErrorOf(() => decodeObject(crd, body({ items: [1] }))),
+    apiErrorOf(() => decodeObject(crdKind, crdWithSchema({ items: [1] }))),
     /items of type v1.JSONSchemaProps/,
   );
 });
@@ -246,13 +246,13 @@ t.test('the default imagePullPolicy depends on the tag', async (t) => {
 });
 
 t.test('the QoS class depends on requests and limits', async (t) => {
-  const both = { cpu: '1', memory: '1Gi' };
+  const cpuAndMemory = { cpu: '1', memory: '1Gi' };
   const rows: [object, string][] = [
     [{}, 'BestEffort'],
-    [{ limits: both }, 'Guaranteed'],
-    [{ limits: both, requests: { cpu: '1000m', memory: '1024Mi' } }, 'Guaranteed'],
-    [{ limits: both, requests: { cpu: '500m' } }, 'Burstable'],
-    [{ requests: both }, 'Burstable'],
+    [{ limits: cpuAndMemory }, 'Guaranteed'],
+    [{ limits: cpuAndMemory, requests: { cpu: '1000m', memory: '1024Mi' } }, 'Guaranteed'],
+    [{ limits: cpuAndMemory, requests: { cpu: '500m' } }, 'Burstable'],
+    [{ requests: cpuAndMemory }, 'Burstable'],
     [{ limits: { cpu: '1' } }, 'Burstable'],
   ];
   for (const [resources, expectedClass] of rows) {

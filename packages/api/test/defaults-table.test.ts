@@ -278,8 +278,8 @@ for (const [resourceName, body, path, value] of rows) {
       if (kind === undefined) throw new Error(`no kind ${resourceName}`);
       const object = decodeWithDefaults(kind, { metadata: { name: 'x' }, ...body });
       t.strictSame(valueAtPath(object, path), value);
-      const again = decodeWithDefaults(kind, object);
-      t.strictSame(again, object, 'applying the defaults again changes nothing');
+      const defaultedTwice = decodeWithDefaults(kind, object);
+      t.strictSame(defaultedTwice, object, 'applying the defaults again changes nothing');
     },
   );
 }

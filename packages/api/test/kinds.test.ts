@@ -109,7 +109,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     type: 'Pods',
     pods: { metric: { name: 'rps' }, target: { type: 'AverageValue', averageValue: '5' } },
   };
-  const cpu = {
+  const cpuMetric = {
     type: 'Resource',
     resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 70 } },
   };
@@ -118,7 +118,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
       maxReplicas: 3,
-      metrics: [podsMetric, cpu],
+      metrics: [podsMetric, cpuMetric],
       behavior: { scaleUp: { stabilizationWindowSeconds: 5 } },
     },
     status: { desiredReplicas: 1, conditions: [{ type: 'AbleToScale', status: 'True' }] },
@@ -143,9 +143,9 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
   };
   t.strictSame(toStored(v1, withInvalidAnnotation), toStored(v1, minimalHpa));
 
-  const core = requireKind('', 'v1', 'Event');
+  const coreEventKind = requireKind('', 'v1', 'Event');
   const eventsApiKind = requireKind('events.k8s.io', 'v1', 'Event');
-  const event = decodeWithDefaults(core, {
+  const event = decodeWithDefaults(coreEventKind, {
     metadata: { name: 'e' },
     involvedObject: { kind: 'Pod', name: 'p' },
     message: 'm',

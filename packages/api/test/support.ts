@@ -28,10 +28,10 @@ export function errorTexts(errors: readonly FieldError[]): string[] {
   return errors.map((error) => `${error.field}: ${error.message.split('\n@@')[0]}`);
 }
 
-/** Returns the error that `body` throws, as `CODE MESSAGE`. */
-export function apiErrorOf(body: () => unknown): string {
+/** Returns the error that `action` throws, as `CODE MESSAGE`. */
+export function apiErrorOf(action: () => unknown): string {
   try {
-    const value = body();
+    const value = action();
     return `no refusal, but ${JSON.stringify(value)}`;
   } catch (error) {
     if (error instanceof ApiError) return `${error.code} ${error.message}`;

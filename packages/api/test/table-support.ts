@@ -18,18 +18,18 @@ function matchesPrefixes(actualErrors: readonly string[], expectedPrefixes: read
 }
 
 /**
- * Registers a validation test for each table. Also asserts that the tables have at least `atLeast` rows in
+ * Registers a validation test for each table. Also asserts that the tables have at least `rowsMin` rows in
  * total, so that rows are not lost unnoticed.
  */
-export function testTables(tables: readonly Table[], atLeast: number): void {
+export function testTables(tables: readonly Table[], rowsMin: number): void {
   const rowCount = tables.reduce((sum, [, rows]) => sum + rows.length, 0);
-  t.test(`at least ${atLeast} rows`, async (t) => t.ok(rowCount >= atLeast, String(rowCount)));
-  for (const [kindName, rows, body] of tables)
+  t.test(`at least ${rowsMin} rows`, async (t) => t.ok(rowCount >= rowsMin, String(rowCount)));
+  for (const [kindName, rows, buildObject] of tables)
     t.test(`validation of ${kindName} matches Kubernetes`, async (t) => {
       const kind = findResourceByName(kindName);
       if (kind === undefined) throw new Error(`no kind ${kindName}`);
       for (const [fragment, ...expectedErrors] of rows) {
-        const actualErrors = findings(kind, body(fragment));
+        const actualErrors = findings(kind, buildObject(fragment));
         if (matchesPrefixes(actualErrors, expectedErrors)) t.pass(JSON.stringify(fragment));
         else t.strictSame(actualErrors, expectedErrors, JSON.stringify(fragment));
       }

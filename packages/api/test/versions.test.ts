@@ -22,7 +22,7 @@ import { decodeWithDefaults } from './support.js';
 
 const readRepoFile = (path: string) =>
   readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8').replaceAll('\r\n', '\n');
-const cluster = (text: string) => ({ kubernetesVersion: parseVersion(text) });
+const clusterWithVersion = (text: string) => ({ kubernetesVersion: parseVersion(text) });
 
 t.test('the generated API tables match the pinned inputs and have no manual edits', async (t) => {
   const inputs = JSON.stringify(JSON.parse(readRepoFile('scripts/import/inputs.json')));
@@ -38,13 +38,13 @@ t.test('the generated API tables match the pinned inputs and have no manual edit
 });
 
 t.test('each feature names only kinds and fields that exist in its first Kubernetes version', async (t) => {
-  const added = new Map(kinds.map(({ kind }) => [kind, 0]));
+  const firstMinorByName = new Map(kinds.map(({ kind }) => [kind, 0]));
   for (const type of Object.keys(schema))
     for (const { name, since = 0 } of objectType(type).values())
-      added.set(`${type.split('.').at(-1)}.${name}`, since);
+      firstMinorByName.set(`${type.split('.').at(-1)}.${name}`, since);
   // The comparison is negated so that an unknown name, which gives NaN, is reported too.
   const wrong = Object.values(features).flatMap(({ since = 0, kinds = [], fields }) =>
-    [...kinds, ...(fields?.split(/\s+/) ?? [])].filter((name) => !(Number(added.get(name)) <= since)),
+    [...kinds, ...(fields?.split(/\s+/) ?? [])].filter((name) => !(Number(firstMinorByName.get(name)) <= since)),
   );
   t.strictSame(wrong, []);
 });
@@ -64,7 +64,7 @@ t.test('parseVersion accepts common version formats and rejects unsupported vers
 });
 
 t.test('features depend on the version, and are not enforced if it has the suffix "-lenient"', async (t) => {
-  const clusters = [{}, cluster('1.35'), cluster('1.36'), cluster('1.36-lenient')];
+  const clusters = [{}, clusterWithVersion('1.35'), clusterWithVersion('1.36'), clusterWithVersion('1.36-lenient')];
   t.strictSame(
     clusters.map((each) => hasFeature(each, 'ImageVolume')),
     [false, true, true, true],
@@ -87,9 +87,9 @@ t.test('only new objects get the defaults of a later version', async (t) => {
   };
   const stored = decodeWithDefaults(kind, { metadata: { name: 'a' }, spec: { template: { spec } } });
   const [updated, createdSet] = [deepClone(stored), deepClone(stored)];
-  applyLateRules(kind, updated, stored, cluster('1.37'));
+  applyLateRules(kind, updated, stored, clusterWithVersion('1.37'));
   t.strictSame(updated, stored);
-  applyLateRules(kind, createdSet, undefined, cluster('1.37'));
+  applyLateRules(kind, createdSet, undefined, clusterWithVersion('1.37'));
   t.has(createdSet.spec, {
     updateStrategy: { rollingUpdate: { maxUnavailable: 1 } },
     template: { spec: { volumes: [{ image: { pullPolicy: 'Always' } }] } },

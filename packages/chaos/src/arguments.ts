@@ -37,6 +37,6 @@ export function splitTargets(text: string): string[] {
   return text.replace(/\s+/g, ' ').split(/(?<!\bactive) /);
 }
 
-export function commaList(text: string): string[] {
+export function parseCommaList(text: string): string[] {
   return text.split(',').flatMap((part) => part.trim() || []);
 }

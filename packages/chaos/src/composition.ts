@@ -81,7 +81,7 @@ export function linkSegmentOf(fault: PodNetworkFault): LinkSegment {
     bandwidthBytesPerSecond = Number.POSITIVE_INFINITY,
     reset = false,
   }: Partial<LinkSegment> = fault;
-  const byLoss = lossRate === 1 ? 'packets' : 'nothing';
-  const blocks = fault.kind === 'podPartition' ? 'connections' : byLoss;
+  const blockedByLoss = lossRate === 1 ? 'packets' : 'nothing';
+  const blocks = fault.kind === 'podPartition' ? 'connections' : blockedByLoss;
   return { blocks, oneWay, delayMs, jitterMs, lossRate, bandwidthBytesPerSecond, reset };
 }

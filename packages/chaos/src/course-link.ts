@@ -9,9 +9,9 @@ export type CourseLink =
   /** Another file of the repository, which the dashboard does not include. */
   | { readonly to: 'file'; readonly path: string };
 
-export function courseLink(href: string): CourseLink {
-  const chapter = /^(?:([\w-]+)\.md)?(?:#([\w-]+))?$/.exec(href);
-  if (chapter !== null) return { to: 'chapter', name: chapter[1] ?? '', heading: chapter[2] };
+export function parseCourseLink(href: string): CourseLink {
+  const chapterMatch = /^(?:([\w-]+)\.md)?(?:#([\w-]+))?$/.exec(href);
+  if (chapterMatch !== null) return { to: 'chapter', name: chapterMatch[1] ?? '', heading: chapterMatch[2] };
   const path = href.replace(/^\.\.\/\.\.\//, '').replace(/^\.\.\//, 'docs/');
   const lab = /^examples\/labs\/([a-z0-9-]+)$/.exec(path)?.[1];
   if (lab !== undefined) return { to: 'lab', name: lab };

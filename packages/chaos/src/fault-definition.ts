@@ -72,7 +72,7 @@ const status = {
   },
 } as const;
 
-const column = (name: string, jsonPath: string, type = 'string') => ({ name, jsonPath, type });
+const printerColumn = (name: string, jsonPath: string, type = 'string') => ({ name, jsonPath, type });
 
 /** The CustomResourceDefinition of Fault objects. The chaos engine (chaos-0) creates it at startup. */
 export const faultDefinition = {
@@ -96,12 +96,12 @@ export const faultDefinition = {
         storage: true,
         subresources: { status: {} },
         additionalPrinterColumns: [
-          column('Kind', '.spec.kind'),
-          column('Target', '.status.target'),
-          column('Phase', '.status.phase'),
-          column('Injections', '.status.injections', 'integer'),
-          column('Hits', '.status.hits', 'integer'),
-          column('Age', '.metadata.creationTimestamp', 'date'),
+          printerColumn('Kind', '.spec.kind'),
+          printerColumn('Target', '.status.target'),
+          printerColumn('Phase', '.status.phase'),
+          printerColumn('Injections', '.status.injections', 'integer'),
+          printerColumn('Hits', '.status.hits', 'integer'),
+          printerColumn('Age', '.metadata.creationTimestamp', 'date'),
         ],
         schema: {
           openAPIV3Schema: {

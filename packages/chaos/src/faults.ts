@@ -8,9 +8,9 @@
 import { isRecord } from '@kubelab/world/helpers';
 import type { FaultType } from './fault-type.js';
 import { FaultError, FieldReader, show } from './fields.js';
-import { api } from './kinds/api.js';
-import { certificate } from './kinds/certificate.js';
-import { clock } from './kinds/clock.js';
+import { apiFaultType } from './kinds/api.js';
+import { certificateFaultType } from './kinds/certificate.js';
+import { clockFaultType } from './kinds/clock.js';
 import { disk } from './kinds/disk.js';
 import { dns } from './kinds/dns.js';
 import { isolate } from './kinds/isolate.js';
@@ -34,14 +34,14 @@ const allTypes = [
   partition,
   link,
   disk,
-  clock,
-  certificate,
+  clockFaultType,
+  certificateFaultType,
   dns,
   podKill,
   podPartition,
   podDelay,
   podLink,
-  api,
+  apiFaultType,
 ] as const;
 
 export type Fault = ReturnType<(typeof allTypes)[number]['parse']>;

@@ -104,7 +104,7 @@ export class FieldReader {
   }
 
   /** Reads a required field that has one of these values. */
-  choice<T extends string | number>(field: string, choices: readonly T[]): T {
+  readChoice<T extends string | number>(field: string, choices: readonly T[]): T {
     const value = this.take(field);
     const chosen = choices.find((choice) => choice === value);
     if (chosen !== undefined) return chosen;
@@ -177,7 +177,7 @@ export class FieldReader {
     return result;
   }
 
-  bandwidth(): Pick<LinkDisturbance, 'bandwidthBytesPerSecond'> {
+  readBandwidth(): Pick<LinkDisturbance, 'bandwidthBytesPerSecond'> {
     const text = this.take('bandwidth');
     const numericValue = this.take('bandwidthBytesPerSecond');
     if (text === undefined && numericValue === undefined) return {};

@@ -19,7 +19,7 @@ export interface FaultField {
 /** The dashboard form with which a user injects one kind of fault. */
 export interface FaultForm {
   readonly title: string;
-  readonly about: string;
+  readonly description: string;
   readonly fields: readonly FaultField[];
   submitText(values: Readonly<Record<string, string>>): string;
 }

@@ -35,12 +35,12 @@ export function selectsNodes(target: string): boolean {
 type TargetCategory = 'components' | 'nodes' | 'pods';
 
 /** Throws FaultError unless the value is a target of an accepted category. */
-export function requireTargetOf(value: unknown, path: string, accepted: readonly TargetCategory[]): string {
+export function requireTargetOf(value: unknown, path: string, acceptedCategories: readonly TargetCategory[]): string {
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
   const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
-  if (!accepted.some((category) => tests[category](target))) {
+  if (!acceptedCategories.some((category) => tests[category](target))) {
     const forms = { components: targetForms, nodes: nodeForms, pods: podForms };
-    const expectedText = accepted.map((category) => forms[category]).join('; or ');
+    const expectedText = acceptedCategories.map((category) => forms[category]).join('; or ');
     throw new FaultError(path, `must be ${expectedText}, not ${show(value)}`);
   }
   const placement = parsePlacementTarget(target);

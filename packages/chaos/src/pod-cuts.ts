@@ -32,10 +32,10 @@ type CutScope = Omit<PodCut, 'id' | 'text'>;
 export function activePodCuts(
   records: readonly FaultRecord[],
   pods: readonly LabelledPod[],
-  compile: CompileSelector,
+  compileSelector: CompileSelector,
 ): PodCut[] {
   return records.flatMap((record) => {
-    const reach = record.state === 'active' ? cutScopeOf(record, pods, compile) : undefined;
+    const reach = record.state === 'active' ? cutScopeOf(record, pods, compileSelector) : undefined;
     return reach === undefined ? [] : { id: record.id, text: record.text, ...reach };
   });
 }
@@ -43,12 +43,12 @@ export function activePodCuts(
 function cutScopeOf(
   { fault, nodes = [], pods: pinned = [] }: FaultRecord,
   pods: readonly LabelledPod[],
-  compile: CompileSelector,
+  compileSelector: CompileSelector,
 ): CutScope | undefined {
   const keysOf = (predicate: (pod: LabelledPod) => boolean) =>
     new Set(pods.filter(predicate).map(({ namespace, name }) => `${namespace}/${name}`));
   const selected = ({ namespace, name, selector = '' }: PodSet) => {
-    const matches = compile(selector);
+    const matches = compileSelector(selector);
     return keysOf(
       (pod) => pod.namespace === namespace && (name ?? pod.name) === pod.name && matches(pod.labels),
     );

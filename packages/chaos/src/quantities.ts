@@ -27,7 +27,7 @@ export function formatDuration(ms: number): string {
   return text;
 }
 
-const byteUnits: Readonly<Record<string, number>> = {
+const bytesPerUnit: Readonly<Record<string, number>> = {
   B: 1,
   KB: 1_000,
   MB: 1_000_000,
@@ -38,13 +38,13 @@ const byteUnits: Readonly<Record<string, number>> = {
 /** Parses `64KB/s`, `1MiB/s` or `500B/s` into bytes per second. */
 export function parseBandwidth(text: string): number | undefined {
   const [, numberText, unit = ''] = /^(\d+(?:\.\d+)?)(B|KB|MB|KiB|MiB)\/s$/.exec(text) ?? [];
-  const size = byteUnits[unit];
+  const size = bytesPerUnit[unit];
   return numberText === undefined || size === undefined ? undefined : Number(numberText) * size;
 }
 
 export function formatBandwidth(bytesPerSecond: number): string {
   const unit = bytesPerSecond >= 1e6 ? 'MB' : bytesPerSecond >= 1e3 ? 'KB' : 'B';
-  return `${Number((bytesPerSecond / (byteUnits[unit] ?? 1)).toFixed(3))}${unit}/s`;
+  return `${Number((bytesPerSecond / (bytesPerUnit[unit] ?? 1)).toFixed(3))}${unit}/s`;
 }
 
 /** Parses `5%` or `0.05`. */

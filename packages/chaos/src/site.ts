@@ -25,7 +25,7 @@ export function resolveInstances(cluster: Resolver, target: string, field = 'tar
 }
 
 /** The node's kubelet and, if the cluster has one, its kube-proxy. */
-export function componentsOn({ instanceNames }: Resolver, node: string): string[] {
+export function componentsOnNode({ instanceNames }: Resolver, node: string): string[] {
   return namesOnNode(parseInstanceName(node)?.index ?? 0).filter((name) => instanceNames.includes(name));
 }
 
@@ -35,29 +35,29 @@ export function componentsOn({ instanceNames }: Resolver, node: string): string[
  */
 export function componentsOnNodeNetwork(cluster: Resolver, node: string): string[] {
   const facts = requireLookupResults(cluster).facts(node);
-  return typeof facts !== 'string' && facts.sharesNetwork ? [node] : componentsOn(cluster, node);
+  return typeof facts !== 'string' && facts.sharesNetwork ? [node] : componentsOnNode(cluster, node);
 }
 
 /**
  * What a fault requires of a node: to drop packets (`cut`), to freeze containers, or to kill containers
  * (`crash`).
  */
-type Ability = 'cut' | 'freeze' | 'crash';
+type NodeCapability = 'cut' | 'freeze' | 'crash';
 
 /** Returns why the node lacks the capability, or undefined if the node supports it. */
-export function unsupportedReason(cluster: Resolver, node: string, ability: Ability): string | undefined {
+export function unsupportedReason(cluster: Resolver, node: string, capability: NodeCapability): string | undefined {
   const facts = requireLookupResults(cluster).facts(node);
   if (typeof facts === 'string') return facts;
-  if (ability === 'cut') return facts.cutProblem && `${node} cannot drop packets: ${facts.cutProblem}`;
-  if (ability === 'crash') return undefined;
+  if (capability === 'cut') return facts.cutProblem && `${node} cannot drop packets: ${facts.cutProblem}`;
+  if (capability === 'crash') return undefined;
   return facts.freezeProblem && `${node} cannot freeze pods: ${facts.freezeProblem}`;
 }
 
 /** Returns the node's facts. Throws FaultError if the node lacks the capability. */
-export function requireAbility(cluster: Resolver, node: string, ability: Ability): NodeFacts {
+export function requireAbility(cluster: Resolver, node: string, capability: NodeCapability): NodeFacts {
   const facts = requireLookupResults(cluster).facts(node);
   if (typeof facts === 'string') throw new FaultError('fault.target', facts);
-  const problem = unsupportedReason(cluster, node, ability);
+  const problem = unsupportedReason(cluster, node, capability);
   if (problem !== undefined) throw new FaultError('fault.target', problem);
   return facts;
 }
@@ -66,23 +66,23 @@ export function requireAbility(cluster: Resolver, node: string, ability: Ability
 export function podsByNode(
   cluster: Resolver,
   pods: readonly FaultPod[],
-  ability: Ability,
+  capability: NodeCapability,
 ): [node: string, uids: string[]][] {
-  const byNode = new Map<string, string[]>();
+  const uidsByNode = new Map<string, string[]>();
   for (const pod of pods) {
-    const nodePods = requireAbility(cluster, pod.node, ability).pods;
+    const nodePods = requireAbility(cluster, pod.node, capability).pods;
     // A static pod has another UID on its node than in the API.
     const nodePod = nodePods.find(({ uid }) => uid === pod.uid) ?? nodePods.find(({ key }) => key === podKey(pod));
-    if (nodePod === undefined || (ability !== 'cut' && !nodePod.isRunning)) {
+    if (nodePod === undefined || (capability !== 'cut' && !nodePod.isRunning)) {
       throw new FaultError('fault.target', `pod ${podKey(pod)} has no running container`);
     }
-    if (ability === 'cut' && !nodePod.hasOwnNetwork) {
+    if (capability === 'cut' && !nodePod.hasOwnNetwork) {
       const problem = `pod ${podKey(pod)} has no network of its own: it uses hostNetwork or the process runtime`;
       throw new FaultError('fault.target', problem);
     }
-    byNode.set(pod.node, [...(byNode.get(pod.node) ?? []), nodePod.uid]);
+    uidsByNode.set(pod.node, [...(uidsByNode.get(pod.node) ?? []), nodePod.uid]);
   }
-  return [...byNode];
+  return [...uidsByNode];
 }
 
 /** Warns about pods that use the host's network, whose packets cannot be filtered separately. */

@@ -9,7 +9,7 @@ import { type PinnedEnds, type PodNetworkFault, podFaultMethods } from './pod-fa
  */
 export type TrafficFault = ApiFault | PodNetworkFault;
 
-interface Carrier {
+interface TrafficFaultHandler {
   readonly component: 'apiserver' | 'kube-proxy';
   readonly methods: { readonly set: string; readonly list: string };
 }
@@ -18,7 +18,7 @@ interface Carrier {
  * For each kind of traffic fault, the component that applies it, and the RPC methods that the chaos engine
  * calls on that component.
  */
-export const trafficCarriers: Readonly<Record<TrafficFault['kind'], Carrier>> = {
+export const trafficCarriers: Readonly<Record<TrafficFault['kind'], TrafficFaultHandler>> = {
   api: { component: 'apiserver', methods: apiFaultMethods },
   podPartition: { component: 'kube-proxy', methods: podFaultMethods },
   podLink: { component: 'kube-proxy', methods: podFaultMethods },

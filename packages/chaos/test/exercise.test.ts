@@ -1,5 +1,5 @@
 import t from 'tap';
-import { type CallerTask, courseLink, startExercise } from '../src/index.js';
+import { type CallerTask, parseCourseLink, startExercise } from '../src/index.js';
 
 /**
  * Runs `startExercise` against a fake chaos engine that requests one set-up task. Returns the patched API
@@ -51,8 +51,8 @@ t.test('a backup task fails without a backup function, and a stream without a re
 });
 
 t.test("the course's links resolve to chapters, labs, exercises and files", async (t) => {
-  t.strictSame(courseLink('glossary.md#pod'), { to: 'chapter', name: 'glossary', heading: 'pod' });
-  t.strictSame(courseLink('../../examples/labs/lost-node'), { to: 'lab', name: 'lost-node' });
-  t.strictSame(courseLink('../../examples/exercises/frozen.yaml'), { to: 'exercise', name: 'frozen' });
-  t.strictSame(courseLink('../start/by-hand.md'), { to: 'file', path: 'docs/start/by-hand.md' });
+  t.strictSame(parseCourseLink('glossary.md#pod'), { to: 'chapter', name: 'glossary', heading: 'pod' });
+  t.strictSame(parseCourseLink('../../examples/labs/lost-node'), { to: 'lab', name: 'lost-node' });
+  t.strictSame(parseCourseLink('../../examples/exercises/frozen.yaml'), { to: 'exercise', name: 'frozen' });
+  t.strictSame(parseCourseLink('../start/by-hand.md'), { to: 'file', path: 'docs/start/by-hand.md' });
 });

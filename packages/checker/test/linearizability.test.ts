@@ -245,7 +245,7 @@ for (const [name, verdict, history] of txns)
  */
 function simulateHistory(
   operationCount: number,
-  clients: number,
+  clientCount: number,
   lostEvery: number,
 ): HistoryEntry<RegisterOperation>[] {
   let seed = 7;
@@ -253,9 +253,9 @@ function simulateHistory(
     seed = (Math.imul(seed, 1_103_515_245) + 12_345) >>> 0;
     return seed / 2 ** 32;
   };
-  const idleAtMs = Array.from({ length: clients }, () => 0);
+  const idleAtMs = Array.from({ length: clientCount }, () => 0);
   const planned = Array.from({ length: operationCount }, (_, index) => {
-    const client = index % clients;
+    const client = index % clientCount;
     const calledAtMs = (idleAtMs[client] ?? 0) + random();
     const effectMs = calledAtMs + random() * 5;
     const returnedAtMs = effectMs + random() * 5;
@@ -298,13 +298,13 @@ t.test(
         operationOf(entry).key === staleWrite.key &&
         entry.calledAtMs > (history[writeIndex]?.returnedAtMs ?? 0) + 200,
     );
-    const broken = history.map((entry, index) =>
+    const corruptedHistory = history.map((entry, index) =>
       index === victim && staleWrite.type === 'write'
         ? { ...entry, operation: read(staleWrite.value, staleWrite.key) }
         : entry,
     );
     const started = performance.now();
-    const counterexample = findCounterexample(registerModel, broken);
+    const counterexample = findCounterexample(registerModel, corruptedHistory);
     t.comment(`${(performance.now() - started).toFixed(0)} ms`);
     t.ok(counterexample !== undefined && counterexample.history.length <= 3, `${counterexample?.history.length} operations are left`);
     t.equal(counterexample?.order.stuck?.operation.type, 'read');

@@ -41,9 +41,9 @@ export async function applyManifest(
     if (isUntypedIntent(error)) throw statusErrors.badRequest(error.message);
     if (error.reason !== 'Invalid') throw error;
     const invalidPaths = new Set(error.status.details?.causes?.map(({ field }) => field));
-    const corrected = structuredClone(object);
-    if (removeNulls(corrected, '', invalidPaths) === 0) throw error;
-    return applyManifest(client, target, corrected, context);
+    const correctedObject = structuredClone(object);
+    if (removeNulls(correctedObject, '', invalidPaths) === 0) throw error;
+    return applyManifest(client, target, correctedObject, context);
   }
 }
 

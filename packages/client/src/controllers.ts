@@ -1,6 +1,6 @@
 import { type FeatureName, hasFeature, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { Logger, Tracer } from '@kubelab/telemetry';
-import { aborted, type World } from '@kubelab/world';
+import { waitForAbort, type World } from '@kubelab/world';
 import type { Client } from './client.js';
 import type { EventRecorder } from './events.js';
 import { Informer } from './informer.js';
@@ -11,7 +11,7 @@ import { type Reconcile, runWorkers, WorkQueue } from './work-queue.js';
  * The dependencies that every controller receives. A component can extend this interface with further
  * dependencies.
  */
-export interface ControllerBase {
+export interface ControllerDependencies {
   readonly world: World;
   readonly log: Logger;
   readonly tracer?: Tracer;
@@ -55,16 +55,16 @@ class SharedInformers {
   readonly #world: World;
   readonly #log: Logger;
   readonly #client: Client;
-  readonly #byKind = new Map<KindInfo, AnyInformer>();
+  readonly #informersByKind = new Map<KindInfo, AnyInformer>();
 
-  constructor({ world, log, client }: ControllerBase) {
+  constructor({ world, log, client }: ControllerDependencies) {
     this.#world = world;
     this.#log = log;
     this.#client = client;
   }
 
   get<T extends KubeObject>(kind: KindInfo): Informer<T> {
-    const existing = this.#byKind.get(kind);
+    const existing = this.#informersByKind.get(kind);
     if (existing !== undefined) return existing as Informer<T>;
     const informer = new Informer<T>(this.#client, kind, {
       world: this.#world,
@@ -72,21 +72,21 @@ class SharedInformers {
       mayBeAbsent: kind.custom === undefined,
     });
     informer.start();
-    this.#byKind.set(kind, informer);
+    this.#informersByKind.set(kind, informer);
     return informer;
   }
 
   release(kind: KindInfo): void {
-    this.#byKind.get(kind)?.stop();
-    this.#byKind.delete(kind);
+    this.#informersByKind.get(kind)?.stop();
+    this.#informersByKind.delete(kind);
   }
 
   whenSettled(): Promise<unknown> {
-    return Promise.all([...this.#byKind.values()].map((informer) => informer.whenSettled()));
+    return Promise.all([...this.#informersByKind.values()].map((informer) => informer.whenSettled()));
   }
 
   stop(): void {
-    for (const informer of this.#byKind.values()) informer.stop();
+    for (const informer of this.#informersByKind.values()) informer.stop();
   }
 }
 
@@ -94,14 +94,14 @@ class SharedInformers {
  * Runs the controllers until the signal aborts. Reconciliations begin when all informers are synced. If RBAC
  * forbids listing a kind, only the controllers that requested its informer in `start` keep waiting.
  */
-export async function runControllers<Base extends ControllerBase>(
+export async function runControllers<Base extends ControllerDependencies>(
   controllers: readonly ControllerOf<Base & ControllerRun>[],
-  base: Base,
+  dependencies: Base,
   signal: AbortSignal,
 ): Promise<void> {
-  const { log, tracer } = base;
+  const { log, tracer } = dependencies;
   const tracerOption = tracer === undefined ? {} : { tracer };
-  const informers = new SharedInformers(base);
+  const informers = new SharedInformers(dependencies);
   let requested: Map<KindInfo, AnyInformer> | undefined;
   const runContext: ControllerRun = {
     informer: <T extends KubeObject>(kind: KindInfo) => {
@@ -112,12 +112,12 @@ export async function runControllers<Base extends ControllerBase>(
     release: (kind) => informers.release(kind),
     stopping: signal,
   };
-  const enabled = controllers.filter(({ feature }) => !feature || hasFeature(base.world, feature));
+  const enabled = controllers.filter(({ feature }) => !feature || hasFeature(dependencies.world, feature));
   const started = enabled.map((controller) => {
-    const queue = new WorkQueue(base.world, base.queueMetrics?.observerFor(controller.name));
-    const events = base.events.as(controller.eventSource ?? `${controller.name}-controller`);
+    const queue = new WorkQueue(dependencies.world, dependencies.queueMetrics?.observerFor(controller.name));
+    const events = dependencies.events.forComponent(controller.eventSource ?? `${controller.name}-controller`);
     requested = new Map();
-    const reconcile = controller.start({ ...base, ...runContext, events }, queue);
+    const reconcile = controller.start({ ...dependencies, ...runContext, events }, queue);
     return { controller, queue, reconcile, needs: [...requested] };
   });
   requested = undefined;
@@ -127,7 +127,7 @@ export async function runControllers<Base extends ControllerBase>(
   };
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
-  const stopped = aborted(signal);
+  const stopped = waitForAbort(signal);
   await Promise.race([informers.whenSettled(), stopped]);
   await Promise.all(
     started.map(async ({ controller: { name, workers }, queue, reconcile, needs }) => {

@@ -6,11 +6,11 @@ const minSyncPeriodMs = 1_000;
  * The minimum time between syncs if the cluster has an endpoint delay but is not in strict mode. It limits
  * the number of pending syncs.
  */
-const batchMs = 100;
+const batchPeriodMs = 100;
 
 type PacedWorld = Pick<World, 'timers' | 'isStrict' | 'endpointDelayMs'>;
 /** Reads the current endpoints, and returns the function that puts them into effect. */
-type Capture = () => () => void;
+type SnapshotEndpoints = () => () => void;
 
 /**
  * Rate-limits and delays the endpoint changes that a proxy applies. As in kube-proxy, a change after a quiet
@@ -20,21 +20,21 @@ type Capture = () => () => void;
  */
 export class EndpointPacer {
   readonly #world: PacedWorld;
-  readonly #capture: Capture;
+  readonly #takeSnapshot: SnapshotEndpoints;
   readonly #timers = new Set<Timer>();
   #state: 'idle' | 'waiting' | 'requested' | 'stopped' = 'idle';
 
   /** Returns undefined if the cluster applies every change immediately. */
-  static createIfNeeded(world: PacedWorld, capture: Capture): EndpointPacer | undefined {
-    return world.isStrict || world.endpointDelayMs ? new EndpointPacer(world, capture) : undefined;
+  static createIfNeeded(world: PacedWorld, takeSnapshot: SnapshotEndpoints): EndpointPacer | undefined {
+    return world.isStrict || world.endpointDelayMs ? new EndpointPacer(world, takeSnapshot) : undefined;
   }
 
-  private constructor(world: PacedWorld, capture: Capture) {
+  private constructor(world: PacedWorld, takeSnapshot: SnapshotEndpoints) {
     this.#world = world;
-    this.#capture = capture;
+    this.#takeSnapshot = takeSnapshot;
   }
 
-  changed(): void {
+  requestSync(): void {
     if (this.#state === 'idle') this.#sync();
     else if (this.#state === 'waiting') this.#state = 'requested';
   }
@@ -46,8 +46,8 @@ export class EndpointPacer {
 
   #sync(): void {
     this.#state = 'waiting';
-    this.#schedule(this.#world.endpointDelayMs ?? 0, this.#capture());
-    this.#schedule(this.#world.isStrict ? minSyncPeriodMs : batchMs, () => {
+    this.#schedule(this.#world.endpointDelayMs ?? 0, this.#takeSnapshot());
+    this.#schedule(this.#world.isStrict ? minSyncPeriodMs : batchPeriodMs, () => {
       if (this.#state === 'requested') this.#sync();
       else this.#state = 'idle';
     });

@@ -6,7 +6,7 @@ const combinedPrefix = '(combined from similar events): ';
 /** Size limit of each cache. The least recently used record is evicted first. */
 const cacheSizeMax = 4_096;
 /** Rate limit per source, object and type: this many events at once, then one every five minutes. */
-const burst = 25;
+const burstSize = 25;
 const refillMs = 300_000;
 const pruneIntervalMs = 60_000;
 
@@ -61,7 +61,7 @@ export class EventCorrelator {
   #prune(nowMs: number): void {
     this.#prunedAtMs = nowMs;
     this.#similar.deleteIf(({ atMs }) => nowMs - atMs > similarWindowMs);
-    this.#tokenBuckets.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillMs >= burst);
+    this.#tokenBuckets.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillMs >= burstSize);
   }
 
   #combine(
@@ -84,11 +84,11 @@ export class EventCorrelator {
   }
 
   #takeToken(subject: string, nowMs: number): boolean {
-    const { tokens, atMs } = this.#tokenBuckets.get(subject) ?? { tokens: burst, atMs: nowMs };
-    const available = Math.min(burst, tokens + (nowMs - atMs) / refillMs);
-    const allowed = available >= 1;
-    this.#tokenBuckets.put(subject, { tokens: allowed ? available - 1 : available, atMs: nowMs });
-    return allowed;
+    const { tokens, atMs } = this.#tokenBuckets.get(subject) ?? { tokens: burstSize, atMs: nowMs };
+    const availableTokens = Math.min(burstSize, tokens + (nowMs - atMs) / refillMs);
+    const isAllowed = availableTokens >= 1;
+    this.#tokenBuckets.put(subject, { tokens: isAllowed ? availableTokens - 1 : availableTokens, atMs: nowMs });
+    return isAllowed;
   }
 }
 

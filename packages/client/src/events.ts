@@ -67,7 +67,7 @@ export class EventRecorder {
    * Returns a child recorder that reports `component` as the source, so that each controller can use its
    * name. Stopping this recorder also stops the child.
    */
-  as(component: string): EventRecorder {
+  forComponent(component: string): EventRecorder {
     const existingChild = this.#children.get(component);
     if (existingChild !== undefined) return existingChild;
     const child = new EventRecorder({ ...this.#options, component });
@@ -123,10 +123,10 @@ export class EventRecorder {
     }
     const event = this.#buildEvent(object, input, { namespace, name: record.name }, now);
     // As in client-go, a combined Event sets `source` but leaves the reporting fields empty.
-    const combined =
+    const combinedFields =
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
     const repeated = record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstMs) } : {};
-    await this.#events.create({ ...event, ...combined, ...repeated }, options);
+    await this.#events.create({ ...event, ...combinedFields, ...repeated }, options);
   }
 
   /**

@@ -61,7 +61,7 @@ export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
 export class HealthChecks {
   readonly #world: World;
   readonly #openProbe: OpenProbe;
-  readonly #byName = new Map<string, CheckedBackend>();
+  readonly #backendsByName = new Map<string, CheckedBackend>();
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   /** Callers that wait for the running checks. The proxy's connection limit bounds this list. */
   #waitingCallbacks: (() => void)[] | undefined;
@@ -74,14 +74,14 @@ export class HealthChecks {
   /** Replaces the list of components. */
   follow(targets: readonly HealthTarget[]): void {
     const addressByName = new Map(targets.map(({ name, address }) => [name, address]));
-    for (const [name, { address, probe }] of this.#byName) {
+    for (const [name, { address, probe }] of this.#backendsByName) {
       if (addressByName.get(name)?.host === address.host && addressByName.get(name)?.port === address.port) continue;
-      this.#byName.delete(name);
+      this.#backendsByName.delete(name);
       probe.close();
     }
     for (const target of targets)
-      if (!this.#byName.has(target.name))
-        this.#byName.set(target.name, new CheckedBackend(target.address, this.#openProbe(target)));
+      if (!this.#backendsByName.has(target.name))
+        this.#backendsByName.set(target.name, new CheckedBackend(target.address, this.#openProbe(target)));
   }
 
   /**
@@ -92,7 +92,7 @@ export class HealthChecks {
     const ageMs = nowMs - this.#checkedAtMs;
     if (ageMs > refreshMs) {
       this.#checkedAtMs = nowMs;
-      const checks = Promise.all([...this.#byName.values()].map((checked) => checked.check(nowMs)));
+      const checks = Promise.all([...this.#backendsByName.values()].map((backend) => backend.check(nowMs)));
       if (ageMs > staleMs) this.#holdUntil(checks);
     }
     if (this.#waitingCallbacks === undefined) callback();
@@ -101,7 +101,7 @@ export class HealthChecks {
 
   /** An unknown component counts as healthy. */
   healthOf(name: string): Health {
-    return this.#byName.get(name)?.health(this.#world.clock.monotonicMs()) ?? 'well';
+    return this.#backendsByName.get(name)?.health(this.#world.clock.monotonicMs()) ?? 'well';
   }
 
   stop(): void {

@@ -12,7 +12,7 @@ export {
 } from './client.js';
 export { connectCluster } from './connect.js';
 export {
-  type ControllerBase,
+  type ControllerDependencies,
   type ControllerOf,
   type ControllerRun,
   runControllers,

@@ -58,29 +58,29 @@ export interface Index<T> {
 /** Implements Index. An object may have several keys. */
 class ObjectIndex<T extends KubeObject> implements Index<T> {
   readonly #keysOf: (object: T) => readonly string[];
-  readonly #byKey = new Map<string, Map<string, T>>();
+  readonly #objectsByKey = new Map<string, Map<string, T>>();
 
   constructor(keysOf: (object: T) => readonly string[]) {
     this.#keysOf = keysOf;
   }
 
   get(key: string): T[] {
-    return [...(this.#byKey.get(key)?.values() ?? [])];
+    return [...(this.#objectsByKey.get(key)?.values() ?? [])];
   }
 
   replace(objectKey: string, oldObject: T | undefined, object: T | undefined): void {
     const keep = new Set(object === undefined ? [] : this.#keysOf(object));
     for (const key of oldObject === undefined ? [] : this.#keysOf(oldObject)) {
       if (keep.has(key)) continue;
-      const group = this.#byKey.get(key);
+      const group = this.#objectsByKey.get(key);
       group?.delete(objectKey);
-      if (group?.size === 0) this.#byKey.delete(key);
+      if (group?.size === 0) this.#objectsByKey.delete(key);
     }
     if (object === undefined) return;
     for (const key of keep) {
-      const group = this.#byKey.get(key) ?? new Map<string, T>();
+      const group = this.#objectsByKey.get(key) ?? new Map<string, T>();
       group.set(objectKey, object);
-      this.#byKey.set(key, group);
+      this.#objectsByKey.set(key, group);
     }
   }
 }
@@ -95,8 +95,8 @@ export class Informer<T extends KubeObject> {
   readonly #options: InformerOptions;
   readonly #objects = new Map<string, T>();
   readonly #handlers: InformerHandlers<T>[] = [];
-  readonly #byNamespace = new ObjectIndex<T>((object) => [object.metadata.namespace ?? '']);
-  readonly #indexes: ObjectIndex<T>[] = [this.#byNamespace];
+  readonly #namespaceIndex = new ObjectIndex<T>((object) => [object.metadata.namespace ?? '']);
+  readonly #indexes: ObjectIndex<T>[] = [this.#namespaceIndex];
   readonly #stopping = new AbortController();
   readonly #syncWaiters: (() => void)[] = [];
   readonly #settleWaiters: (() => void)[] = [];
@@ -158,7 +158,7 @@ export class Informer<T extends KubeObject> {
 
   /** The objects of one namespace. */
   inNamespace(namespace: string | undefined): T[] {
-    return this.#byNamespace.get(namespace ?? '');
+    return this.#namespaceIndex.get(namespace ?? '');
   }
 
   /** Adds an index. Each index costs time at every change, so create it once, not per lookup. */

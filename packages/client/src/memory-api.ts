@@ -125,7 +125,7 @@ export class MemoryApi implements ApiTransport {
     watchers.add(watcher);
     const { signal } = request;
     signal?.addEventListener('abort', () => wake(), { once: true });
-    async function* chunks(): AsyncGenerator<WatchLine> {
+    async function* streamLines(): AsyncGenerator<WatchLine> {
       while (signal?.aborted !== true) {
         for (const line of pendingLines.splice(0)) yield line;
         await new Promise<void>((resolve) => {
@@ -135,7 +135,7 @@ export class MemoryApi implements ApiTransport {
       }
       watchers.delete(watcher);
     }
-    const lines = chunks();
+    const lines = streamLines();
     return Promise.resolve({
       code: 200,
       headers: {},

@@ -7,7 +7,7 @@ const buckets = Array.from({ length: 12 }, (_, index) => Number(`1e${index - 8}`
 /** Receives the events of a work queue. Each key is first added, then started, then done. */
 export interface QueueObserver {
   added(key: string): void;
-  begun(key: string): void;
+  started(key: string): void;
   done(key: string): void;
   retried(): void;
 }
@@ -60,7 +60,7 @@ export class QueueMetrics {
       labelNames,
     );
     this.#retries = metrics.counter('workqueue_retries_total', 'Number of retries.', labelNames);
-    metrics.collect(() => this.#updateGauges());
+    metrics.onCollect(() => this.#updateGauges());
   }
 
   observerFor(name: string): QueueObserver {
@@ -76,7 +76,7 @@ export class QueueMetrics {
         this.#adds.add(labels);
         queuedAtMs.set(key, this.#world.clock.monotonicMs());
       },
-      begun: (key) => {
+      started: (key) => {
         const sinceMs = queuedAtMs.get(key);
         queuedAtMs.delete(key);
         if (sinceMs !== undefined) this.#queueDuration.observe(labels, secondsSince(sinceMs));

@@ -34,11 +34,11 @@ export function endpointChanges(
   const isReady = (conditions: Endpoint['conditions']) => conditions?.ready !== false;
   const [readyBefore, readyAfter] = [podsOf(oldEndpoints, isReady), podsOf(newEndpoints, isReady)];
   const staying = podsOf(newEndpoints, (conditions) => conditions?.terminating !== true);
-  const changed = [
+  const changedPods = [
     ...[...readyBefore].filter((pod) => !readyAfter.has(pod)),
     ...[...readyAfter].filter((pod) => !readyBefore.has(pod)),
   ];
-  return changed.map((pod) => ({
+  return changedPods.map((pod) => ({
     subject: `endpoint/${namespace}/${service}/${pod}`,
     service: `${namespace}/${service}`,
     pod,

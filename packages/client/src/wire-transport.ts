@@ -121,7 +121,7 @@ async function openStream(client: WireClient, request: ApiRequest, deadlineMs: n
   if (firstMessage.done === true)
     throw statusErrors.serviceUnavailable('the apiserver ended the stream before it began');
   const { head, payload, trace: firstTrace } = firstMessage.value;
-  const chunks = async function* () {
+  const readChunks = async function* () {
     if (payload.byteLength > 0) yield { bytes: payload, trace: firstTrace };
     try {
       for (let next = await iterator.next(); next.done !== true; next = await iterator.next())
@@ -132,7 +132,7 @@ async function openStream(client: WireClient, request: ApiRequest, deadlineMs: n
   };
   return {
     ...responseHead(head),
-    [Symbol.asyncIterator]: chunks,
+    [Symbol.asyncIterator]: readChunks,
     cancel: () => stream.fail(new WireError('canceled', 'the reader is done')),
   };
 }

@@ -83,14 +83,14 @@ export class WorkQueue {
     if (this.#stopped) return Promise.resolve(undefined);
     const key = this.#readyKeys.shift();
     if (key === undefined) return new Promise((resolve) => this.#waiters.push(resolve));
-    return Promise.resolve(this.#begin(key));
+    return Promise.resolve(this.#markProcessing(key));
   }
 
   /**
    * Returns and forgets the traces of the events that added this key: the latest trace and the earlier
    * sampled traces. An unsampled trace never replaces a sampled trace.
    */
-  causeOf(key: string): Cause | undefined {
+  takeCause(key: string): Cause | undefined {
     const cause = this.#traces.get(key);
     if (cause !== undefined) this.#traces.delete(key);
     return cause;
@@ -116,17 +116,17 @@ export class WorkQueue {
     for (const waiter of this.#waiters.splice(0)) waiter(undefined);
   }
 
-  #begin(key: string): string {
+  #markProcessing(key: string): string {
     this.#dirty.delete(key);
     this.#processing.add(key);
-    this.#observer?.begun(key);
+    this.#observer?.started(key);
     return key;
   }
 
   #enqueue(key: string): void {
     const waiter = this.#waiters.shift();
     if (waiter === undefined) this.#readyKeys.push(key);
-    else waiter(this.#begin(key));
+    else waiter(this.#markProcessing(key));
   }
 }
 
@@ -170,7 +170,7 @@ async function reconcileOne(
   key: string,
   { log, name, tracer }: WorkerOptions,
 ): Promise<void> {
-  const cause = queue.causeOf(key);
+  const cause = queue.takeCause(key);
   const span = reconcileSpan(tracer, name, key, cause);
   const trace = span?.traceparent ?? cause?.trace;
   try {

@@ -15,10 +15,10 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
   const silent = silentTelemetry(world, 'controller-manager', 'controller-manager-0').log;
   const log = Object.assign(Object.create(silent), { warn: (fields: unknown) => warnings.push(fields) });
   const api = new MemoryApi();
-  const codes: Record<string, number> = { '/api/v1/pods': 403, '/api/v1/services': 404 };
-  api.refuse = (_method, path) => codes[path];
+  const errorCodeByPath: Record<string, number> = { '/api/v1/pods': 403, '/api/v1/services': 404 };
+  api.refuse = (_method, path) => errorCodeByPath[path];
   const reconciled: string[] = [];
-  const controllerOf = (kind: KindInfo): ControllerOf<ControllerRun> => ({
+  const makeController = (kind: KindInfo): ControllerOf<ControllerRun> => ({
     name: kind.resource,
     workers: 1,
     start: (context, queue) => {
@@ -31,7 +31,7 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
   const events = new EventRecorder({ world, log, client, component: 'test' });
   const stopping = new AbortController();
   t.teardown(() => stopping.abort());
-  const controllers = [podKind, serviceKind, configMapKind].map(controllerOf);
+  const controllers = [podKind, serviceKind, configMapKind].map(makeController);
   void runControllers(controllers, { world, log, client, events }, stopping.signal);
   await simulation.run({ untilMs: simulation.nowMs + 40_000 });
   t.strictSame(reconciled, ['services', 'configmaps']);
@@ -51,7 +51,7 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   const api = new MemoryApi();
   const put = (name: string) => api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name } });
   const client = new Client(api);
-  const base = { client, events: new EventRecorder({ client, component: 'test', ...host }), ...host };
+  const dependencies = { client, events: new EventRecorder({ client, component: 'test', ...host }), ...host };
   const observations: string[] = [];
   const controller: ControllerOf<ControllerRun> = {
     name: 'test',
@@ -68,12 +68,12 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
   };
   for (const name of 'ab') put(name);
   const stopping = new AbortController();
-  const controllersDone = runControllers([controller], base, stopping.signal);
+  const controllersDone = runControllers([controller], dependencies, stopping.signal);
   await host.advanceTime(1);
   api.remove('pods', 'a');
   await host.advanceTime(1);
   stopping.abort();
-  await host.finish(Promise.all([controllersDone, runControllers([controller], base, stopping.signal)]));
+  await host.finish(Promise.all([controllersDone, runControllers([controller], dependencies, stopping.signal)]));
   api.remove('pods', 'b');
   await host.advanceTime(1);
   t.strictSame([observations, host.logged], [['2 pods', 'deleted'], []]);

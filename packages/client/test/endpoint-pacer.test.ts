@@ -8,7 +8,7 @@ import { EndpointPacer } from '../src/endpoint-pacer.js';
  */
 async function syncsOf(
   settings: Partial<World>,
-  changesMs: readonly number[],
+  changeTimesMs: readonly number[],
   stopMs = 9_000,
 ): Promise<string[]> {
   const simulation = createSimulation({ seed: 1 });
@@ -17,14 +17,14 @@ async function syncsOf(
   const syncs: string[] = [];
   let version = 0;
   const pacer = EndpointPacer.createIfNeeded(world, () => {
-    const captured = version;
-    return () => syncs.push(`${captured} at ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)}`);
+    const capturedCount = version;
+    return () => syncs.push(`${capturedCount} at ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)}`);
   });
   const changeEndpoints = () => {
     version += 1;
-    pacer?.changed();
+    pacer?.requestSync();
   };
-  for (const atMs of changesMs) world.timers.setTimeout(changeEndpoints, atMs);
+  for (const atMs of changeTimesMs) world.timers.setTimeout(changeEndpoints, atMs);
   world.timers.setTimeout(() => pacer?.stop(), stopMs);
   await simulation.run({ untilMs: 10_000 });
   return syncs;

@@ -30,19 +30,19 @@ t.test(
   async (t) => {
     const correlator = new EventCorrelator();
     const generateName = nameGenerator();
-    const correlated = Array.from({ length: 12 }, (_, index) =>
+    const results = Array.from({ length: 12 }, (_, index) =>
       correlator.correlate(event(`pod ${index}`), index * 1_000, generateName),
     );
     t.strictSame(
-      correlated.slice(0, 9).map(({ message }) => message),
+      results.slice(0, 9).map(({ message }) => message),
       Array.from({ length: 9 }, (_, index) => `pod ${index}`),
     );
     t.strictSame(
-      correlated.slice(9).map(({ message }) => message),
+      results.slice(9).map(({ message }) => message),
       ['pod 9', 'pod 10', 'pod 11'].map((text) => `(combined from similar events): ${text}`),
     );
-    t.strictSame(new Set(correlated.slice(9).map(({ record }) => record.name)).size, 1);
-    t.equal(correlated[11]?.record.count, 3);
+    t.strictSame(new Set(results.slice(9).map(({ record }) => record.name)).size, 1);
+    t.equal(results[11]?.record.count, 3);
     const unrelated = correlator.correlate(event('pod 0', 'db'), 12_000, generateName);
     t.equal(unrelated.message, 'pod 0', 'events of another object are not combined');
   },
@@ -74,8 +74,8 @@ t.test(
 
 t.test('the cache holds 4,096 events, and evicts the least recently used one', async (t) => {
   const correlator = new EventCorrelator();
-  const countOf = (subject: number) =>
+  const correlateAndCount = (subject: number) =>
     correlator.correlate({ subject: String(subject), reason: '', message: '' }, 0, () => 'name').record.count;
-  for (let subject = 0; subject < 4_096; subject += 1) countOf(subject);
-  t.strictSame([0, 4_096, 0, 1].map(countOf), [2, 1, 3, 1]);
+  for (let subject = 0; subject < 4_096; subject += 1) correlateAndCount(subject);
+  t.strictSame([0, 4_096, 0, 1].map(correlateAndCount), [2, 1, 3, 1]);
 });

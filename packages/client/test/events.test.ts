@@ -109,8 +109,8 @@ t.test('a recorder rate-limits bursts, survives API errors, and writes nothing a
   await advanceTime(1);
   t.strictSame([api.writeCount('POST events'), api.writeCount('PATCH events')], [1, 24]);
   api.refuse = undefined;
-  const childRecorder = recorder.as('other');
-  t.equal(recorder.as('other'), childRecorder);
+  const childRecorder = recorder.forComponent('other');
+  t.equal(recorder.forComponent('other'), childRecorder);
   for (const reason of ['Begun', 'Waiting']) recorder.record(pod, { ...pulled, type: 'Warning', reason });
   recorder.stop();
   childRecorder.record(pod, pulled);

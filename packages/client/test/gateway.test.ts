@@ -1,7 +1,7 @@
 // Tests the kubeconfig HTTPS client against the gateway that serves the API to external programs, such as the
 // real kube-scheduler.
 import { statusErrors } from '@kubelab/api';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { connectCluster } from '../src/connect.js';
 import { serveGateway } from '../src/program/gateway.adapter.js';
@@ -129,17 +129,17 @@ t.test('request bodies are limited to 4 MiB', async (t) => {
 
 t.test('a request aborted after sending fails with 504, and an untrusted server causes 503', async (t) => {
   const { api, transport, logged } = await connectToGateway(t);
-  const caller = new AbortController();
-  const cancelled = new Promise<void>((resolve) => {
+  const abortController = new AbortController();
+  const forwardedRequestAborted = new Promise<void>((resolve) => {
     api.onRequest = async ({ signal }) => {
-      caller.abort();
-      if (signal !== undefined) await aborted(signal).then(resolve);
+      abortController.abort();
+      if (signal !== undefined) await waitForAbort(signal).then(resolve);
       return reply({});
     };
   });
-  await t.rejects(transport.request({ signal: caller.signal, ...get }), { code: 504 });
-  await t.resolves(cancelled, 'the gateway also cancels the forwarded request');
-  await t.rejects(transport.request({ signal: caller.signal, ...get }), /aborted/);
+  await t.rejects(transport.request({ signal: abortController.signal, ...get }), { code: 504 });
+  await t.resolves(forwardedRequestAborted, 'the gateway also cancels the forwarded request');
+  await t.rejects(transport.request({ signal: abortController.signal, ...get }), /aborted/);
   t.strictSame([logged, api.requests.length], [[], 1]);
   const untrusted = await connectToGateway(t, { token: 'own' }, {});
   await t.rejects(untrusted.transport.request(get), { code: 503 });

@@ -14,15 +14,15 @@ t.test('a paused component is slow, then down, and healthy again when it respond
       serveWire(simulatedHost(name, simulation), { address: makeTarget(name).address, tls, services }),
     );
   }
-  const checks = new HealthChecks(world, wireProbes(host, tls));
+  const healthChecks = new HealthChecks(world, wireProbes(host, tls));
   const componentNames = ['ready', 'starting', 'absent'];
-  checks.follow(componentNames.map((name) => makeTarget(name)));
+  healthChecks.follow(componentNames.map((name) => makeTarget(name)));
   // Advances time, then returns the health of the three components in the order of `componentNames`. "well" means
   // healthy.
   const healthAfter = async (durationMs: number) => {
     await advanceTime(durationMs);
-    await finish(new Promise<void>((resolve) => checks.whenFresh(resolve)));
-    return componentNames.map((name) => checks.healthOf(name)).join(' ');
+    await finish(new Promise<void>((resolve) => healthChecks.whenFresh(resolve)));
+    return componentNames.map((name) => healthChecks.healthOf(name)).join(' ');
   };
   t.equal(await healthAfter(100), 'well down down');
   simulation.pause('ready');
@@ -43,8 +43,8 @@ t.test(
       events.push('result');
       return true;
     };
-    const checks = new HealthChecks(world, () => ({ check, close: () => undefined }));
-    checks.follow([makeTarget('a')]);
+    const healthChecks = new HealthChecks(world, () => ({ check, close: () => undefined }));
+    healthChecks.follow([makeTarget('a')]);
     for (const [pauseMs, expected] of [
       [0, 'check result well'],
       [400, 'well'],
@@ -52,7 +52,7 @@ t.test(
       [1_000, 'check result well'],
     ] as const) {
       await advanceTime(pauseMs);
-      checks.whenFresh(() => events.push(checks.healthOf('a')));
+      healthChecks.whenFresh(() => events.push(healthChecks.healthOf('a')));
       await advanceTime(20);
       t.equal(events.splice(0).join(' '), expected);
     }
@@ -62,12 +62,12 @@ t.test(
 t.test('a probe is replaced only if the address changes', async (t) => {
   // "+a" means that a probe for target a was opened, and "-a" that it was closed.
   const probes: string[] = [];
-  const checks = new HealthChecks(simulatedHost().world, ({ name }) => {
+  const healthChecks = new HealthChecks(simulatedHost().world, ({ name }) => {
     probes.push(`+${name}`);
     return { check: async () => true, close: () => probes.push(`-${name}`) };
   });
-  checks.follow([makeTarget('a'), makeTarget('b'), makeTarget('c')]);
-  checks.follow([makeTarget('a'), makeTarget('b', 'other'), makeTarget('c', 'c', 2)]);
-  checks.stop();
+  healthChecks.follow([makeTarget('a'), makeTarget('b'), makeTarget('c')]);
+  healthChecks.follow([makeTarget('a'), makeTarget('b', 'other'), makeTarget('c', 'c', 2)]);
+  healthChecks.stop();
   t.equal(probes.join(' '), '+a +b +c -b -c +b +c -a -b -c');
 });

@@ -57,8 +57,8 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
 });
 
 t.test('a watch reopens within 50 ms if it ends normally, fails after an event, or gets 503', async (t) => {
-  const broken = [jsonLine({ type: 'ADDED', object: makePod('a') }), jsonLine(null)];
-  for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
+  const eventThenInvalidLine = [jsonLine({ type: 'ADDED', object: makePod('a') }), jsonLine(null)];
+  for (const stream of [streamOf([]), streamOf(eventThenInvalidLine), streamOf([], 503)]) {
     const { transport, informer, advanceTime } = setUpInformer();
     transport.onStream = () => stream;
     informer.start();
@@ -91,8 +91,8 @@ t.test('handlers and indexes added after the sync get the existing objects and l
   informer.start();
   await host.finish(informer.whenSynced());
   await host.finish(Promise.all([informer.whenSynced(), informer.whenSettled()]));
-  const changed: string[] = [];
-  informer.handle({ changed: (object) => changed.push(keyOf(object)) });
+  const changedKeys: string[] = [];
+  informer.handle({ changed: (object) => changedKeys.push(keyOf(object)) });
   const index = informer.index(({ metadata }) => metadata.finalizers ?? []);
   api.put('pods', makePod('a', { finalizers: ['y', 'z'] }));
   api.remove('pods', 'c');
@@ -101,5 +101,5 @@ t.test('handlers and indexes added after the sync get the existing objects and l
     [...'xyz'].map((key) => index.get(key).map(keyOf).join()),
     ['b', 'a,b', 'a'],
   );
-  t.strictSame([changed.join(), informer.size], ['a,b,c,a', 2]);
+  t.strictSame([changedKeys.join(), informer.size], ['a,b,c,a', 2]);
 });

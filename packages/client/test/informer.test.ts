@@ -7,7 +7,7 @@ import { Informer } from '../src/informer.js';
 import type { ApiStream, ApiTransport } from '../src/transport.js';
 
 const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
-const configMap = (name: string, uid: string, version: number): ConfigMap => ({
+const makeConfigMap = (name: string, uid: string, version: number): ConfigMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name, namespace: 'default', uid, resourceVersion: String(version) },
@@ -28,10 +28,10 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   const world = simulation.world('controller-manager');
   const { log } = silentTelemetry(world, 'controller-manager', 'controller-manager-0');
   let stored = [
-    configMap('same', 'a', 1),
-    configMap('changed', 'b', 1),
-    configMap('gone', 'c', 1),
-    configMap('again', 'd', 1),
+    makeConfigMap('same', 'a', 1),
+    makeConfigMap('changed', 'b', 1),
+    makeConfigMap('gone', 'c', 1),
+    makeConfigMap('again', 'd', 1),
   ];
   const makeList = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: stored });
   const transport: ApiTransport = {
@@ -50,7 +50,7 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   informer.start();
   await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => changes.length === 4 });
   t.strictSame(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
-  stored = [configMap('same', 'a', 1), configMap('changed', 'b', 5), configMap('again', 'e', 6)];
+  stored = [makeConfigMap('same', 'a', 1), makeConfigMap('changed', 'b', 5), makeConfigMap('again', 'e', 6)];
   await simulation.run({ untilMs: simulation.nowMs + 10_000 });
   t.strictSame(
     changes,
@@ -95,12 +95,12 @@ t.test('failed watches are retried with backoff, and not before Retry-After', as
 });
 
 t.test('items without kind and apiVersion inherit both fields from their list', async (t) => {
-  const { metadata } = configMap('plain', 'a', 1);
+  const { metadata } = makeConfigMap('plain', 'a', 1);
   const list = { apiVersion: 'v1', kind: 'ConfigMapList', metadata: {}, items: [{ metadata }] };
   const client = new Client({
     request: async () => ({ code: 200, headers: {}, body: encode(list) }),
     stream: async () => expired,
     close: async () => undefined,
   });
-  t.strictSame((await client.for(configMapKind).list()).items, [configMap('plain', 'a', 1)]);
+  t.strictSame((await client.for(configMapKind).list()).items, [makeConfigMap('plain', 'a', 1)]);
 });

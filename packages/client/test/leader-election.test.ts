@@ -1,5 +1,5 @@
 import { silentTelemetry } from '@kubelab/telemetry';
-import { aborted, createSimulation } from '@kubelab/world';
+import { waitForAbort, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { Client } from '../src/client.js';
 import { holderAnnotations, LeaderElector } from '../src/leader-election.js';
@@ -25,7 +25,7 @@ function standby() {
       address: { host: '127.0.0.1', port: 6485 },
       watch: () => ({ ...ended, confirmExited: async () => true, close: () => undefined }),
     },
-    lead: (signal) => aborted(signal),
+    lead: (signal) => waitForAbort(signal),
   });
   const renew = (holderIdentity: string) =>
     api.put('leases', {

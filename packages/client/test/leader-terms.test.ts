@@ -2,7 +2,7 @@
 // that rejects stale writes.
 import { apiError, type Lease } from '@kubelab/api';
 import { serveWire } from '@kubelab/wire';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import t from 'tap';
 import { Client } from '../src/client.js';
 import { type ElectionOptions, LeaderElector } from '../src/leader-election.js';
@@ -19,7 +19,7 @@ class Election {
    */
   readonly terms: string[] = [];
   /** The electors whose API requests fail with 503. */
-  readonly cutOff = new Set<string>();
+  readonly disconnectedElectors = new Set<string>();
   lease: Lease | undefined;
   #version = 0;
 
@@ -28,7 +28,7 @@ class Election {
     const host = simulatedHost(identity, simulation);
     const { world, log, tls, telemetry, steps } = host;
     const transport = new ScriptedTransport();
-    transport.onRequest = (request) => (this.cutOff.has(identity) ? reply('down', 503) : this.#respond(request));
+    transport.onRequest = (request) => (this.disconnectedElectors.has(identity) ? reply('down', 503) : this.#respond(request));
     await host.finish(serveWire(host, { address: { host: identity, port: 1 }, tls, services: [] }));
     const elector = new LeaderElector({
       world,
@@ -40,7 +40,7 @@ class Election {
       watchable: watchableProcess(host, { name: identity, address: { host: '0.0.0.0', port: 1 }, tls }),
       lead: async (signal) => {
         this.terms.push(`+${identity} ${Math.floor(simulation.nowMs / 1000)}`);
-        await aborted(signal);
+        await waitForAbort(signal);
         await world.timers.sleep(10);
         this.terms.push(`-${identity} ${Math.floor(simulation.nowMs / 1000)}`);
       },
@@ -99,7 +99,7 @@ t.test('the holder renews without reading, and a standby reads from the cache', 
 t.test('a holder that cannot renew stops before a standby takes over', async (t) => {
   const { election, a, b } = await startTwoElectors();
   await election.advanceTime(6_000);
-  election.cutOff.add('a');
+  election.disconnectedElectors.add('a');
   await election.advanceTime(20_000);
   // Elector a last renews at 5 s, and its attempts fail every 2 s from 10 s on. Elector b sees that renewal
   // at 8 s, and takes over 15 s later.
@@ -125,9 +125,9 @@ t.test('a holder that cannot renew stops before a standby takes over', async (t)
 t.test('a holder leads again after an outage if nobody has taken over', async (t) => {
   const election = new Election();
   const { steps } = await election.join('a', { watchable: undefined });
-  election.cutOff.add('a');
+  election.disconnectedElectors.add('a');
   await election.advanceTime(12_000);
-  election.cutOff.clear();
+  election.disconnectedElectors.clear();
   await election.advanceTime(2_000);
   t.strictSame(election.terms, ['+a 0', '-a 11', '+a 13']);
   t.match(steps[1], { kind: 'lease.acquired', causes: [{ kind: 'lease.lost' }] });
@@ -143,7 +143,7 @@ t.test('only the holder releases the Lease when it stops, after its work has fin
   await election.advanceTime(5_000);
   t.equal(election.terms.at(-1), '+b 4');
   t.match(b.steps[0], { text: /a has released it/, wait: undefined });
-  election.cutOff.add('b');
+  election.disconnectedElectors.add('b');
   await t.resolves(election.host.finish(b.elector.stop()), 'stop() resolves even if the release fails');
 });
 
@@ -186,14 +186,14 @@ t.test('with isUrgent, the holder takes a short Lease, and is replaced within fo
   t.equal(election.lease?.spec?.leaseDurationSeconds, 3);
   await election.advanceTime(8_000);
   t.notOk(b.elector.isLeader);
-  election.cutOff.add('a');
+  election.disconnectedElectors.add('a');
   await election.advanceTime(4_000);
   t.ok(b.elector.isLeader);
 });
 
 t.test('in a new cluster, the first attempts to get the Lease use short retry delays', async (t) => {
   const election = new Election();
-  election.cutOff.add('a');
+  election.disconnectedElectors.add('a');
   const { requestMethods } = await election.join('a');
   await election.advanceTime(300);
   t.equal(requestMethods(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');

@@ -9,7 +9,7 @@ import t, { type Test } from 'tap';
 import { connectKubeconfig } from '../src/https/index.js';
 import { holderNameOf } from '../src/leader-election.js';
 import { startChild } from '../src/program/child.adapter.js';
-import { argumentsOf, hostProgram } from '../src/program/host.js';
+import { buildProgramArgs, hostProgram } from '../src/program/host.js';
 import { InferredTraces } from '../src/program/inferred-traces.js';
 import { ObservedLease } from '../src/program/observed-lease.js';
 import type { ApiRequest } from '../src/transport.js';
@@ -20,7 +20,7 @@ const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
 t.test('only an upstream Kubernetes binary gets default flags, and user flags override them', async (t) => {
   const argumentsFor = (path: string, args: string[]) =>
-    argumentsOf({
+    buildProgramArgs({
       program: { path, args, directory: '/d' },
       lease: 'kube-scheduler',
       kubernetesFlags: { v: '1' },
@@ -84,10 +84,10 @@ t.test('a write continues the trace of the object that it references, for up to 
   const world = simulation.world('scheduler-2');
   const { tracer } = silentTelemetry(world, 'scheduler', 'scheduler-2');
   const traces = new InferredTraces(tracer, world.clock, 'mine');
-  const cause = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
+  const podTrace = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
   const uid = world.random.uuid();
   const object = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'web', uid } };
-  traces.received('/api/v1/pods', encode({ type: 'ADDED', object }), cause);
+  traces.received('/api/v1/pods', encode({ type: 'ADDED', object }), podTrace);
   const traceId = (method: ApiRequest['method'], path: string, body = '') =>
     traces.traceFor({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })?.slice(3, 35);
   t.equal(traceId('POST', 'services/web'), undefined);
@@ -176,13 +176,13 @@ t.test(
 t.test('a program gets JSON if it accepts that, except for ControllerRevisions', async (t) => {
   const { api, hosted, transport, advanceTime } = await hostScript(t, 'exec sleep 600');
   const [protobuf, json] = ['application/vnd.kubernetes.protobuf', 'application/json'];
-  const both = `${protobuf},${json}`;
+  const bothTypes = `${protobuf},${json}`;
   api.onStream = () => streamOf([jsonLine(1)]);
   for (const [path, accept, expected] of [
-    ['/apis/apps/v1/deployments', both, json],
+    ['/apis/apps/v1/deployments', bothTypes, json],
     ['/apis/apps/v1/deployments', protobuf, protobuf],
-    ['/apis/apps/v1/controllerrevisions', both, both],
-    ['/apis/other/v1/controllerrevisions', both, json],
+    ['/apis/apps/v1/controllerrevisions', bothTypes, bothTypes],
+    ['/apis/other/v1/controllerrevisions', bothTypes, json],
   ] as const) {
     const chunks = await readAll(
       transport.stream({ method: 'GET', path, query: { watch: '1' }, headers: { accept } }),
@@ -259,7 +259,7 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
   });
   // Each row has a resource, the trace ID digit of a watch event, the path of the next write, and the digit
   // of the trace that the write must continue.
-  for (const [resource, eventDigit, writePath, cause] of [
+  for (const [resource, eventDigit, writePath, expectedDigit] of [
     ['leases', 'a', 'x', undefined],
     ['nodes', 'b', 'x', 'b'],
     ['nodes', 'c', 'x/status', 'c'],
@@ -268,6 +268,6 @@ t.test("a write continues the latest change's trace, ignoring Leases and own sta
   ] as const) {
     traces.received(`/api/v1/${resource}`, event, `00-${eventDigit.repeat(32)}-${'1'.repeat(16)}-01`);
     await advanceTime(1);
-    t.equal(traces.traceFor({ method: 'PUT', path: `/api/v1/${resource}/${writePath}` })?.[3], cause);
+    t.equal(traces.traceFor({ method: 'PUT', path: `/api/v1/${resource}/${writePath}` })?.[3], expectedDigit);
   }
 });

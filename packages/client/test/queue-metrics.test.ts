@@ -13,7 +13,7 @@ t.test(
     const queue = new WorkQueue(world, new QueueMetrics(world, metrics).observerFor('deployment'));
     // Virtual time advances only from one event to the next, so this helper schedules a timer at the target
     // time.
-    const advance = async (ms: number) => {
+    const advanceTime = async (ms: number) => {
       let hasElapsed = false;
       world.timers.setTimeout(() => {
         hasElapsed = true;
@@ -33,13 +33,13 @@ t.test(
       queue.add('a');
       queue.add('b');
     }, 10);
-    await advance(3_010);
+    await advanceTime(3_010);
     const label = '{name="deployment"}';
     t.equal(metricValue(`workqueue_adds_total${label}`), 2, 'a key that is already queued is not counted again');
     t.equal(metricValue(`workqueue_depth${label}`), 2);
     const key = await queue.take();
     world.timers.setTimeout(() => queue.add('a'), 1_000);
-    await advance(2_000);
+    await advanceTime(2_000);
     t.equal(metricValue(`workqueue_depth${label}`), 2, 'a key that is added during its reconcile waits');
     t.equal(metricValue(`workqueue_queue_duration_seconds_sum${label}`), 3);
     t.equal(metricValue(`workqueue_longest_running_processor_seconds${label}`), 2);

@@ -19,7 +19,7 @@ const sending =
  * Starts a simulated apiserver with the given handlers, and connects a transport to it. The default stream
  * handler sends "large" in two chunks.
  */
-async function connected(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
+async function connectToFakeServer(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
   const host = simulatedHost();
   const { tls, simulation, finish } = host;
   const address = { host: 'server', port: 1 };
@@ -30,7 +30,7 @@ async function connected(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
 }
 
 t.test('requests and responses arrive unchanged, except for undefined query parameters', async (t) => {
-  const { transport, finish } = await connected(({ head, payload }) => {
+  const { transport, finish } = await connectToFakeServer(({ head, payload }) => {
     t.strictSame(head, { method: 'PUT', path: '/api', query: { a: '1' }, headers: {} });
     return { head: { code: 201, headers: { age: 3 } }, payload };
   });
@@ -55,7 +55,7 @@ t.test('reads are retried, and writes only if they were certainly not executed',
     ['POST', 'resourceExhausted', { mayHaveExecuted: true }, '429 true'],
   ] as const) {
     let callCount = 0;
-    const { transport, finish } = await connected(() => {
+    const { transport, finish } = await connectToFakeServer(() => {
       callCount += 1;
       if (callCount === 1) throw new WireError(code, 'failed', options);
       return message('second');
@@ -71,7 +71,7 @@ t.test('reads are retried, and writes only if they were certainly not executed',
 
 t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
   let callCount = 0;
-  const { transport, finish } = await connected(() => {
+  const { transport, finish } = await connectToFakeServer(() => {
     callCount += 1;
     throw new WireError('unavailable', 'starting', { retryable: true });
   });
@@ -80,7 +80,7 @@ t.test('retries are 100 ms apart, and end before the deadline', async (t) => {
 });
 
 t.test('an unanswered request times out at its deadline', async (t) => {
-  const { transport, finish, advanceTime, simulation } = await connected(() => new Promise(() => {}));
+  const { transport, finish, advanceTime, simulation } = await connectToFakeServer(() => new Promise(() => {}));
   await advanceTime(1_000);
   await t.rejects(finish(transport.request({ deadlineMs: 2_000, ...get })), { code: 504 });
   t.equal(Math.round(simulation.nowMs / 1000), 3);
@@ -88,14 +88,14 @@ t.test('an unanswered request times out at its deadline', async (t) => {
 
 t.test('a response without a code is an ApiError', async (t) => {
   for (const head of [null, 5, {}]) {
-    const { transport, finish } = await connected(() => ({ head, payload: noBytes }));
+    const { transport, finish } = await connectToFakeServer(() => ({ head, payload: noBytes }));
     await t.rejects(finish(transport.request(get)), { code: 500 });
   }
 });
 
 t.test('a stream yields its chunks, and throws an ApiError if it fails', async (t) => {
   const readStream = async (handler: StreamHandler) => {
-    const { transport, finish } = await connected(() => message(''), handler);
+    const { transport, finish } = await connectToFakeServer(() => message(''), handler);
     return finish(readAll(transport.stream(get)));
   };
   t.strictSame(await readStream(sending(['', 'a', 'b'])), ['a', 'b']);

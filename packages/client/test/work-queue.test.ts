@@ -14,7 +14,7 @@ function setUp() {
   const queue = new WorkQueue(world);
   const { tracer } = silentTelemetry(world, 'controller-manager', 'controller-manager-0');
   const sleep = (ms: number) => new Promise<void>((resolve) => world.timers.setTimeout(resolve, ms));
-  const advance = async (ms: number) => {
+  const advanceTime = async (ms: number) => {
     // Simulated time advances only from one event to the next, so an event is needed at the end.
     void sleep(ms);
     await simulation.run({ untilMs: simulation.nowMs + ms });
@@ -38,7 +38,7 @@ function setUp() {
     };
     return runWorkers(queue, recording, { workers, log, tracer, name: 'test' });
   };
-  return { simulation, queue, tracer, sleep, advance, starts, logLevels, startWorkers };
+  return { simulation, queue, tracer, sleep, advanceTime, starts, logLevels, startWorkers };
 }
 
 const apiErrorWithCode = (code: number, overrides: Partial<Status> = {}) =>
@@ -49,76 +49,76 @@ const sampled = (id: number) => traceOf(id, '01');
 const unsampled = (id: number) => traceOf(id, '00');
 
 t.test('keys are processed in order, and a key that is added twice is processed once', async (t) => {
-  const { queue, advance, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts, startWorkers } = setUp();
   for (const key of ['a', 'b', 'a', 'c']) queue.add(key);
   t.equal(queue.length, 3);
   void startWorkers();
-  await advance(100);
+  await advanceTime(100);
   t.strictSame(starts, ['a@0', 'b@0', 'c@0']);
   t.equal(queue.length, 0);
 });
 
 t.test('an idle worker starts immediately, even with a key that was processed before', async (t) => {
-  const { queue, advance, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts, startWorkers } = setUp();
   void startWorkers();
   for (const key of ['a', 'a']) {
-    await advance(10);
+    await advanceTime(10);
     queue.add(key);
   }
-  await advance(10);
+  await advanceTime(10);
   t.strictSame(starts, ['a@10', 'a@20']);
 });
 
 t.test('a key that is added during its reconcile is processed once more, afterwards', async (t) => {
-  const { queue, sleep, advance, starts, startWorkers } = setUp();
+  const { queue, sleep, advanceTime, starts, startWorkers } = setUp();
   void startWorkers(async () => void (await sleep(100)), 2);
   queue.add('a');
-  await advance(10);
+  await advanceTime(10);
   queue.add('a');
   queue.add('a');
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame(starts, ['a@0', 'a@100'], 'the key waits although the second worker is idle');
 });
 
 t.test('as many keys are processed at a time as there are workers', async (t) => {
-  const { queue, sleep, advance, starts, startWorkers } = setUp();
+  const { queue, sleep, advanceTime, starts, startWorkers } = setUp();
   void startWorkers(async () => void (await sleep(100)), 2);
   for (const key of ['a', 'b', 'c']) queue.add(key);
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame(starts, ['a@0', 'b@0', 'c@100']);
 });
 
 t.test('a key with two delays is processed once, after the shorter one', async (t) => {
-  const { queue, advance, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts, startWorkers } = setUp();
   void startWorkers();
   queue.addAfter('a', 100);
   queue.addAfter('a', 500);
   queue.addAfter('b', 500);
   queue.addAfter('b', 200);
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame(starts, ['a@100', 'b@200']);
 });
 
 t.test('a shorter delay does not replace a delay that expires earlier', async (t) => {
-  const { queue, advance, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts, startWorkers } = setUp();
   void startWorkers();
   queue.addAfter('a', 100);
-  await advance(80);
+  await advanceTime(80);
   queue.addAfter('a', 50);
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame(starts, ['a@100']);
 });
 
 t.test('a reconcile can ask to be repeated after a delay', async (t) => {
-  const { queue, advance, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts, startWorkers } = setUp();
   void startWorkers(async () => (starts.length < 3 ? { requeueAfterMs: 100 } : undefined));
   queue.add('a');
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame(starts, ['a@0', 'a@100', 'a@200']);
 });
 
 t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
-  const { simulation, queue, advance, startWorkers } = setUp();
+  const { simulation, queue, advanceTime, startWorkers } = setUp();
   const delaysMs: number[] = [];
   let lastMs = 0;
   void startWorkers(async () => {
@@ -127,7 +127,7 @@ t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
     throw apiErrorWithCode(500);
   });
   queue.add('a');
-  await advance(110_000);
+  await advanceTime(110_000);
   t.strictSame(
     delaysMs,
     [0, 5, 10, 20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240, 20_480, 30_000, 30_000],
@@ -135,7 +135,7 @@ t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
 });
 
 t.test('backoff is tracked per key, and a success resets it', async (t) => {
-  const { queue, advance, starts, startWorkers } = setUp();
+  const { queue, advanceTime, starts, startWorkers } = setUp();
   let failuresLeft = 0;
   void startWorkers(async () => {
     if (failuresLeft === 0) return undefined;
@@ -145,7 +145,7 @@ t.test('backoff is tracked per key, and a success resets it', async (t) => {
   for (const keys of [['a'], ['a'], ['a', 'b']]) {
     failuresLeft = 2;
     for (const key of keys) queue.add(key);
-    await advance(100);
+    await advanceTime(100);
   }
   t.strictSame(starts.slice(0, 6), ['a@0', 'a@5', 'a@15', 'a@100', 'a@105', 'a@115']);
   t.strictSame(starts.slice(6).sort(), ['a@200', 'a@205', 'b@200', 'b@205']);
@@ -160,37 +160,37 @@ t.test('every failure is retried, but only an unexpected one is logged as an err
     ['a bug', new TypeError('not a function'), 'error'],
   ];
   for (const [title, error, level] of cases) {
-    const { queue, advance, starts, logLevels, startWorkers } = setUp();
+    const { queue, advanceTime, starts, logLevels, startWorkers } = setUp();
     void startWorkers(() => (starts.length === 1 ? Promise.reject(error) : Promise.resolve(undefined)));
     queue.add('a');
-    await advance(100);
+    await advanceTime(100);
     t.strictSame({ starts, logLevels }, { starts: ['a@0', 'a@5'], logLevels: [level] }, title);
   }
 });
 
 t.test('a failure in a terminating namespace is not retried', async (t) => {
-  const { queue, advance, starts, logLevels, startWorkers } = setUp();
+  const { queue, advanceTime, starts, logLevels, startWorkers } = setUp();
   const error = apiErrorWithCode(403, { details: { causes: [{ reason: 'NamespaceTerminating' }] } });
   void startWorkers(() => Promise.reject(error));
   queue.add('a');
-  await advance(100);
+  await advanceTime(100);
   queue.add('a');
-  await advance(100);
+  await advanceTime(100);
   t.strictSame(starts, ['a@0', 'a@100'], 'only a new event starts another reconcile');
   t.strictSame(logLevels, ['debug', 'debug']);
 });
 
 t.test('after stop, running reconciles finish and no new reconcile starts', async (t) => {
-  const { simulation, queue, sleep, advance, starts, startWorkers } = setUp();
+  const { simulation, queue, sleep, advanceTime, starts, startWorkers } = setUp();
   let endedAtMs: number | undefined;
   void startWorkers(async () => void (await sleep(100)), 2).then(() => {
     endedAtMs = simulation.nowMs;
   });
   queue.add('a');
-  await advance(10);
+  await advanceTime(10);
   queue.add('a');
   queue.stop();
-  await advance(1_000);
+  await advanceTime(1_000);
   t.strictSame(starts, ['a@0']);
   t.equal(endedAtMs, 100, 'both the busy and the idle worker have finished');
 });
@@ -209,16 +209,16 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
 t.test('the cause of a key is its latest sampled trace, with up to 16 earlier ones', async (t) => {
   const { queue } = setUp();
   for (const trace of [unsampled(1), sampled(2), sampled(3), sampled(3), unsampled(4)]) queue.add('a', trace);
-  t.strictSame(queue.causeOf('a'), { trace: sampled(3), earlier: [sampled(2)] });
-  t.equal(queue.causeOf('a'), undefined, 'a cause is returned once');
+  t.strictSame(queue.takeCause('a'), { trace: sampled(3), earlier: [sampled(2)] });
+  t.equal(queue.takeCause('a'), undefined, 'a cause is returned once');
 
   const traces = Array.from({ length: 20 }, (_, index) => sampled(index + 1));
   for (const trace of traces) queue.add('b', trace);
-  t.strictSame(queue.causeOf('b'), { trace: traces.at(-1), earlier: traces.slice(3, 19) });
+  t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlier: traces.slice(3, 19) });
 });
 
 t.test("a reconcile's span is a child of its cause, and a retry continues the trace", async (t) => {
-  const { queue, tracer, advance, starts, startWorkers } = setUp();
+  const { queue, tracer, advanceTime, starts, startWorkers } = setUp();
   const spanIds: (string | undefined)[] = [];
   queue.add('a', sampled(1));
   queue.add('a', sampled(2));
@@ -227,7 +227,7 @@ t.test("a reconcile's span is a child of its cause, and a retry continues the tr
     if (starts.length === 1) throw apiErrorWithCode(409, { message: 'stale' });
     return undefined;
   });
-  await advance(100);
+  await advanceTime(100);
   const [failedSpan, retried] = tracer.spans();
   t.strictSame(spanIds, [failedSpan?.spanId, retried?.spanId]);
   t.has(failedSpan, {

@@ -13,7 +13,7 @@ const messagesMax = 256;
  * and warnings only while the component's start is stuck. The full log is still sent to the history service
  * (history-0).
  */
-export function briefLog(
+export function createBriefLog(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   { isReady, print }: { isReady(): boolean; print(text: string): void },
 ): { write(line: string): void } {

@@ -1,7 +1,7 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 
 /** The size of a TLS record. Node.js allocates a buffer for each record that it receives. */
-const chunkBytes = 16 * 1024;
+const tlsRecordBytes = 16 * 1024;
 const garbageBytesMax = 2 ** 20;
 
 /**
@@ -10,14 +10,14 @@ const garbageBytesMax = 2 ** 20;
  * of dead buffers accumulate. Those buffers would grow glibc's heap, which fragmentation then keeps from
  * shrinking.
  */
-export function chunkCollector(
-  collect: () => void,
+export function createGcTrigger(
+  collectGarbage: () => void,
 ): (message: Pick<MessageRecord, 'direction' | 'bytes'>) => void {
   let garbageBytes = 0;
   return ({ direction, bytes }) => {
-    if (direction === 'receive' && bytes >= chunkBytes) garbageBytes += bytes;
+    if (direction === 'receive' && bytes >= tlsRecordBytes) garbageBytes += bytes;
     if (garbageBytes < garbageBytesMax) return;
     garbageBytes = 0;
-    collect();
+    collectGarbage();
   };
 }

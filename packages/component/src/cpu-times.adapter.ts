@@ -17,7 +17,7 @@ const cgroupLayouts = [
  * Returns a function that reads how long this process has run, waited for a CPU, and been throttled. Without
  * Linux's scheduler statistics, the wait time is reported as 0.
  */
-export function cpuTimes(): CpuTimes {
+export function createCpuTimesReader(): CpuTimes {
   if (!existsSync(schedstatPath))
     return () => {
       const { user, system } = process.cpuUsage();

@@ -20,7 +20,7 @@ export function debugPages(options: PagesOptions): WireService['pages'] {
     '1 if the component is ready. A standby is ready, too.',
   );
   const role = metrics.gauge('kubelab_component_role', '1 for the current role of the component.', ['role']);
-  metrics.collect(() => {
+  metrics.onCollect(() => {
     const component = options.running();
     readyGauge.set({}, component?.ready() === true ? 1 : 0);
     role.clear();

@@ -30,12 +30,12 @@ export interface FaultList<F> {
 /** Serves `apiFaultMethods` or `podFaultMethods` of packages/chaos. */
 export function faultService<F extends Fault>(
   methods: { readonly set: string; readonly list: string },
-  accepts: (fault: Fault) => fault is F,
+  isSupportedFault: (fault: Fault) => fault is F,
   faults: FaultList<F>,
 ): WireService {
   const parse = (value: unknown, path: string) => {
     const fault = parseFault(value, path);
-    if (accepts(fault)) return fault;
+    if (isSupportedFault(fault)) return fault;
     throw new FaultError(`${path}.kind`, `this component has no faults of kind ${fault.kind}`);
   };
   return faultListService(methods, parse, faults);

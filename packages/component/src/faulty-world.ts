@@ -32,14 +32,14 @@ export function withoutDiskFaults(world: World): World {
  * faults, each call goes directly to the original; this costs an addition for the clock and a comparison for
  * the disk.
  */
-export function faultyWorld(base: World): { readonly world: World; readonly faults: WorldFaults } {
+export function faultyWorld(baseWorld: World): { readonly world: World; readonly faults: WorldFaults } {
   const faults: WorldFaults = { disk: undefined, skewMs: 0 };
   const clock: Clock = {
-    nowMs: () => base.clock.nowMs() + faults.skewMs,
-    monotonicMs: () => base.clock.monotonicMs(),
+    nowMs: () => baseWorld.clock.nowMs() + faults.skewMs,
+    monotonicMs: () => baseWorld.clock.monotonicMs(),
   };
-  const world: World = { ...unchangedParts(base), clock, disk: faultyDisk(base, faults) };
-  originalDisks.set(world.disk, base.disk);
+  const world: World = { ...unchangedParts(baseWorld), clock, disk: faultyDisk(baseWorld, faults) };
+  originalDisks.set(world.disk, baseWorld.disk);
   return { world, faults };
 }
 
@@ -58,8 +58,8 @@ function unchangedParts({
   return { host, timers, random, network, processes, ...(kubernetesVersion && { kubernetesVersion }) };
 }
 
-function faultyDisk(base: World, faults: WorldFaults): Disk {
-  const { disk, timers } = base;
+function faultyDisk(baseWorld: World, faults: WorldFaults): Disk {
+  const { disk, timers } = baseWorld;
   const delayFsync = async () => {
     const delayMs = faults.disk?.fsyncDelayMs ?? 0;
     if (delayMs > 0) await timers.sleep(delayMs);

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { Changing } from '@kubelab/wire';
+import { LiveValue } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 
@@ -25,7 +25,7 @@ export interface FlagSpec {
   readonly default?: string;
   /**
    * Whether --peers-file can update the flag at run time, as for flags that list other components. The parsed
-   * value is then wrapped in a `Changing`.
+   * value is then wrapped in a `LiveValue`.
    */
   readonly changes?: true;
 }
@@ -47,7 +47,7 @@ interface FlagValues {
 
 export type Flags<S extends Readonly<Record<string, FlagSpec>>> = {
   readonly [N in keyof S]: S[N] extends { readonly changes: true }
-    ? Changing<FlagValues[S[N]['kind']]>
+    ? LiveValue<FlagValues[S[N]['kind']]>
     : FlagValues[S[N]['kind']];
 };
 
@@ -74,7 +74,7 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
     const text = fileValues?.[name] ?? (isStale ? fallback : (commandLineValues[name] ?? fallback));
     if (text === undefined) throw new FlagError(`--${name} is required: ${spec.description}`);
     const value = parseValue(name, spec.kind, text);
-    values[name] = spec.changes === true ? new Changing(value) : value;
+    values[name] = spec.changes === true ? new LiveValue(value) : value;
   }
   if (!isComplete(specs, values)) throw new FlagError('a flag is missing');
   return values;
@@ -90,7 +90,7 @@ export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
 ): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
     const updatedValue: unknown = updated[name];
-    if (!(value instanceof Changing && updatedValue instanceof Changing)) return [];
+    if (!(value instanceof LiveValue && updatedValue instanceof LiveValue)) return [];
     const previousValue: unknown = value.current;
     value.set(updatedValue.current);
     return value.current === previousValue ? [] : [name];
@@ -181,7 +181,7 @@ function parseMember(name: string, text: string): [string, Address] {
 /** Returns the text of --help. */
 export function helpText(
   command: string,
-  about: string,
+  description: string,
   specs: Readonly<Record<string, FlagSpec>>,
   example: string,
 ): string {
@@ -196,7 +196,7 @@ export function helpText(
     return `  --${name.padEnd(width)}  ${spec.description}${fallback}`;
   });
   return [
-    about,
+    description,
     '',
     `Usage: ${command} [FLAGS]`,
     '',

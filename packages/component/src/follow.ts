@@ -2,8 +2,8 @@ import { noBytes, type WireStream } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 
-const batchMs = 50;
-const batchMax = 2_000;
+const batchIntervalMs = 50;
+const batchSizeMax = 2_000;
 /** The maximum number of records that wait to be sent. Further records are dropped. */
 const pendingMax = 20_000;
 
@@ -38,12 +38,12 @@ export async function followFeed<T>(
   });
   try {
     while (!stream.signal.aborted) {
-      const batch = pending.splice(0, batchMax).flatMap((record) => feed.plain(record) ?? []);
+      const batch = pending.splice(0, batchSizeMax).flatMap((record) => feed.plain(record) ?? []);
       if (batch.length > 0) stream.send({ head: batch, payload: noBytes });
       await stream.writable();
       if (pending.length === 0) feed.drained?.();
       if (!follow && pending.length === 0) return;
-      await world.timers.sleep(batchMs);
+      await world.timers.sleep(batchIntervalMs);
     }
   } finally {
     pending = [];

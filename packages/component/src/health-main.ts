@@ -11,9 +11,9 @@ const deadlineMs = 10_000;
 const directory = '/pki';
 const [componentName = '', port = '', path = '/readyz'] = process.argv.slice(2);
 
-function report(code: number, message: string): void {
+function report(exitCode: number, message: string): void {
   process.stdout.write(`${message.trim()}\n`);
-  process.exitCode = code;
+  process.exitCode = exitCode;
 }
 
 const outgoing = request(

@@ -3,14 +3,14 @@ import type { World } from '@kubelab/world';
 import { collectGarbage, shrinkHeap } from '@kubelab/world/garbage-collector';
 import { packRecords } from './packed-bytes.js';
 
-const checkEveryMs = 15_000;
+const checkIntervalMs = 15_000;
 /**
  * A random addition to the interval, so that components that start together do not all pause for garbage
  * collection at once.
  */
-const checkSpreadMs = 2_000;
+const checkJitterMs = 2_000;
 /** A process that used more CPU time than this between two checks is busy; its garbage is collected later. */
-const quietCpuMs = 0.2 * checkEveryMs;
+const quietCpuMs = 0.2 * checkIntervalMs;
 /** Minimum growth since the last collection, in bytes and as a factor. Less is not worth a pause. */
 const growthBytesMin = 2 * 2 ** 20;
 const growthFactorMin = 1.1;
@@ -20,12 +20,12 @@ const growthFactorMin = 1.1;
  */
 const bufferGrowthBytesMax = 8 * 2 ** 20;
 /** Checks between two collections while memory grows: about a minute. */
-const checksMin = 4;
+const checksWhileGrowing = 4;
 /**
  * Checks between two collections while memory does not grow. Garbage can appear without growth, for example
  * when etcd compacts its history.
  */
-const checksMax = 16;
+const checksWhileStable = 16;
 /** Only heaps up to this size are shrunk: small heaps gain the most, and large ones take too long. */
 const shrunkHeapMax = 48 * 2 ** 20;
 
@@ -34,7 +34,7 @@ const shrunkHeapMax = 48 * 2 ** 20;
  * process with little work therefore keeps the garbage of minutes or hours. This function runs the garbage
  * collector while the process is idle. It first compresses the recent spans and messages.
  */
-export function collectWhenQuiet(
+export function collectGarbageWhenIdle(
   { timers, random }: Pick<World, 'timers' | 'random'>,
   telemetry: Pick<Telemetry, 'tracer' | 'messages'>,
 ): void {
@@ -48,7 +48,7 @@ export function collectWhenQuiet(
     else await shrinkHeap();
   };
   const check = idleCollector(collect, currentUsage);
-  timers.setInterval(() => void check(), checkEveryMs + random.int(checkSpreadMs));
+  timers.setInterval(() => void check(), checkIntervalMs + random.int(checkJitterMs));
 }
 
 interface Usage {
@@ -68,17 +68,17 @@ export function idleCollector(collect: () => Promise<void>, readUsage: () => Usa
   let retainedUsage = { bytes: 0, bufferBytes: 0 };
   /** Startup counts as busy. Its garbage is collected at the first idle check. */
   let lastCpuMs = Number.NEGATIVE_INFINITY;
-  let checks = checksMax;
+  let checksSinceCollection = checksWhileStable;
   return async () => {
     const { bytes, bufferBytes, cpuMs } = readUsage();
     const isQuiet = cpuMs - lastCpuMs < quietCpuMs;
     lastCpuMs = cpuMs;
-    checks += 1;
+    checksSinceCollection += 1;
     const hasGrown = bytes >= Math.max(retainedUsage.bytes + growthBytesMin, retainedUsage.bytes * growthFactorMin);
     const isUrgent = hasGrown && bufferBytes - retainedUsage.bufferBytes >= bufferGrowthBytesMax;
-    const isDue = isUrgent || checks >= (hasGrown ? checksMin : checksMax);
+    const isDue = isUrgent || checksSinceCollection >= (hasGrown ? checksWhileGrowing : checksWhileStable);
     if (!isQuiet || !isDue) return;
-    checks = 0;
+    checksSinceCollection = 0;
     await collect();
     retainedUsage = readUsage();
   };

@@ -59,7 +59,7 @@ function closeOnMachineExit(livenessPipe: Socket, connection: Connection): Conne
       livenessPipe.destroy();
       handlers.close(code, reason);
     };
-    const cut = () => {
+    const closeAsBroken = () => {
       const reason = 'its machine is down';
       close(closeCodes.broken, reason);
       connection.close(closeCodes.goingAway, reason);
@@ -69,8 +69,8 @@ function closeOnMachineExit(livenessPipe: Socket, connection: Connection): Conne
       drain: () => handlers.drain(),
       close,
     });
-    if (livenessPipe.readableEnded) queueMicrotask(cut);
-    else livenessPipe.once('end', cut);
+    if (livenessPipe.readableEnded) queueMicrotask(closeAsBroken);
+    else livenessPipe.once('end', closeAsBroken);
   };
   return {
     peer: connection.peer,

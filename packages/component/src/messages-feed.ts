@@ -46,14 +46,14 @@ export function messagesFeed(
   head: unknown,
 ): Feed<CapturedRecord> {
   const senders = isRecord(head) && Array.isArray(head.contentsOf) ? new Set(head.contentsOf) : undefined;
-  const budget = new ContentBudget();
+  const contentBudget = new ContentBudget();
   return {
     recent: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
     follow: (listener) => {
       const onMessage: MessageListener = (record, readContent) => {
         if (!isClusterTraffic(record)) return;
         const includesContent = senders !== undefined && (record.direction === 'send' || !senders.has(record.from));
-        listener(includesContent ? { content: budget.capture(record, readContent), ...record } : record);
+        listener(includesContent ? { content: contentBudget.capture(record, readContent), ...record } : record);
       };
       const stop = messages.follow(onMessage, { wantsContents: senders !== undefined });
       messages.watchers.add(listener);
@@ -63,6 +63,6 @@ export function messagesFeed(
       };
     },
     plain: (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined)),
-    drained: () => budget.refill(),
+    drained: () => contentBudget.refill(),
   };
 }

@@ -26,7 +26,7 @@ export function readPeersFile(path: string, knownFlags: readonly string[]): Reco
  */
 export function followPeersFile(path: string, log: Logger, reread: () => void): void {
   let lastProblem: string | undefined;
-  const attempt = () => {
+  const tryReload = () => {
     try {
       reread();
       lastProblem = undefined;
@@ -40,14 +40,14 @@ export function followPeersFile(path: string, log: Logger, reread: () => void): 
   // Falls back to polling. A few large clusters can use up Linux's 128 inotify instances per user.
   const poll = (error: unknown) => {
     log.warn({ error, path }, `cannot watch the directory; polling the file every ${fallbackMs} ms`);
-    setInterval(attempt, fallbackMs).unref();
+    setInterval(tryReload, fallbackMs).unref();
   };
   try {
     watch(dirname(path), { persistent: false }, (_event, name) => {
-      if (name === null || name === basename(path)) attempt();
+      if (name === null || name === basename(path)) tryReload();
     }).once('error', poll);
   } catch (error) {
     poll(error);
   }
-  attempt();
+  tryReload();
 }

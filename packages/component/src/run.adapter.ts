@@ -22,18 +22,18 @@ import {
   type World,
 } from '@kubelab/world';
 import { collectGarbage } from '@kubelab/world/garbage-collector';
-import { addressAttemptMs, messageOf } from '@kubelab/world/helpers';
+import { addressAttemptTimeoutMs, messageOf } from '@kubelab/world/helpers';
 import { behaviourFlags, readBehaviour } from './behaviour-flags.js';
-import { briefLog } from './brief-log.js';
-import { chunkCollector } from './chunk-collection.js';
+import { createBriefLog } from './brief-log.js';
+import { createGcTrigger } from './chunk-collection.js';
 import { withKubeconfigDefaults } from './client-flags.js';
 import type { ComponentConfig, RunningComponent } from './contract.js';
-import { cpuTimes } from './cpu-times.adapter.js';
+import { createCpuTimesReader } from './cpu-times.adapter.js';
 import { debugService } from './debug-service.js';
 import { faultyWorld } from './faulty-world.js';
 import { FlagError, type FlagSpec, type Flags, helpText, parseFlags, updateFlags } from './flags.js';
 import { type HealthFiles, keepHealthFiles } from './health-files.adapter.js';
-import { collectWhenQuiet } from './idle-collection.adapter.js';
+import { collectGarbageWhenIdle } from './idle-collection.adapter.js';
 import { recordCrash, withLifecycleSteps } from './life-steps.js';
 import { withMachineWatch } from './machine-watch.adapter.js';
 import { followPeersFile, readPeersFile } from './peers-file.adapter.js';
@@ -108,7 +108,7 @@ export interface ComponentDefinition<S extends Readonly<Record<string, FlagSpec>
 export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>(
   definition: ComponentDefinition<S>,
 ): Promise<void> {
-  setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptMs);
+  setDefaultAutoSelectFamilyAttemptTimeout(addressAttemptTimeoutMs);
   installContainerNameLookup();
   const rawArgs = process.argv.slice(2);
   const uniqueName = () => `${definition.component}_${randomUUID()}`;
@@ -121,16 +121,16 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     return;
   }
   try {
-    const common = parseFlags(commonFlags, selectArgs(args, specs, commonFlags));
-    const peersPath = common['peers-file'];
+    const commonValues = parseFlags(commonFlags, selectArgs(args, specs, commonFlags));
+    const peersPath = commonValues['peers-file'];
     const implied =
-      readBehaviour(common).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
+      readBehaviour(commonValues).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
     const componentArgs = [...implied, ...selectArgs(args, specs, definition.flags)];
     const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
     const readFileFlags = () => (peersPath === '' ? undefined : readPeersFile(peersPath, knownFlags));
-    const readVersion = () => versionOf(readFileFlags()?.['kubernetes-version'] ?? common['kubernetes-version']);
+    const readVersion = () => versionOf(readFileFlags()?.['kubernetes-version'] ?? commonValues['kubernetes-version']);
     const readFlags = () => parseFlags(definition.flags, componentArgs, readFileFlags());
-    await startAndServe(definition, common, readFlags, readVersion);
+    await startAndServe(definition, commonValues, readFlags, readVersion);
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
     process.stderr.write(`${definition.component}: ${error.message} (see --help)\n`);
@@ -192,7 +192,7 @@ function standardOutput(world: World, isReady: () => boolean) {
   const { isTTY = false } = process.stdout;
   const format = process.env.KUBELAB_LOG_FORMAT || (isTTY ? 'text' : 'json');
   const print = (text: string) => void process.stdout.write(`${text}\n`);
-  if (format === 'brief') return briefLog(world, { isReady, print });
+  if (format === 'brief') return createBriefLog(world, { isReady, print });
   if (format === 'text') return { write: (line: string) => print(formatLogLine(line, { colour: isTTY })) };
   if (format !== 'json')
     throw new FlagError(`KUBELAB_LOG_FORMAT must be brief, text or json, not '${format}'`);
@@ -201,50 +201,50 @@ function standardOutput(world: World, isReady: () => boolean) {
 
 async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
   definition: ComponentDefinition<S>,
-  common: Flags<typeof commonFlags>,
+  commonValues: Flags<typeof commonFlags>,
   readFlags: () => Flags<S>,
   readVersion: () => KubernetesVersion,
 ): Promise<void> {
   const [flags, kubernetesVersion] = [readFlags(), readVersion()];
-  const world = createComponentWorld(common.name);
-  const level = readLogLevel(common['log-level']);
-  const logPath = common['log-file'] === '' ? undefined : common['log-file'];
+  const world = createComponentWorld(commonValues.name);
+  const level = readLogLevel(commonValues['log-level']);
+  const logPath = commonValues['log-file'] === '' ? undefined : commonValues['log-file'];
   let component: RunningComponent | undefined;
   const readiness = { ready: () => component?.ready() ?? false };
   const telemetry = createTelemetry({
     component: definition.component,
-    instance: common.name,
+    instance: commonValues.name,
     world,
     level,
     logPath,
     keepsJournal: true,
-    logBytesMax: common['log-file-max-size'] * 2 ** 20,
-    samplingRatio: common['tracing-sampling-rate-per-million'] / 1e6,
+    logBytesMax: commonValues['log-file-max-size'] * 2 ** 20,
+    samplingRatio: commonValues['tracing-sampling-rate-per-million'] / 1e6,
     destination: logPath === undefined ? standardOutput(world, readiness.ready) : undefined,
   });
   process.on('uncaughtException', (error) => logAndExit(telemetry, 'uncaught exception', error));
   process.on('unhandledRejection', (error) => logAndExit(telemetry, 'unhandled rejection', error));
-  followPeers(common['peers-file'], telemetry, () => {
+  followPeers(commonValues['peers-file'], telemetry, () => {
     stopForUpgrade(telemetry, kubernetesVersion, readVersion());
     return updateFlags(flags, readFlags());
   });
   processMetrics(telemetry.metrics);
-  collectWhenQuiet(world, telemetry);
-  telemetry.messages.follow(chunkCollector(() => collectGarbage('minor')));
+  collectGarbageWhenIdle(world, telemetry);
+  telemetry.messages.follow(createGcTrigger(() => collectGarbage('minor')));
   const exporter = startSpanExporter(telemetry);
   const links = createLinks();
   // Logs, spans and messages ignore injected clock skew, so that all timestamps are comparable.
   const faulty = faultyWorld(world);
-  const componentWorld = { kubernetesVersion, ...readBehaviour(common), ...faulty.world };
+  const componentWorld = { kubernetesVersion, ...readBehaviour(commonValues), ...faulty.world };
   let health: HealthFiles | undefined;
   try {
-    const isStandalone = common['cert-file'] === '' && 'program' in definition.flags;
-    const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, common);
-    const tlsFiles = { ca: common['ca-file'], cert: common['cert-file'], key: common['key-file'] };
+    const isStandalone = commonValues['cert-file'] === '' && 'program' in definition.flags;
+    const tls = isStandalone ? noCertificate : await loadComponentTls(world, telemetry, commonValues);
+    const tlsFiles = { ca: commonValues['ca-file'], cert: commonValues['cert-file'], key: commonValues['key-file'] };
     const selfControl = selfControlService({
       context: { world, telemetry, links: createLinks() },
-      name: common.name,
-      listen: common.listen,
+      name: commonValues.name,
+      listen: commonValues.listen,
       tls,
       tlsFiles,
       getComponent: () => component,
@@ -252,7 +252,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     });
     const debug = debugService({
       world,
-      name: common.name,
+      name: commonValues.name,
       component: definition.component,
       telemetry,
       links,
@@ -262,8 +262,8 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
       processInfo: () => ({ pid: process.pid, memoryBytes: process.memoryUsage.rss() }),
     });
     const config = {
-      name: common.name,
-      listen: common.listen,
+      name: commonValues.name,
+      listen: commonValues.listen,
       tls,
       isStandalone,
       telemetry,
@@ -274,25 +274,25 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     // and Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
-      health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
+      health = keepHealthFiles({ directory, name: commonValues.name, running: readiness, log: telemetry.log });
     component = await withLifecycleSteps(
       world,
       telemetry,
       () => definition.start(componentWorld, { ...config, dnsFaults: () => faulty.faults.dns ?? [] }, flags),
-      cpuTimes(),
+      createCpuTimesReader(),
     );
   } catch (error) {
-    exitOnStartError(definition.component, common.name, telemetry, error, level === 'debug');
+    exitOnStartError(definition.component, commonValues.name, telemetry, error, level === 'debug');
   }
   telemetry.log.info(
     { address: `${component.address.host}:${component.address.port}`, pid: process.pid },
     'serving',
   );
-  if (common['notification-fd'] > 0) announceReady(common['notification-fd'], component);
+  if (commonValues['notification-fd'] > 0) announceReady(commonValues['notification-fd'], component);
   sampleUsage(world, telemetry);
   stopOnSignals(telemetry, component, exporter);
   void component.failed?.then((error) => logAndExit(telemetry, 'cannot continue', error));
-  if (common['exit-with-parent']) stopWithParent();
+  if (commonValues['exit-with-parent']) stopWithParent();
 }
 
 function createComponentWorld(host: string): World {
@@ -305,18 +305,18 @@ function createComponentWorld(host: string): World {
 function followPeers(peersPath: string, { log }: Telemetry, update: () => readonly string[]): void {
   if (peersPath === '') return;
   followPeersFile(peersPath, log, () => {
-    const changed = update();
-    if (changed.length > 0) log.info({ flags: changed }, 'the peers have changed');
+    const changedFlags = update();
+    if (changedFlags.length > 0) log.info({ flags: changedFlags }, 'the peers have changed');
   });
 }
 
 const noCertificate = { caPem: '', certPem: '', keyPem: '', identity: { commonName: '', organizations: [] } };
 
-async function loadComponentTls(world: World, telemetry: Telemetry, common: Flags<typeof commonFlags>) {
+async function loadComponentTls(world: World, telemetry: Telemetry, commonValues: Flags<typeof commonFlags>) {
   const tls = await loadTls(world, {
-    caFile: common['ca-file'],
-    certFile: common['cert-file'],
-    keyFile: common['key-file'],
+    caFile: commonValues['ca-file'],
+    certFile: commonValues['cert-file'],
+    keyFile: commonValues['key-file'],
   });
   warnOfExpiry(telemetry, expiryOf(tls.certPem), world.clock.nowMs());
   return tls;

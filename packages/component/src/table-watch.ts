@@ -101,7 +101,7 @@ export class TableWatch {
     if (this.#stopped) return;
     this.#timer ??= this.#options.world.timers.setTimeout(() => {
       this.#timer = undefined;
-      void this.#check();
+      void this.#checkTables();
     }, waitMs);
   }
 
@@ -118,7 +118,7 @@ export class TableWatch {
     return new Set(new TextDecoder().decode(stdout).split('\n'));
   }
 
-  async #check(): Promise<void> {
+  async #checkTables(): Promise<void> {
     const { log } = this.#options;
     // Take the snapshot first: a table that is created while nft runs may be missing from nft's list.
     const followed = [...this.#tables.keys()];

@@ -1,4 +1,4 @@
-import { atSampleTimes, sampleOf, type UsageValues } from '@kubelab/history/usage';
+import { scheduleSampling, sampleOf, type UsageValues } from '@kubelab/history/usage';
 import type { Distribution, MetricValues, Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
@@ -34,7 +34,7 @@ type Totals = ReturnType<typeof totalsOf>;
 export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { cancel(): void } {
   const { metrics, journal, instance: name } = telemetry;
   let previous = { atMs: clock.monotonicMs(), totals: totalsOf(metrics.read()) };
-  return atSampleTimes({ timers, nowMs: () => clock.nowMs() }, (timeMs) => {
+  return scheduleSampling({ timers, nowMs: () => clock.nowMs() }, (timeMs) => {
     const atMs = clock.monotonicMs();
     if (atMs - previous.atMs < windowMinMs) return;
     const now = metrics.read();

@@ -2,9 +2,9 @@ import { EventEmitter, once } from 'node:events';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { briefLog } from '../src/brief-log.js';
+import { createBriefLog } from '../src/brief-log.js';
 
-t.test('briefLog prints errors without repeats, and warnings only while startup is stuck', async (t) => {
+t.test('createBriefLog prints errors without repeats, and warnings only while startup is stuck', async (t) => {
   let [nowMs, isReady] = [0, false];
   const lines: string[] = [];
   // Strips the timestamp and collapses the column padding.
@@ -16,7 +16,7 @@ t.test('briefLog prints errors without repeats, and warnings only while startup 
     events.emit('asked');
     return isReady;
   };
-  const destination = briefLog({ ...world, clock }, { isReady: respond, print });
+  const destination = createBriefLog({ ...world, clock }, { isReady: respond, print });
   const { log } = createTelemetry({ component: 'dns', instance: 'dns-0', world, destination });
   log.warn({}, 'no apiserver yet');
   log.error({ error: new Error('disk full') }, 'cannot write');

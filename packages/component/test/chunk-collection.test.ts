@@ -1,21 +1,21 @@
 import { runInNewContext } from 'node:vm';
 import { collectGarbage } from '@kubelab/world/garbage-collector';
 import t from 'tap';
-import { chunkCollector } from '../src/chunk-collection.js';
+import { createGcTrigger } from '../src/chunk-collection.js';
 
 t.test('each MiB of large received messages triggers a garbage collection', async (t) => {
-  let collections = 0;
-  const follow = chunkCollector(() => {
-    collections += 1;
+  let collectionCount = 0;
+  const follow = createGcTrigger(() => {
+    collectionCount += 1;
   });
   for (let n = 0; n < 1_000; n += 1) {
     follow({ direction: 'receive', bytes: 3_000 });
     follow({ direction: 'send', bytes: 100_000 });
     follow({ direction: 'receive', bytes: Number.NaN });
   }
-  t.equal(collections, 0);
+  t.equal(collectionCount, 0);
   for (let n = 0; n < 32; n += 1) follow({ direction: 'receive', bytes: 2 ** 17 });
-  t.equal(collections, 4);
+  t.equal(collectionCount, 4);
 });
 
 t.test('collectGarbage frees unreachable objects, and does not leave gc() exposed', async (t) => {

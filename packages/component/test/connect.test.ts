@@ -16,7 +16,7 @@ const webSocketGuid = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-connect-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
-async function credentials(name: string): Promise<TlsMaterial> {
+async function loadCredentials(name: string): Promise<TlsMaterial> {
   const componentCounts = { etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 1 };
   const certificateRequests = componentCertificates({
     ...componentCounts,
@@ -32,7 +32,7 @@ async function credentials(name: string): Promise<TlsMaterial> {
 }
 
 /** Accepts WebSockets and closes them. `resumed` records for each one whether it resumed a TLS session. */
-async function acceptingServer(tls: TlsMaterial) {
+async function startWebSocketServer(tls: TlsMaterial) {
   const resumed: boolean[] = [];
   const server = createHttps({
     ca: tls.caPem,
@@ -43,12 +43,12 @@ async function acceptingServer(tls: TlsMaterial) {
   });
   server.on('secureConnection', (socket) => void resumed.push(socket.isSessionReused()));
   server.on('upgrade', ({ headers }, socket) => {
-    const accept = createHash('sha1')
+    const acceptKey = createHash('sha1')
       .update(`${headers['sec-websocket-key']}${webSocketGuid}`)
       .digest('base64');
     const protocol = headers['sec-websocket-protocol'];
     socket.end(
-      `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\nSec-WebSocket-Protocol: ${protocol}\r\n\r\n`,
+      `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${acceptKey}\r\nSec-WebSocket-Protocol: ${protocol}\r\n\r\n`,
     );
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -56,9 +56,9 @@ async function acceptingServer(tls: TlsMaterial) {
 }
 
 t.test('a second connection resumes the TLS session', async (t) => {
-  const { server, resumed, port } = await acceptingServer(await credentials('apiserver-0'));
+  const { server, resumed, port } = await startWebSocketServer(await loadCredentials('apiserver-0'));
   t.teardown(() => server.close());
-  const tls = await credentials('scheduler-0');
+  const tls = await loadCredentials('scheduler-0');
   const connectAndGetPeer = async (material: TlsMaterial) => {
     const address = { host: '127.0.0.1', port };
     const connection = await world.network.connect({
@@ -77,12 +77,12 @@ t.test('a second connection resumes the TLS session', async (t) => {
 });
 
 t.test('a failed connection attempt has the error code timeout, aborted, tls or refused', async (t) => {
-  const tls = await credentials('scheduler-0');
-  const accepted: Socket[] = [];
-  const unresponsive = createServer((socket) => void accepted.push(socket)).listen(0, '127.0.0.1');
+  const tls = await loadCredentials('scheduler-0');
+  const acceptedSockets: Socket[] = [];
+  const unresponsive = createServer((socket) => void acceptedSockets.push(socket)).listen(0, '127.0.0.1');
   await once(unresponsive, 'listening');
   const port = (unresponsive.address() as AddressInfo).port;
-  const attempt = (signal?: AbortSignal, material = tls) =>
+  const tryConnect = (signal?: AbortSignal, material = tls) =>
     world.network.connect({
       address: { host: '127.0.0.1', port },
       tls: material,
@@ -90,18 +90,18 @@ t.test('a failed connection attempt has the error code timeout, aborted, tls or 
       timeoutMs: 200,
       signal,
     });
-  await t.rejects(attempt(), { code: 'timeout' });
-  await t.rejects(attempt(AbortSignal.abort()), { code: 'aborted' });
+  await t.rejects(tryConnect(), { code: 'timeout' });
+  await t.rejects(tryConnect(AbortSignal.abort()), { code: 'aborted' });
   const controller = new AbortController();
-  const pending = attempt(controller.signal);
+  const pending = tryConnect(controller.signal);
   controller.abort();
   await t.rejects(pending, { code: 'aborted' });
-  const connected = once(unresponsive, 'connection');
-  await t.rejects(attempt(undefined, { ...tls, keyPem: 'damaged' }), { code: 'tls' });
-  const [abandonedSocket]: Socket[] = await connected;
+  const nextConnection = once(unresponsive, 'connection');
+  await t.rejects(tryConnect(undefined, { ...tls, keyPem: 'damaged' }), { code: 'tls' });
+  const [abandonedSocket]: Socket[] = await nextConnection;
   if (abandonedSocket !== undefined) await once(abandonedSocket.resume(), 'close');
-  for (const socket of accepted) socket.destroy();
+  for (const socket of acceptedSockets) socket.destroy();
   unresponsive.close();
   await once(unresponsive, 'close');
-  await t.rejects(attempt(), { code: 'refused' });
+  await t.rejects(tryConnect(), { code: 'refused' });
 });

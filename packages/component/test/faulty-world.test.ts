@@ -21,9 +21,9 @@ t.test('an fsync delay applies to every sync until the fault is removed', async 
   await inSimulation(async (simulation) => {
     const { world, faults } = faultyWorld(simulation.world('a'));
     const measureMs = async (work: () => Promise<unknown>) => {
-      const began = world.clock.monotonicMs();
+      const startedAtMs = world.clock.monotonicMs();
       await work();
-      return world.clock.monotonicMs() - began;
+      return world.clock.monotonicMs() - startedAtMs;
     };
     const file = await world.disk.open('f', { create: true });
     await file.write(0, [bytes]);
@@ -69,12 +69,12 @@ t.test('on a full disk, writes fail while existing files can be read and removed
 
 t.test('clock skew shifts the wall clock but not the monotonic clock', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const base = simulation.world('a');
-  const { world, faults } = faultyWorld(base);
-  t.equal(world.clock.nowMs(), base.clock.nowMs());
+  const baseWorld = simulation.world('a');
+  const { world, faults } = faultyWorld(baseWorld);
+  t.equal(world.clock.nowMs(), baseWorld.clock.nowMs());
   faults.skewMs = -10_000;
-  t.equal(world.clock.nowMs(), base.clock.nowMs() - 10_000);
-  t.equal(world.clock.monotonicMs(), base.clock.monotonicMs());
+  t.equal(world.clock.nowMs(), baseWorld.clock.nowMs() - 10_000);
+  t.equal(world.clock.monotonicMs(), baseWorld.clock.monotonicMs());
   t.equal(world.host, 'a');
 });
 
@@ -82,12 +82,12 @@ t.test('clock skew does not affect the timestamps of recorded messages', async (
   await inSimulation(async (simulation) => {
     const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'a', organizations: [] } };
     const address = { host: 'a', port: 1 };
-    const context = (host: string) => {
-      const base = simulation.world(host);
-      const { world, faults } = faultyWorld(base);
-      return { world, faults, telemetry: silentTelemetry(base, 'test', host), links: createLinks() };
+    const createContext = (host: string) => {
+      const baseWorld = simulation.world(host);
+      const { world, faults } = faultyWorld(baseWorld);
+      return { world, faults, telemetry: silentTelemetry(baseWorld, 'test', host), links: createLinks() };
     };
-    const [a, b] = [context('a'), context('b')];
+    const [a, b] = [createContext('a'), createContext('b')];
     a.faults.skewMs = 3_600_000;
     await serveWire(a, { address, tls, services: [{ unary: { echo: (request) => request } }] });
     const client = dialWire(b, { addresses: [address], tls, to: 'a' });

@@ -15,7 +15,7 @@ const { log } = silentTelemetry(world, 'test', 'test');
  * Runs the container health check script for a test component named tiny-0. After a first success, the script
  * keeps running and watches the health file for updates.
  */
-function check(directory: string, state = 'ready') {
+function runHealthCheck(directory: string, state = 'ready') {
   return new Promise<{ code: number; stdout: string }>((done) => {
     const env = { ...process.env, KUBELAB_HEALTH_DIRECTORY: directory };
     const args = [join(root, 'deploy/healthy.sh'), 'tiny-0', state, '1'];
@@ -37,13 +37,13 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   const health = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => isReady }, log });
   t.teardown(() => health.stop());
   t.strictSame([has('running'), has('ready')], [true, false]);
-  const pendingCheck = check(directory);
+  const pendingCheck = runHealthCheck(directory);
   isReady = true;
   t.match(await pendingCheck, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
   isReady = false;
   await waitUntil(() => !has('ready'));
-  t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
-  t.match(await check(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
+  t.match(await runHealthCheck(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
+  t.match(await runHealthCheck(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
   health.stop();
   t.strictSame([has('running'), has('ready')], [false, false], 'stop() removes both files');
 });
@@ -52,8 +52,8 @@ t.test('the liveness check detects a component that hangs', async (t) => {
   const directory = t.testdir();
   const readyFile = join(directory, 'tiny-0.ready');
   writeFileSync(readyFile, '');
-  t.match(await check(directory), { code: 0 }, 'the first check reports at once');
-  const watching = check(directory);
+  t.match(await runHealthCheck(directory), { code: 0 }, 'the first check reports at once');
+  const watching = runHealthCheck(directory);
   const heartbeats = setInterval(() => writeFileSync(readyFile, ''), 100);
   await world.timers.sleep(2_500);
   // The check must still be running, because the file keeps being updated.
@@ -62,18 +62,18 @@ t.test('the liveness check detects a component that hangs', async (t) => {
   t.match(await watching, { code: 1, stdout: 'tiny-0 has stopped responding' });
   t.notOk(existsSync(readyFile), 'the stale status file is removed');
   writeFileSync(readyFile, '');
-  t.match(await check(directory), { code: 0 }, 'the component has recovered');
+  t.match(await runHealthCheck(directory), { code: 0 }, 'the component has recovered');
 });
 
 t.test('the health check returns immediately if the previous check was interrupted by a pause', async (t) => {
   const directory = t.testdir();
   const readyFile = join(directory, 'tiny-0.ready');
   writeFileSync(readyFile, '');
-  t.match(await check(directory), { code: 0 });
+  t.match(await runHealthCheck(directory), { code: 0 });
   // An interrupted check leaves this marker file behind.
   writeFileSync(join(directory, 'tiny-0.mark.1'), '');
   const heartbeats = setInterval(() => writeFileSync(readyFile, ''), 100);
   t.teardown(() => clearInterval(heartbeats));
   const late = world.timers.sleep(5_000).then(() => 'it watches');
-  t.match(await Promise.race([check(directory), late]), { code: 0, stdout: 'tiny-0 is ready' });
+  t.match(await Promise.race([runHealthCheck(directory), late]), { code: 0, stdout: 'tiny-0 is ready' });
 });

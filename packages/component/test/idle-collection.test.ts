@@ -25,7 +25,7 @@ function fakeProcess() {
    * Runs `count` checks, each of which stands for 15 s, and returns how many garbage collections they
    * triggered. `work` is the CPU time and garbage added before each check.
    */
-  const checks = async (count: number, work = { cpuMs: 0, garbage: 0 }) => {
+  const runChecks = async (count: number, work = { cpuMs: 0, garbage: 0 }) => {
     const collectionsBefore = usage.collections;
     for (let index = 0; index < count; index += 1) {
       usage.cpuMs += work.cpuMs;
@@ -34,34 +34,34 @@ function fakeProcess() {
     }
     return usage.collections - collectionsBefore;
   };
-  return { usage, checks };
+  return { usage, runChecks };
 }
 
 t.test('garbage is collected after a burst', async (t) => {
-  const { usage, checks } = fakeProcess();
-  t.equal(await checks(1), 0, 'no collection during the start');
-  t.equal(await checks(1), 1, 'the garbage from startup is collected');
-  t.equal(await checks(5), 0, 'once');
+  const { usage, runChecks } = fakeProcess();
+  t.equal(await runChecks(1), 0, 'no collection during the start');
+  t.equal(await runChecks(1), 1, 'the garbage from startup is collected');
+  t.equal(await runChecks(5), 0, 'once');
   usage.garbage += mebibyte;
-  t.equal(await checks(10), 0, '1 MiB of growth triggers no collection');
-  t.equal(await checks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }), 0, 'a burst');
-  t.equal(await checks(1), 1, 'one collection after the burst');
+  t.equal(await runChecks(10), 0, '1 MiB of growth triggers no collection');
+  t.equal(await runChecks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }), 0, 'a burst');
+  t.equal(await runChecks(1), 1, 'one collection after the burst');
   usage.buffers += 10 * mebibyte;
-  t.equal(await checks(1), 1, 'large buffer growth triggers a collection at the next check');
+  t.equal(await runChecks(1), 1, 'large buffer growth triggers a collection at the next check');
 });
 
 t.test('the garbage of small, steady work is collected once a minute', async (t) => {
-  const { checks } = fakeProcess();
-  await checks(2);
-  t.equal(await checks(40, { cpuMs: 1_000, garbage: 10 * mebibyte }), 10);
+  const { runChecks } = fakeProcess();
+  await runChecks(2);
+  t.equal(await runChecks(40, { cpuMs: 1_000, garbage: 10 * mebibyte }), 10);
 });
 
 t.test('memory that is released without any growth is collected within four minutes', async (t) => {
-  const { usage, checks } = fakeProcess();
+  const { usage, runChecks } = fakeProcess();
   usage.live += 100 * mebibyte;
-  await checks(2);
+  await runChecks(2);
   usage.live -= 100 * mebibyte;
   usage.garbage += 100 * mebibyte;
-  t.equal(await checks(16), 1);
-  t.equal(await checks(160), 10);
+  t.equal(await runChecks(16), 1);
+  t.equal(await runChecks(160), 10);
 });

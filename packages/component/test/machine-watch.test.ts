@@ -36,15 +36,15 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     const machine = spawn(machineScript, [lock, '192.0.2.101']);
     t.teardown(() => machine.kill());
     while (!existsSync(lock)) await setTimeout(10);
-    const codes: number[] = [];
-    (await connect(host)).start({ message: noop, drain: noop, close: (code) => codes.push(code) });
+    const closeCodes: number[] = [];
+    (await connect(host)).start({ message: noop, drain: noop, close: (code) => closeCodes.push(code) });
     await setTimeout(10);
-    t.strictSame(codes, [], 'an idle connection is not closed');
+    t.strictSame(closeCodes, [], 'an idle connection is not closed');
     machine.kill('SIGKILL');
     await once(machine, 'exit');
-    while (codes.length === 0) await setTimeout(10);
+    while (closeCodes.length === 0) await setTimeout(10);
     // 1006 is the WebSocket code for an abnormal closure.
-    t.strictSame(codes, [1006]);
+    t.strictSame(closeCodes, [1006]);
     await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
     rmSync(lock);
   }

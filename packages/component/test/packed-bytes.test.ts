@@ -13,13 +13,13 @@ t.test('PackedBytes compresses data and restores it unchanged', async (t) => {
 
 t.test('a tracer that compresses its spans still returns exactly the latest 8,192 spans', async (t) => {
   const { tracer } = silentTelemetry(createSimulation({ seed: 1 }).world('a'), 'test', 'a');
-  const closed: string[] = [];
-  tracer.onEnd((span) => closed.push(JSON.stringify(span)));
+  const endedSpans: string[] = [];
+  tracer.onEnd((span) => endedSpans.push(JSON.stringify(span)));
   for (const count of [3_000, 10, 3_000, 3_000, 3_000, 9_000, 200]) {
     const trace = tracer.sampledRoot();
     for (let index = 0; index < count; index += 1) tracer.start(`wörk ${index}`, 'internal', trace)?.end();
     tracer.pack(packRecords);
-    t.ok(JSON.stringify(tracer.spans()) === `[${closed.slice(-8_192)}]`, `after ${count} more`);
+    t.ok(JSON.stringify(tracer.spans()) === `[${endedSpans.slice(-8_192)}]`, `after ${count} more`);
     t.equal(tracer.spans(trace.slice(3, 35)).length, Math.min(count, 8_192));
   }
 });

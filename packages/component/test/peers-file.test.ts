@@ -46,8 +46,8 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
     renameSync(`${path}.new`, path);
   };
   // The file watch does not keep the process alive, so this timer does.
-  const alive = setInterval(() => {}, 1_000);
-  t.teardown(() => clearInterval(alive));
+  const keepAliveTimer = setInterval(() => {}, 1_000);
+  t.teardown(() => clearInterval(keepAliveTimer));
   let logged = (_line: string) => {};
   const { log } = createTelemetry({
     component: 'test',

@@ -14,15 +14,15 @@ t.test('sampleUsage records request rates and latencies in the journal every ten
   const requestCounter = metrics.counter('apiserver_request_total', '', ['code']);
   const durations = metrics.histogram('apiserver_request_duration_seconds', '', ['verb'], [0.1, 1]);
   const depth = metrics.gauge('workqueue_depth', '', ['name']);
-  metrics.collect((isScrape) => depth.set({ name: 'a' }, isScrape ? 0 : 7));
-  const advance = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
-  await advance(10_000 - (world.clock.nowMs() % 10_000));
+  metrics.onCollect((isScrape) => depth.set({ name: 'a' }, isScrape ? 0 : 7));
+  const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+  await advanceTime(10_000 - (world.clock.nowMs() % 10_000));
   requestCounter.add({ code: '200' }, 1_000);
   const sampling = sampleUsage(world, telemetry);
   for (const code of ['200', '404', '429', '503']) requestCounter.add({ code }, 5);
   for (let count = 0; count < 98; count += 1) durations.observe({ verb: 'GET' }, 0.05);
   for (const verb of ['GET', 'PUT']) durations.observe({ verb }, 0.55);
-  await advance(25_000);
+  await advanceTime(25_000);
   sampling.cancel();
   const samples = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));
   // `figures` names the metrics. Their values begin in the fourth column of a row.

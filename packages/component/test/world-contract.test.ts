@@ -27,17 +27,17 @@ const clientOptions = { tls: await tlsOf('client'), messageBytesMax: 50, timeout
 const toBuffers = (...texts: string[]) => texts.map((text) => Buffer.from(text));
 const textOf = (data: Uint8Array) => Buffer.from(data).toString();
 
-type Check = (t: Test, world: World, folder: string) => Promise<void>;
+type ContractTest = (t: Test, world: World, folder: string) => Promise<void>;
 
-function inEachWorld(title: string, check: Check): void {
-  t.test(`real: ${title}`, (t) => check(t, real, t.testdir()));
+function inEachWorld(title: string, runTest: ContractTest): void {
+  t.test(`real: ${title}`, (t) => runTest(t, real, t.testdir()));
   t.test(`in one process: ${title}`, (t) =>
-    check(t, { ...real, network: createInProcessNetwork(real.timers) }, t.testdir()),
+    runTest(t, { ...real, network: createInProcessNetwork(real.timers) }, t.testdir()),
   );
   t.test(`simulated: ${title}`, async (t) => {
     const simulation = createSimulation({ seed: 1 });
-    const checked = check(t, simulation.world(host), '/data').then(() => 'ended');
-    t.equal(await Promise.race([checked, simulation.run({ untilMs: 60_000 })]), 'ended');
+    const testFinished = runTest(t, simulation.world(host), '/data').then(() => 'ended');
+    t.equal(await Promise.race([testFinished, simulation.run({ untilMs: 60_000 })]), 'ended');
   });
 }
 
@@ -50,30 +50,30 @@ async function waitUntil({ timers }: World, isReached: () => boolean): Promise<v
 
 function observe(connection: Connection) {
   const messages: string[] = [];
-  const closes: string[] = [];
+  const closeEvents: string[] = [];
   connection.start({
     message: (data) => messages.push(textOf(data)),
     drain: () => undefined,
-    close: (code, reason) => closes.push(`${code} ${reason}`),
+    close: (code, reason) => closeEvents.push(`${code} ${reason}`),
   });
-  return { connection, messages, closes };
+  return { connection, messages, closeEvents };
 }
 
-async function connected(t: Test, world: World, port = 0) {
-  const accepted: ReturnType<typeof observe>[] = [];
-  const accept = (connection: Connection) => accepted.push(observe(connection));
+async function connectPair(t: Test, world: World, port = 0) {
+  const acceptedConnections: ReturnType<typeof observe>[] = [];
+  const accept = (connection: Connection) => acceptedConnections.push(observe(connection));
   const listener = await world.network.listen({ ...serverOptions, address: { host, port }, accept });
   t.teardown(() => listener.close());
   const client = observe(await world.network.connect({ ...clientOptions, address: listener.address }));
-  await waitUntil(world, () => accepted.length > 0);
-  const [server] = accepted;
+  await waitUntil(world, () => acceptedConnections.length > 0);
+  const [server] = acceptedConnections;
   if (server === undefined) throw new Error('expected an accepted connection');
-  const untilClosed = () => waitUntil(world, () => client.closes.length > 0 && server.closes.length > 0);
+  const untilClosed = () => waitUntil(world, () => client.closeEvents.length > 0 && server.closeEvents.length > 0);
   return { listener, client, server, untilClosed };
 }
 
 inEachWorld('messages arrive whole and in order, from a known peer', async (t, world) => {
-  const { client, server } = await connected(t, world);
+  const { client, server } = await connectPair(t, world);
   client.connection.send(toBuffers('a', 'b'));
   client.connection.send(toBuffers('c'));
   server.connection.send(toBuffers('d'));
@@ -87,13 +87,13 @@ inEachWorld('messages arrive whole and in order, from a known peer', async (t, w
 inEachWorld('a close follows the last message, and each side hears of it once', async (t, world) => {
   // Several rounds, because the simulated delays are random.
   for (let round = 0; round < 5; round += 1) {
-    const { client, server, untilClosed } = await connected(t, world);
+    const { client, server, untilClosed } = await connectPair(t, world);
     client.connection.send(toBuffers('last'));
     client.connection.close(1000, 'done');
     client.connection.close(1000, 'again');
     client.connection.send(toBuffers('late'));
     await untilClosed();
-    t.strictSame([server.messages, server.closes, client.closes], [['last'], ['1000 done'], ['1000 done']]);
+    t.strictSame([server.messages, server.closeEvents, client.closeEvents], [['last'], ['1000 done'], ['1000 done']]);
   }
 });
 
@@ -102,29 +102,29 @@ inEachWorld("a message above the receiver's limit closes the connection", async 
     ['client', 'server', 100],
     ['server', 'client', 50],
   ] as const) {
-    const pair = await connected(t, world);
+    const pair = await connectPair(t, world);
     pair[sender].connection.send(toBuffers('x'.repeat(limit)));
     await waitUntil(world, () => pair[to].messages.length > 0);
     pair[sender].connection.send(toBuffers('x'.repeat(limit), 'y'));
     await pair.untilClosed();
     t.equal(pair[to].messages.length, 1);
-    t.match(pair[sender].closes, [/^1009 /]);
+    t.match(pair[sender].closeEvents, [/^1009 /]);
   }
 });
 
 inEachWorld('closing a listener ends its own connections and frees its address', async (t, world) => {
-  const { listener, untilClosed } = await connected(t, world);
-  const otherPair = await connected(t, world);
+  const { listener, untilClosed } = await connectPair(t, world);
+  const otherPair = await connectPair(t, world);
   const { address } = listener;
-  await t.rejects(connected(t, world, address.port), { code: 'addressInUse' });
+  await t.rejects(connectPair(t, world, address.port), { code: 'addressInUse' });
   await t.rejects(world.network.connect({ ...clientOptions, address, signal: AbortSignal.abort() }), {
     code: 'aborted',
   });
   await listener.close();
   await untilClosed();
   await t.rejects(world.network.connect({ ...clientOptions, address }), { code: 'refused' });
-  await connected(t, world, address.port);
-  t.strictSame(otherPair.client.closes, []);
+  await connectPair(t, world, address.port);
+  t.strictSame(otherPair.client.closeEvents, []);
 });
 
 inEachWorld('a file is written, read and truncated at positions', async (t, { disk }, folder) => {

@@ -28,7 +28,7 @@ export function redactIncident(recorded: Incident): Incident {
 
 /** Renders a redacted incident as markup. The parent element must have the CSS class `story`. */
 export function savedIncident(incident: Incident, options: { readonly all: boolean }): Markup[] {
-  const links = { step: (number: number) => `#step-${number}`, beside: () => [] };
+  const links = { step: (number: number) => `#step-${number}`, related: () => [] };
   return [headingMarkup(incident), incidentMarkup(incident, timelineRows(incident, options), links)];
 }
 

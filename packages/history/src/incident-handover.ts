@@ -36,7 +36,7 @@ export interface Handover {
   /** The step in which a successor took over. The step's `instance` is that successor. */
   readonly succession: IncidentStep | undefined;
   /** The step in which the component became ready again. */
-  readonly back: IncidentStep | undefined;
+  readonly readyStep: IncidentStep | undefined;
 }
 
 /**
@@ -44,14 +44,14 @@ export interface Handover {
  */
 export function findHandover({ steps }: Incident, exit: IncidentStep): Handover {
   const victim = componentOf(exit.subject) ?? exit.instance;
-  const command = causesOf(exit, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
-  const fromMs = (command ?? exit).timeMs;
+  const commandStep = causesOf(exit, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
+  const fromMs = (commandStep ?? exit).timeMs;
   const later = steps.filter(({ timeMs }) => timeMs >= fromMs);
   return {
     victim,
     fromMs,
     succession: later.find((step) => isSuccession(step) && familyOf(step.instance) === familyOf(victim)),
-    back: later.find(({ kind, subject }) => kind === 'component.ready' && subject === exit.subject),
+    readyStep: later.find(({ kind, subject }) => kind === 'component.ready' && subject === exit.subject),
   };
 }
 

@@ -21,8 +21,8 @@ export function element(
 }
 
 /** Builds a `class` attribute from a base class and each conditional class whose value is true. */
-export function classes(always: string, conditional: Readonly<Record<string, boolean>>): string {
-  return [always, ...Object.keys(conditional).filter((name) => conditional[name])].join(' ');
+export function classNames(baseClass: string, conditionalClasses: Readonly<Record<string, boolean>>): string {
+  return [baseClass, ...Object.keys(conditionalClasses).filter((name) => conditionalClasses[name])].join(' ');
 }
 
 export function htmlOf(markup: Markup): string {

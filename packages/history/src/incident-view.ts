@@ -1,6 +1,6 @@
 import { element, type Markup } from './incident-markup.js';
 import { type SummarySection, summaryOf } from './incident-summary.js';
-import { counted, dateText, overlapText, recoveryLabel, recoveryText, spanText } from './incident-words.js';
+import { pluralize, dateText, overlapText, recoveryLabel, recoveryText, spanText } from './incident-words.js';
 import type { Incident } from './incidents.js';
 import { type TimelineRow, waitedMs } from './timeline.js';
 import { axisMarkup } from './timeline-axis.js';
@@ -70,14 +70,14 @@ function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
     element('div', { class: `is-${tone}` }, element('dt', {}, name), element('dd', {}, value));
   const recovery = recoveryText(incident);
   const waited = waitedMs(rows, recoveredMs ?? Number.POSITIVE_INFINITY, incident.startMs);
-  const components = new Set(steps.map(({ instance }) => instance)).size;
+  const componentCount = new Set(steps.map(({ instance }) => instance)).size;
   return element(
     'dl',
     { class: 'story-facts' },
     recovery === undefined ? undefined : fact(`${recoveryLabel(incident)} after`, recovery, 'good'),
     state === 'ongoing' && recovery === undefined ? fact('Recovered', 'not yet', 'bad') : undefined,
     waited < 1 ? undefined : fact('Spent waiting for timers', spanText(waited), 'wait'),
-    fact(`Steps of ${counted(components, 'component')}`, String(steps.length)),
+    fact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
     fact('Still open', open.length === 0 ? 'nothing' : open.join('; '), open.length === 0 ? 'plain' : 'open'),
   );
 }

@@ -46,7 +46,7 @@ export function dateText(ms: number): string {
   return `${day} ${time} UTC${zone}`;
 }
 
-export function counted(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
@@ -143,8 +143,8 @@ export function foldedText(folded: readonly IncidentStep[], startMs: number): st
 export function lossTexts({ omitted, gaps, startMs }: Incident): string[] {
   const dropped = gaps.map(
     ({ source, count, timeMs }) =>
-      `${source} dropped ${counted(count, 'step')} before ${offsetText(timeMs - startMs)}, which history-0 had not read in time`,
+      `${source} dropped ${pluralize(count, 'step')} before ${offsetText(timeMs - startMs)}, which history-0 had not read in time`,
   );
-  const tooLong = `the timeline is too long, so it leaves out ${counted(omitted, 'step')}`;
+  const tooLong = `the timeline is too long, so it leaves out ${pluralize(omitted, 'step')}`;
   return omitted === 0 ? dropped : [...dropped, tooLong];
 }

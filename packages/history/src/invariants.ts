@@ -37,6 +37,6 @@ const invariants: Readonly<Record<string, (report: Report) => boolean>> = {
  * Returns the invariants that a newly assembled incident report violates. Any violation is a bug in the
  * history service.
  */
-export function brokenInvariants(report: Report): string[] {
+export function violatedInvariants(report: Report): string[] {
   return Object.entries(invariants).flatMap(([name, holds]) => (holds(report) ? [] : name));
 }

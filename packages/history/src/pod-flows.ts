@@ -26,11 +26,11 @@ export interface PodFlow {
  * with more stalled connections is used, because often only the sender detects a stall.
  */
 export function podFlows(pods: readonly ObservedPod[]): PodFlow[] {
-  const byId = new Map<string, PodFlow>();
+  const flowsById = new Map<string, PodFlow>();
   for (const flow of pods.flatMap((pod) => pod.flows.map((socketFlow) => flowOf(pod, socketFlow)))) {
-    if (flow.stalled > (byId.get(flow.id)?.stalled ?? -1)) byId.set(flow.id, flow);
+    if (flow.stalled > (flowsById.get(flow.id)?.stalled ?? -1)) flowsById.set(flow.id, flow);
   }
-  return [...byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  return [...flowsById.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
 export function flowEndText({ kind, key }: FlowEndpoint): string {

@@ -1,6 +1,6 @@
 import type { Effect, Interval, StateInterval } from './availability.js';
-import { classes, element, type Markup } from './incident-markup.js';
-import { counted, offsetText, recoveryLabel, settingText, spanText, waitText } from './incident-words.js';
+import { classNames, element, type Markup } from './incident-markup.js';
+import { pluralize, offsetText, recoveryLabel, settingText, spanText, waitText } from './incident-words.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { classifyWait, familyOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
 import { type TimeScale, timeScale } from './timeline-scale.js';
@@ -30,7 +30,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
     const settingRows = rows.filter(({ wait }) => wait?.setting === setting && waits.includes(wait));
     return track(
       element('code', { title: setting }, withoutParenthetical(setting)),
-      bars(settingRows, scale, links),
+      waitBars(settingRows, scale, links),
     );
   });
   const rowOf = new Map(
@@ -38,14 +38,14 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   );
   const mark = (step: IncidentStep) =>
     element('a', {
-      class: classes('story-mark', { 'is-main': step.isMain, 'is-failure': isFailure(step) }),
+      class: classNames('story-mark', { 'is-main': step.isMain, 'is-failure': isFailure(step) }),
       style: `left:${percent(scale.positionOf(step.timeMs))}`,
       href: links.step(rowOf.get(step) ?? step.number),
       title: `${offsetText(step.timeMs - incident.startMs)} ${step.instance} ${step.text}`,
       tabindex: -1,
     });
   const families = [...new Set(incident.steps.map(({ instance }) => familyOf(instance)))];
-  const actorLines = families.map((family) => {
+  const componentTracks = families.map((family) => {
     const steps = incident.steps.filter(({ instance }) => familyOf(instance) === family);
     return track(element('span', {}, family), steps.map(mark), family);
   });
@@ -53,10 +53,10 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
     'div',
     { class: 'story-axis' },
     element('h2', {}, 'Time'),
-    background(incident, scale),
+    renderBackground(incident, scale),
     ...effectLines(incident, scale),
     ...waitTracks,
-    ...actorLines,
+    ...componentTracks,
     ...overlapTracks(incident, scale),
   );
   return element('section', { class: 'story-card' }, chart, legendOf(chart));
@@ -113,8 +113,8 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
   if (effect === undefined) return [];
   const gaps = (intervals: readonly Interval[], label: string, tone: string) =>
     intervals.map((interval) => ({ interval, label, tone }));
-  const band = (name: string, title: string, ...layers: BandSegment[][]) =>
-    bandOf({ name, title }, layers.flat(), scale);
+  const renderLayeredBand = (name: string, title: string, ...layers: BandSegment[][]) =>
+    renderBand({ name, title }, layers.flat(), scale);
   const unmeasured = gaps(effect.unmeasured, 'unknown', 'unknown');
   const isVisible = ({ fromMs, toMs }: Interval) =>
     scale.positionOf(fromMs) < 1 && (toMs === undefined || scale.positionOf(toMs) > 0);
@@ -136,7 +136,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
     gaps([stall], `${stall.server} stalled`, 'partly'),
   );
   return [
-    band(
+    renderLayeredBand(
       'Writes to the API',
       effect.noticed,
       unmeasured,
@@ -144,7 +144,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       partialOutages,
       gaps(effect.noWrites, 'stalled', 'out'),
     ),
-    band(
+    renderLayeredBand(
       'Reads from the API',
       effect.noticed,
       unmeasured,
@@ -152,7 +152,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       gaps(effect.noReads, 'stalled', 'out'),
     ),
     ...otherDownTargets.map((target) =>
-      band(
+      renderLayeredBand(
         target.replace('service/', 'Service '),
         effect.noticed,
         gaps(unobserved(target), 'unknown', 'unknown'),
@@ -160,9 +160,9 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       ),
     ),
     ...effect.services.map(({ service, noPod, failing, failed, succeeded }) =>
-      band(
+      renderLayeredBand(
         `Service ${service}`,
-        `${service}: ${failed === 0 ? 'an unknown number of connections' : `at least ${counted(failed, 'connection')}`} failed`,
+        `${service}: ${failed === 0 ? 'an unknown number of connections' : `at least ${pluralize(failed, 'connection')}`} failed`,
         otherOutages(({ services }) =>
           services.flatMap((other) => (other.service === service ? [...other.failing, ...other.noPod] : [])),
         ),
@@ -184,7 +184,7 @@ interface BandSegment {
  * Renders one availability band. Later segments are drawn on top, and a partly covered segment has a tooltip
  * but no label.
  */
-function bandOf(
+function renderBand(
   { name, title }: Record<'name' | 'title', string>,
   gaps: readonly BandSegment[],
   scale: TimeScale,
@@ -225,7 +225,7 @@ function track(label: Markup, shapes: readonly Markup[], family?: string): Marku
  * Renders a bar for each wait. Overlapping waits, such as those of several pods, share one bar, which shows
  * the wait on the main causal chain if there is one.
  */
-function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLinks): Markup[] {
+function waitBars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLinks): Markup[] {
   const drawn: Wait[] = [];
   // The label of a narrow bar is drawn beside it, and must not cover another bar.
   const isCrowded = (currentWait: Wait) =>
@@ -242,7 +242,7 @@ function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLin
       const duration = spanText(wait.toMs - wait.fromMs);
       const isNarrow = to - from < barWidthMin.duration;
       const attributes = {
-        class: classes('story-bar', { 'is-main': step.isMain, 'is-narrow': isNarrow, 'is-late': from > 0.5 }),
+        class: classNames('story-bar', { 'is-main': step.isMain, 'is-narrow': isNarrow, 'is-late': from > 0.5 }),
         style: rangeStyle(from, to),
         href: links.step(step.number),
         title: `${waitText(wait)} ${wait.setting} ${settingText(wait)}`,
@@ -258,7 +258,7 @@ function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLin
  * Renders the chart's background: the shaded period from failure to repair, the compressed periods, the ticks
  * and the recovery marker.
  */
-function background(incident: Incident, scale: TimeScale): Markup {
+function renderBackground(incident: Incident, scale: TimeScale): Markup {
   const { startMs, recoveredMs, state, effect, repairedMs } = incident;
   const recoveryPosition = recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
   const outage = {
@@ -268,7 +268,7 @@ function background(incident: Incident, scale: TimeScale): Markup {
         ? rangeStyle(scale.positionOf(startMs), Math.max(scale.positionOf(startMs), recoveryPosition))
         : intervalStyle({ fromMs: startMs, toMs: repairedMs }, scale),
   };
-  const recovery = { class: classes('story-flag', { 'is-late': recoveryPosition > 0.5 }), style: `left:${percent(recoveryPosition)}` };
+  const recovery = { class: classNames('story-flag', { 'is-late': recoveryPosition > 0.5 }), style: `left:${percent(recoveryPosition)}` };
   return element(
     'div',
     { class: 'story-scale' },

@@ -23,7 +23,7 @@ export interface Stroke {
  */
 export interface LaneRow {
   readonly x: number;
-  readonly arriving: readonly Stroke[];
+  readonly arrivingStrokes: readonly Stroke[];
   /** Lines from earlier rows to later ones. */
   readonly passing: readonly Stroke[];
   readonly leaving: Stroke | undefined;
@@ -68,7 +68,7 @@ export function lanesOf(steps: readonly IncidentStep[]): Lanes {
     const openTracks = tracks.filter(({ fromRow, toRow }) => fromRow < row && row <= toRow);
     return {
       x: xOf(step.instance),
-      arriving: openTracks.flatMap(({ x, effects }) =>
+      arrivingStrokes: openTracks.flatMap(({ x, effects }) =>
         effects
           .filter((effect) => effect.row === row)
           .map(({ isMain, inferred }) => ({ x, isMain, inferred })),

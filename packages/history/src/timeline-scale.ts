@@ -8,7 +8,7 @@ import type { Wait } from './timeline.js';
  */
 const pauseUncutMaxMs = 30_000;
 /** The width of a cut, relative to the uncut time before the recovery. */
-const cutShare = 0.1;
+const cutWidthRatio = 0.1;
 /** The minimum distance between tick labels, as a fraction of the axis. */
 const tickDistanceMin = 0.085;
 
@@ -43,15 +43,15 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
   const earlyMs = earlyPauses.reduce((sum, pause) => sum + lengthOf(pause), 0);
   // If there was no outage, no part of the axis needs true proportions.
   const baseMs = earlyMs > 0 ? earlyMs : Math.min(pauseUncutMaxMs, (times.at(-1) ?? startMs) - startMs);
-  const cutMs = baseMs * cutShare;
+  const cutWidthMs = baseMs * cutWidthRatio;
   const cutPauses = pauses.filter(
-    (pause) => !earlyPauses.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutMs),
+    (pause) => !earlyPauses.includes(pause) && lengthOf(pause) > Math.max(100, 3 * cutWidthMs),
   );
   const drawnMs = (timeMs: number) =>
     cutPauses.reduce(
       (drawn, pause) => {
         const fraction = Math.min(1, Math.max(0, (timeMs - pause.fromMs) / lengthOf(pause)));
-        return drawn - fraction * (lengthOf(pause) - cutMs);
+        return drawn - fraction * (lengthOf(pause) - cutWidthMs);
       },
       timeMs - (times[0] ?? startMs),
     );

@@ -1,4 +1,4 @@
-import { classes, element, type Markup } from './incident-markup.js';
+import { classNames, element, type Markup } from './incident-markup.js';
 import {
   foldedText,
   inferenceText,
@@ -25,7 +25,7 @@ export interface TimelineLinks {
   /** Returns the URL of a step of this report. */
   step(number: number): string;
   /** Links to other views, such as the logs around a step. */
-  beside(step: IncidentStep): readonly { readonly text: string; readonly href: string }[];
+  related(step: IncidentStep): readonly { readonly text: string; readonly href: string }[];
   /** The number of the step that the URL selects. */
   readonly selectedStep?: number | undefined;
 }
@@ -44,13 +44,13 @@ export function sequenceMarkup(
   const items = rows.flatMap((row, index) => {
     const lane = drawn[index];
     if (lane === undefined) return [];
-    const below = lane.leaving === undefined ? lane.passing : [...lane.passing, lane.leaving];
+    const strokesBelow = lane.leaving === undefined ? lane.passing : [...lane.passing, lane.leaving];
     const pauseMs = (rows[index + 1]?.step.timeMs ?? 0) - row.step.timeMs;
     const recovery = `${recoveryLabel(incident)} after ${recoveryText(incident)}`;
     return [
       stepItem(incident, row, lane, links),
-      row === recovered ? divider('story-recovery', recovery, below) : undefined,
-      pauseMs >= pauseDividerMinMs ? divider('story-pause', `${spanText(pauseMs)} later`, below) : undefined,
+      row === recovered ? divider('story-recovery', recovery, strokesBelow) : undefined,
+      pauseMs >= pauseDividerMinMs ? divider('story-pause', `${spanText(pauseMs)} later`, strokesBelow) : undefined,
     ];
   });
   const laneLabels = lanes.map(({ instance, x }) =>
@@ -86,7 +86,7 @@ function legend(): Markup {
 
 function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links: TimelineLinks): Markup {
   const { step, wait, folded } = row;
-  const causes = step.causes.map((cause, index) =>
+  const causeLinks = step.causes.map((cause, index) =>
     element(
       'a',
       { href: links.step(cause.step) },
@@ -94,9 +94,9 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
     ),
   );
   const relatedLinks = links
-    .beside(step)
+    .related(step)
     .map(({ text, href }) => element('a', { class: 'story-link', href }, text));
-  const remarks = [...causes, ...relatedLinks].flatMap((remark) => [' ', remark]);
+  const remarks = [...causeLinks, ...relatedLinks].flatMap((remark) => [' ', remark]);
   const stateClasses = {
     'is-main': step.isMain,
     'is-failure': isFailure(step),
@@ -106,7 +106,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, lane: LaneRow, links:
     'li',
     {
       id: `step-${step.number}`,
-      class: classes('story-step', stateClasses),
+      class: classNames('story-step', stateClasses),
       'data-family': familyOf(step.instance),
     },
     element('span', { class: 'story-time' }, offsetText(step.timeMs - startMs)),
@@ -160,15 +160,15 @@ function drawing(...shapes: readonly Markup[]): Markup {
   return element('div', { class: 'story-drawing' }, element('svg', { 'aria-hidden': 'true' }, ...shapes));
 }
 
-function stepShapes(step: IncidentStep, { x, arriving, passing, leaving }: LaneRow): Markup[] {
+function stepShapes(step: IncidentStep, { x, arrivingStrokes, passing, leaving }: LaneRow): Markup[] {
   const radius = step.isMain ? 5.5 : 4;
-  const dot = { class: classes('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
+  const dot = { class: classNames('story-dot', { 'is-inferred': step.inferred }), cx: x, cy: dotY, r: radius };
   const renderLayer = (isMain: boolean) => {
     const ofLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
     return [
       ...ofLayer(passing).map((stroke) => vertical(stroke, 0)),
       ...ofLayer(leaving === undefined ? [] : [leaving]).flatMap((stroke) => departure(stroke, x)),
-      ...ofLayer(arriving).flatMap((stroke) => arrow(stroke, x, radius + 1)),
+      ...ofLayer(arrivingStrokes).flatMap((stroke) => arrowEnd(stroke, x, radius + 1)),
     ];
   };
   // The main chain is drawn over the other lines.
@@ -176,7 +176,7 @@ function stepShapes(step: IncidentStep, { x, arriving, passing, leaving }: LaneR
 }
 
 function strokeClass({ isMain, inferred }: Omit<Stroke, 'x'>): string {
-  return classes('story-line', { 'is-main': isMain, 'is-inferred': inferred });
+  return classNames('story-line', { 'is-main': isMain, 'is-inferred': inferred });
 }
 
 function vertical(stroke: Stroke, fromY: number): Markup {
@@ -190,10 +190,10 @@ function departure(stroke: Stroke, dotX: number): Markup[] {
 }
 
 /** Draws the end of an arrow, from the top of the row to the rim of the dot. */
-function arrow(stroke: Stroke, dotX: number, rim: number): Markup[] {
+function arrowEnd(stroke: Stroke, dotX: number, rim: number): Markup[] {
   const shapes = (line: string, head: string) => [
     element('path', { class: strokeClass(stroke), d: line }),
-    element('path', { class: classes('story-head', { 'is-main': stroke.isMain }), d: head }),
+    element('path', { class: classNames('story-head', { 'is-main': stroke.isMain }), d: head }),
   ];
   if (Math.abs(dotX - stroke.x) < rim + 2 * cornerRadius - 4) {
     const tipY = dotY - rim;

@@ -32,13 +32,13 @@ export interface TimelineRow {
  * The main chain is never folded, and each cause of a row has a row.
  */
 export function timelineRows({ steps }: Incident, { all }: { readonly all: boolean }): TimelineRow[] {
-  const byNumber = stepsByNumber(steps);
+  const stepByNumber = stepsByNumber(steps);
   const groups = all ? [] : groupRepeatedSteps(steps);
   const hidden = new Set(groups.flat());
   const show = (step: IncidentStep | undefined) => {
     if (step === undefined) return;
     hidden.delete(step);
-    for (const cause of causesOf(step, byNumber)) if (hidden.has(cause)) show(cause);
+    for (const cause of causesOf(step, stepByNumber)) if (hidden.has(cause)) show(cause);
   };
   for (const step of steps) if (step.isMain || !hidden.has(step)) show(step);
   // Goes backwards: showing a step also shows its causes, which may already give earlier groups a row.
@@ -53,7 +53,7 @@ export function timelineRows({ steps }: Incident, { all }: { readonly all: boole
     .filter((step) => !hidden.has(step))
     .map((step) => ({
       step: all ? step : withoutRuleNames(step),
-      wait: waitOf(step, byNumber),
+      wait: waitOf(step, stepByNumber),
       folded: foldedInto.get(step) ?? [],
     }));
 }
@@ -85,8 +85,8 @@ export function stepsByNumber(steps: readonly IncidentStep[]): ReadonlyMap<numbe
   return new Map(steps.map((step) => [step.number, step]));
 }
 
-export function causesOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>): IncidentStep[] {
-  return step.causes.flatMap((cause) => byNumber.get(cause.step) ?? []);
+export function causesOf(step: IncidentStep, stepByNumber: ReadonlyMap<number, IncidentStep>): IncidentStep[] {
+  return step.causes.flatMap((cause) => stepByNumber.get(cause.step) ?? []);
 }
 
 /** Groups the steps of one kind that concern many pods or connections at about the same time. */
@@ -106,9 +106,9 @@ function groupRepeatedSteps(steps: readonly IncidentStep[]): IncidentStep[][] {
   return groups.filter((group) => new Set(group.map(({ subject }) => subject)).size > unfoldedMax);
 }
 
-function waitOf(step: IncidentStep, byNumber: ReadonlyMap<number, IncidentStep>): Wait | undefined {
+function waitOf(step: IncidentStep, stepByNumber: ReadonlyMap<number, IncidentStep>): Wait | undefined {
   if (step.wait === undefined) return undefined;
-  const causeTimes = causesOf(step, byNumber).map(({ timeMs }) => timeMs);
+  const causeTimes = causesOf(step, stepByNumber).map(({ timeMs }) => timeMs);
   const fromMs = causeTimes.length === 0 ? step.timeMs : Math.min(step.timeMs, Math.max(...causeTimes));
   return { ...step.wait, fromMs, toMs: step.timeMs };
 }

@@ -162,13 +162,13 @@ export function sampleOf(
   measured: readonly Measurement[],
 ): UsageSample {
   const present = metricNames.filter((name) => measured.some(({ values }) => values[name] !== undefined));
-  const cell = (value: number | undefined) => (value === undefined ? null : rounded(value));
+  const toCell = (value: number | undefined) => (value === undefined ? null : rounded(value));
   const rows = measured.map(
     ({ name, namespace = '', workload = '', values }): SampleRow => [
       name,
       namespace,
       workload,
-      ...present.map((column) => cell(values[column])),
+      ...present.map((column) => toCell(values[column])),
     ],
   );
   return { scope, timeMs, node, figures: present, rows };
@@ -184,7 +184,7 @@ export interface SampleClock {
  * Calls `takeSample` at each multiple of `sampleStepMs`, with that time. A process that was paused skips the
  * times that it has missed.
  */
-export function atSampleTimes(
+export function scheduleSampling(
   { nowMs, timers }: SampleClock,
   takeSample: (timeMs: number) => void,
 ): { cancel(): void } {

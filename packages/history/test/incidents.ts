@@ -76,8 +76,8 @@ export function lostNode(podCount: number): Incident {
       });
     const evicted = addPodStep(notReady, 5_001 - podCount + podIndex, instance, 'pod.evicted', 'evicts', `old-${podIndex}`);
     const creationStep = addPodStep(evicted, 100, instance, 'pod.created', 'creates', `new-${podIndex}`);
-    const bound = addPodStep(creationStep, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
-    addPodStep(bound, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
+    const bindingStep = addPodStep(creationStep, 100, 'scheduler-1', 'pod.bound', 'binds', `new-${podIndex}`);
+    addPodStep(bindingStep, 200, 'node-2', 'pod.ready', 'finds ready', `new-${podIndex}`);
   }
   addStep({ ...nodeFields, atMs: 3_600_000, kind: 'component.ready', text: 'is ready', causedBy: [ended] });
   return incidentOf(steps, { recoveredMs: startMs + 10_400 });

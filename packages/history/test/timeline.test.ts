@@ -71,7 +71,7 @@ t.test('an arrow runs from its cause to its effect, and bypasses the steps in be
   for (const [index, { causes }] of steps.entries())
     for (const cause of causes) {
       const x = rows[cause.step - 1]?.leaving?.x;
-      t.match(rows[index]?.arriving, [{ x, inferred: cause.inferred }]);
+      t.match(rows[index]?.arrivingStrokes, [{ x, inferred: cause.inferred }]);
       t.ok(
         rows.slice(cause.step, index).every((row) => row.x !== x && row.passing.some((line) => line.x === x)),
       );

@@ -13,36 +13,36 @@ export function open(plan: Plan, path: string, flags: number): Variable {
 export function writeFile(plan: Plan, path: string, text: string, flags = 0): void {
   const file = open(plan, path, O.WRONLY | flags);
   plan.check(`write ${path}`, plan.print(file, text));
-  plan.attempt('close', file);
+  plan.tryCall('close', file);
 }
 
 /** Creates an empty folder or file, unless the path already exists. */
 export function createIfMissing(plan: Plan, path: string, type: 'folder' | 'file'): void {
   const createResult =
     type === 'file'
-      ? plan.attempt('mknodat', AT.FDCWD, path, 0o644)
-      : plan.attempt('mkdirat', AT.FDCWD, path, 0o755);
+      ? plan.tryCall('mknodat', AT.FDCWD, path, 0o644)
+      : plan.tryCall('mkdirat', AT.FDCWD, path, 0o755);
   plan.whenEqual(createResult, -errno.EXIST, () => plan.set(createResult, 0));
   plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, createResult);
 }
 
 /** Branches on whether the path is a directory when the plan runs. */
 export function whenFolder(plan: Plan, path: Value, folder: () => void, otherwise: () => void): void {
-  const opened = plan.attempt('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
-  plan.attempt('close', opened);
+  const opened = plan.tryCall('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
+  plan.tryCall('close', opened);
   plan.when(opened, 'succeeded', folder, otherwise);
 }
 
 /** Gives a descriptor a number that is known while the plan is built, so that a path can contain it. */
 export function moveDescriptor(plan: Plan, descriptor: Variable, targetNumber: number): void {
   plan.call('dup3', 'dup3', descriptor, targetNumber, O.CLOEXEC);
-  plan.attempt('close', descriptor);
+  plan.tryCall('close', descriptor);
 }
 
-/** Returns the child's pid. The steps of `child` must end with execve or exit. */
-export function fork(plan: Plan, child: () => void, flags = 0): Variable {
+/** Returns the child's pid. The steps of `childSteps` must end with execve or exit. */
+export function fork(plan: Plan, childSteps: () => void, flags = 0): Variable {
   const pid = plan.call('fork', 'clone', SIG.CHLD | flags);
-  plan.when(pid, 'zero', child);
+  plan.when(pid, 'zero', childSteps);
   return pid;
 }
 
@@ -55,13 +55,13 @@ export function pipe(plan: Plan): { readonly reader: Variable; readonly writer: 
   };
 }
 
-export const killOnParentExit = (plan: Plan) => plan.attempt('prctl', PR.SET_PDEATHSIG, SIG.KILL);
+export const killOnParentExit = (plan: Plan) => plan.tryCall('prctl', PR.SET_PDEATHSIG, SIG.KILL);
 
 /**
  * Closes all descriptors from `firstDescriptor` up. This does nothing before Linux 5.9, which is harmless because the
  * kubelet passes no further descriptors.
  */
-export const closeFrom = (plan: Plan, firstDescriptor: number) => plan.attempt('close_range', firstDescriptor, 0xffffffff);
+export const closeFrom = (plan: Plan, firstDescriptor: number) => plan.tryCall('close_range', firstDescriptor, 0xffffffff);
 
 /**
  * Adds flags to a mount. It keeps the existing flags, which a user namespace may not drop
@@ -88,7 +88,7 @@ export function restrictMount(plan: Plan, path: string, flags: number): void {
 
 /** Tries to make a mount and all its submounts read-only. */
 export const makeAllReadOnly = (plan: Plan, path: string): Variable =>
-  plan.attempt('mount_setattr', AT.FDCWD, path, AT.RECURSIVE, plan.allocateWords(MS.RDONLY, 0, 0, 0), 32);
+  plan.tryCall('mount_setattr', AT.FDCWD, path, AT.RECURSIVE, plan.allocateWords(MS.RDONLY, 0, 0, 0), 32);
 
 /** Hides a folder by mounting an empty one over it. */
 export function hideFolder(plan: Plan, path: string): void {
@@ -107,7 +107,7 @@ export function detachMounts(plan: Plan): void {
  */
 export function pivotRoot(plan: Plan): void {
   const detach = 2;
-  const pivoted = plan.attempt('pivot_root', '.', '.');
+  const pivoted = plan.tryCall('pivot_root', '.', '.');
   const coverOldRoot = () => {
     plan.call('move the root', 'mount', '.', '/', 0, MS.MOVE);
     plan.call('chroot', 'chroot', '.');
@@ -129,11 +129,11 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const proc = open(plan, '/proc', O.PATH);
   const folder = plan.call('find the process', 'openat', proc, plan.decimal(pid).text, O.PATH | O.CLOEXEC);
   const stat = plan.call('find the process', 'openat', folder, 'stat', O.CLOEXEC);
-  const boot = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
+  const bootIdFd = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
   const recordFd = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
-  for (const source of [stat, boot])
+  for (const source of [stat, bootIdFd])
     plan.call(`write ${path}`, 'write', recordFd, buffer, plan.call('read', 'read', source, buffer, bytesMax));
-  for (const descriptor of [proc, folder, stat, boot, recordFd]) plan.attempt('close', descriptor);
+  for (const descriptor of [proc, folder, stat, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
 }
 
 /**
@@ -145,18 +145,18 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
 export function sealExecutable(plan: Plan, args: readonly string[]): void {
   const [addSeals, getSeals, allSeals, closeOnExecAndSealable] = [1033, 1034, 0xf, 3];
   const executable = open(plan, '/proc/self/exe', O.RDONLY);
-  const seals = plan.attempt('fcntl', executable, getSeals);
+  const seals = plan.tryCall('fcntl', executable, getSeals);
   plan.block((leave) => {
     plan.when(seals, 'succeeded', () =>
       plan.whenEqual(plan.compute('and', seals, allSeals), allSeals, leave),
     );
-    const copy = plan.attempt('memfd_create', 'kubelab-launcher', closeOnExecAndSealable);
-    plan.when(copy, 'failed', leave);
-    plan.call('copy the launcher', 'sendfile', copy, executable, 0, 2 ** 20);
-    plan.call('seal the launcher', 'fcntl', copy, addSeals, allSeals);
-    plan.attempt('execveat', copy, '', plan.allocateWords(...args, 0), plan.allocateWords(0), AT.EMPTY_PATH);
-    plan.attempt('close', copy);
+    const copyFd = plan.tryCall('memfd_create', 'kubelab-launcher', closeOnExecAndSealable);
+    plan.when(copyFd, 'failed', leave);
+    plan.call('copy the launcher', 'sendfile', copyFd, executable, 0, 2 ** 20);
+    plan.call('seal the launcher', 'fcntl', copyFd, addSeals, allSeals);
+    plan.tryCall('execveat', copyFd, '', plan.allocateWords(...args, 0), plan.allocateWords(0), AT.EMPTY_PATH);
+    plan.tryCall('close', copyFd);
   });
-  plan.attempt('close', executable);
-  plan.attempt('prctl', PR.SET_DUMPABLE, 0);
+  plan.tryCall('close', executable);
+  plan.tryCall('prctl', PR.SET_DUMPABLE, 0);
 }

@@ -36,17 +36,17 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   const [setDescriptorFlags, setSignalMask, joinKeyring] = [2, 2, 1];
   const plan = new Plan(options.architecture);
   closeFrom(plan, notifies ? 4 : 3);
-  if (notifies) plan.attempt('fcntl', 3, setDescriptorFlags, 1);
-  plan.attempt('prctl', PR.SET_NAME, 'kubelab-monitor');
+  if (notifies) plan.tryCall('fcntl', 3, setDescriptorFlags, 1);
+  plan.tryCall('prctl', PR.SET_NAME, 'kubelab-monitor');
   plan.call(`chdir ${directory}`, 'chdir', directory);
   plan.set(plan.errorOutput, open(plan, monitorFiles.error, O.WRONLY | O.CREAT | O.APPEND));
-  plan.attempt('umask', 0o022);
+  plan.tryCall('umask', 0o022);
   // Resets the signals that a shell sets to "ignore" for background commands.
   for (const signal of [SIG.HUP, SIG.INT, SIG.QUIT, SIG.PIPE, SIG.TERM])
-    plan.attempt('rt_sigaction', signal, plan.allocateWords(0, 0, 0, 0), 0, 8);
+    plan.tryCall('rt_sigaction', signal, plan.allocateWords(0, 0, 0, 0), 0, 8);
   // Join a new session keyring, so that containers cannot access the user's keys. Errors are ignored, because
   // not every kernel has keyrings.
-  if (notifies) plan.attempt('keyctl', joinKeyring, 0);
+  if (notifies) plan.tryCall('keyctl', joinKeyring, 0);
   // Open the cgroup files first, because `prepareStage` may remount the cgroups read-only.
   const cgroupFiles = options.cgroups.map((folder) => {
     const errorContext = `cannot join the control group ${folder}`;
@@ -59,12 +59,12 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   const listener = options.terminal ? listenForTerminal(plan) : undefined;
   plan.call('become a subreaper', 'prctl', PR.SET_CHILD_SUBREAPER, 1);
   const awaitedSignals = plan.allocateWords(signalSet(SIG.CHLD, SIG.TERM));
-  plan.attempt('rt_sigprocmask', setSignalMask, awaitedSignals, 0, 8);
+  plan.tryCall('rt_sigprocmask', setSignalMask, awaitedSignals, 0, 8);
   const runtime = fork(plan, () => {
     // Starts a new session, so that `kill 0` cannot reach the monitor. Not every runtime does this itself.
     plan.call('setsid', 'setsid');
     killOnParentExit(plan);
-    plan.attempt('rt_sigprocmask', setSignalMask, plan.allocateWords(0), 0, 8);
+    plan.tryCall('rt_sigprocmask', setSignalMask, plan.allocateWords(0), 0, 8);
     for (const { errorContext, file } of cgroupFiles) plan.check(errorContext, plan.print(file, '0'));
     const [program = ''] = command;
     plan.call(`exec ${program}`, 'execve', program, plan.allocateWords(...command, 0), plan.allocateWords(...options.env, 0));
@@ -89,8 +89,8 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
 /** Descriptor 3 is a socket to the kubelet. If the kubelet has exited, the write must not raise SIGPIPE. */
 function notify(plan: Plan): void {
   const noSignal = 0x4000;
-  plan.attempt('sendto', 3, 'ok\n', 3, noSignal);
-  plan.attempt('close', 3);
+  plan.tryCall('sendto', 3, 'ok\n', 3, noSignal);
+  plan.tryCall('close', 3);
 }
 
 function readPid(plan: Plan): Variable {
@@ -103,7 +103,7 @@ function readPid(plan: Plan): Variable {
     plan.when(digit, 'failed', leave); // A negative value means a line break, which ends the number.
     plan.set(pid, plan.compute('add', plan.compute('multiply', pid, 10), digit));
   });
-  plan.attempt('close', file);
+  plan.tryCall('close', file);
   return pid;
 }
 
@@ -118,12 +118,12 @@ function waitForExit(plan: Plan, pid: Variable, awaitedSignals: number): Variabl
     const exited = plan.call('wait for the process', 'wait4', -1, status.address, noHang);
     plan.whenEqual(exited, pid, leave);
     plan.when(exited, 'zero', () =>
-      plan.whenEqual(plan.attempt('rt_sigtimedwait', awaitedSignals, 0, 0, 8), SIG.TERM, () => {
-        const processGroup = plan.attempt('getpgid', pid);
+      plan.whenEqual(plan.tryCall('rt_sigtimedwait', awaitedSignals, 0, 0, 8), SIG.TERM, () => {
+        const processGroup = plan.tryCall('getpgid', pid);
         plan.when(processGroup, 'positive', () =>
-          plan.attempt('kill', plan.compute('multiply', processGroup, -1), SIG.KILL),
+          plan.tryCall('kill', plan.compute('multiply', processGroup, -1), SIG.KILL),
         );
-        plan.attempt('kill', pid, SIG.KILL);
+        plan.tryCall('kill', pid, SIG.KILL);
       }),
     );
   });

@@ -82,7 +82,7 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
   }
   if (createsDevices) {
     for (const [path, target] of Object.entries(defaultLinks))
-      plan.attempt('symlinkat', target, AT.FDCWD, path);
+      plan.tryCall('symlinkat', target, AT.FDCWD, path);
     if (terminal) createPath(plan, '/dev/console', 'file');
   }
   const procs = spec.mounts.filter(({ type }) => type === 'proc');
@@ -103,7 +103,7 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     descriptors,
     ...sources.map((_, index) => firstSourceDescriptor + index),
   ])
-    plan.attempt('close', descriptor);
+    plan.tryCall('close', descriptor);
   if (root.readonly) restrictMount(plan, '/', MS.RDONLY);
 }
 
@@ -134,22 +134,22 @@ function mount(plan: Plan, { type, source, destination, options }: Mount, source
 
 function makeReadOnly(plan: Plan, path: string): void {
   plan.block((skip) => {
-    const bound = plan.attempt('mount', path, path, 0, MS.BIND | MS.REC);
-    plan.whenEqual(bound, -errno.NOENT, skip);
-    plan.check(`make ${path} read-only`, bound);
+    const bindResult = plan.tryCall('mount', path, path, 0, MS.BIND | MS.REC);
+    plan.whenEqual(bindResult, -errno.NOENT, skip);
+    plan.check(`make ${path} read-only`, bindResult);
     restrictMount(plan, path, MS.RDONLY);
   });
 }
 
 function mask(plan: Plan, path: string, devNull: string): void {
   plan.block((skip) => {
-    const bound = plan.attempt('mount', devNull, path, 0, MS.BIND);
-    plan.whenEqual(bound, -errno.NOENT, skip);
+    const bindResult = plan.tryCall('mount', devNull, path, 0, MS.BIND);
+    plan.whenEqual(bindResult, -errno.NOENT, skip);
     plan.whenEqual(
-      bound,
+      bindResult,
       -errno.NOTDIR,
       () => hideFolder(plan, path),
-      () => plan.check(`hide ${path}`, bound),
+      () => plan.check(`hide ${path}`, bindResult),
     );
   });
 }

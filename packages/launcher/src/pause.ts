@@ -54,8 +54,8 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   const plan = new Plan(options.architecture);
   closeFrom(plan, 4);
   if (namespaces.pid) sealExecutable(plan, ['/pause', options.planFile]);
-  plan.attempt('prctl', PR.SET_NAME, 'pause');
-  recordProcess(plan, plan.attempt('getpid'), options.record);
+  plan.tryCall('prctl', PR.SET_NAME, 'pause');
+  recordProcess(plan, plan.tryCall('getpid'), options.record);
   const flags = (['network', 'uts', 'ipc'] as const).reduce(
     (sum, type) => sum | (namespaces[type] ? NEW[type] : 0),
     0,
@@ -77,7 +77,7 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   );
   if (namespaces.uts) plan.call('sethostname', 'sethostname', hostname, Buffer.byteLength(hostname));
   // Mounts a fresh /proc, because /proc/sys is read-only in a Docker container.
-  plan.attempt('mount', 'proc', '/proc', 'proc', MS.NOSUID | MS.NODEV | MS.NOEXEC);
+  plan.tryCall('mount', 'proc', '/proc', 'proc', MS.NOSUID | MS.NODEV | MS.NOEXEC);
   for (const [path, value] of options.sysctls) {
     // Only the root of the user namespace that owns an ipc namespace may change its settings.
     const writer = path.startsWith('net/') ? undefined : users?.firstId;
@@ -88,15 +88,15 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   plan.call('chdir /', 'chdir', '/');
   if (namespaces.pid) startProcessOne(plan, shm.path);
   plan.print(3, 'ready\n');
-  plan.attempt('close', 3);
+  plan.tryCall('close', 3);
   // A PID namespace is unusable once its PID 1 exits, so the pause process then exits too.
-  if (namespaces.pid) plan.attempt('wait4', -1);
+  if (namespaces.pid) plan.tryCall('wait4', -1);
   else sleep(plan);
   plan.exit(0);
   return plan.encode();
 }
 
-const sleep = (plan: Plan) => plan.loop(() => plan.attempt('ppoll'));
+const sleep = (plan: Plan) => plan.loop(() => plan.tryCall('ppoll'));
 
 /**
  * A child creates the namespaces and stops. This process writes the child's id maps, takes over the
@@ -106,22 +106,22 @@ function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>
   const untilStopped = 2;
   const stop = () => {
     killOnParentExit(plan);
-    plan.attempt('kill', plan.attempt('getpid'), SIG.STOP);
+    plan.tryCall('kill', plan.tryCall('getpid'), SIG.STOP);
     plan.exit(0);
   };
-  const child = fork(plan, stop, NEW.user | flags);
-  plan.call('wait for the user namespace', 'wait4', child, 0, untilStopped);
+  const childPid = fork(plan, stop, NEW.user | flags);
+  plan.call('wait for the user namespace', 'wait4', childPid, 0, untilStopped);
   plan.call('chdir /proc', 'chdir', '/proc');
-  plan.call('find the user namespace', 'chdir', plan.decimal(child).text);
+  plan.call('find the user namespace', 'chdir', plan.decimal(childPid).text);
   for (const map of ['uid_map', 'gid_map']) writeFile(plan, map, `0 ${users.firstId} ${users.count}`);
   moveDescriptor(plan, open(plan, 'ns/user', O.RDONLY), userNamespaceDescriptor);
   for (const name of ['net', 'uts', 'ipc']) {
     const namespace = open(plan, `ns/${name}`, O.RDONLY);
     plan.call(`enter the ${name} namespace`, 'setns', namespace);
-    plan.attempt('close', namespace);
+    plan.tryCall('close', namespace);
   }
-  plan.attempt('kill', child, SIG.KILL);
-  plan.attempt('wait4', child);
+  plan.tryCall('kill', childPid, SIG.KILL);
+  plan.tryCall('wait4', childPid);
 }
 
 /**
@@ -131,26 +131,26 @@ function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>
 function startProcessOne(plan: Plan, emptyFolder: string): void {
   const [ignore, nobody] = [1, 65_535];
   plan.call('make a pid namespace', 'unshare', NEW.pid);
-  const confined = pipe(plan);
+  const readyPipe = pipe(plan);
   fork(plan, () => {
-    plan.attempt('rt_sigaction', SIG.CHLD, plan.allocateWords(ignore, 0, 0, 0), 0, 8);
+    plan.tryCall('rt_sigaction', SIG.CHLD, plan.allocateWords(ignore, 0, 0, 0), 0, 8);
     plan.call('make a mount namespace', 'unshare', NEW.mount);
     hideFolder(plan, emptyFolder);
     plan.call(`chdir ${emptyFolder}`, 'chdir', emptyFolder);
     pivotRoot(plan);
     // Both calls fail if the kubelet's user namespace maps only one id.
-    plan.attempt('setresgid', nobody, nobody, nobody);
-    plan.attempt('setresuid', nobody, nobody, nobody);
+    plan.tryCall('setresgid', nobody, nobody, nobody);
+    plan.tryCall('setresuid', nobody, nobody, nobody);
     setCapabilities(plan, { effective: [], permitted: [] });
     plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
     killOnParentExit(plan);
-    plan.print(confined.writer, '+');
+    plan.print(readyPipe.writer, '+');
     for (let descriptor = 0; descriptor <= userNamespaceDescriptor; descriptor += 1)
-      plan.attempt('close', descriptor);
+      plan.tryCall('close', descriptor);
     sleep(plan);
   });
   // Lets a kubelet without SYS_PTRACE open this process's namespaces. That is safe: no container sees it.
-  plan.attempt('prctl', PR.SET_DUMPABLE, 1);
-  plan.attempt('close', confined.writer);
-  plan.when(plan.attempt('read', confined.reader, plan.allocateWords(0), 1), 'zero', () => plan.exit(1));
+  plan.tryCall('prctl', PR.SET_DUMPABLE, 1);
+  plan.tryCall('close', readyPipe.writer);
+  plan.when(plan.tryCall('read', readyPipe.reader, plan.allocateWords(0), 1), 'zero', () => plan.exit(1));
 }

@@ -4,7 +4,7 @@ import { InvalidBundleError } from './spec.js';
 import { architectures } from './syscalls.js';
 
 /** The launcher maps a plan at this address. */
-const base = 0x10000000;
+const baseAddress = 0x10000000;
 const stepBytes = 44;
 const operations = { add: -1, multiply: -2, divide: -3, and: -4 };
 
@@ -46,7 +46,7 @@ interface Step {
  * methods only append steps, so a callback runs once, while the plan is built. For example, this plan prints
  * its own pid:
  *
- *     plan.writeNumber(1, plan.attempt('getpid'));
+ *     plan.writeNumber(1, plan.tryCall('getpid'));
  *     plan.exit(0);
  */
 export class Plan {
@@ -61,7 +61,7 @@ export class Plan {
   readonly #data: Uint8Array[] = [];
   /** The first eight bytes hold the address of the first step. */
   #dataBytes = 8;
-  readonly #constants = new Map<number | string, number>();
+  readonly #constantAddresses = new Map<number | string, number>();
   readonly #steps: Step[] = [];
   readonly #errno: Variable;
   readonly #explainErrno: Label = { stepIndex: 0 };
@@ -75,7 +75,7 @@ export class Plan {
 
   /** Adds memory with this content, and returns its address. */
   allocate(content: Uint8Array): number {
-    const address = base + this.#dataBytes;
+    const address = baseAddress + this.#dataBytes;
     const padded = new Uint8Array(Math.ceil(content.length / 8) * 8);
     padded.set(content);
     this.#data.push(padded);
@@ -94,7 +94,7 @@ export class Plan {
   }
 
   /** Makes a system call, and continues even if it fails. */
-  attempt(name: string, ...args: readonly Value[]): Variable {
+  tryCall(name: string, ...args: readonly Value[]): Variable {
     const number = architectures[this.architecture][0].syscalls.get(name);
     if (number === undefined) throw new Error(`${this.architecture} has no system call ${name}`);
     return this.#appendStep(number, args, this.variable());
@@ -102,7 +102,7 @@ export class Plan {
 
   /** Makes a system call. If it fails, the process prints `errorContext` and the reason, and exits. */
   call(errorContext: string, name: string, ...args: readonly Value[]): Variable {
-    return this.check(errorContext, this.attempt(name, ...args));
+    return this.check(errorContext, this.tryCall(name, ...args));
   }
 
   /** Like call(), for the result of an earlier attempt. */
@@ -122,7 +122,7 @@ export class Plan {
   }
 
   exit(code: Value): void {
-    this.attempt('exit_group', code);
+    this.tryCall('exit_group', code);
   }
 
   /** Appends an arithmetic step, and returns its result. Division is unsigned. */
@@ -168,13 +168,13 @@ export class Plan {
   }
 
   print(descriptor: Value, text: string): Variable {
-    return this.attempt('write', descriptor, text, Buffer.byteLength(text));
+    return this.tryCall('write', descriptor, text, Buffer.byteLength(text));
   }
 
   /** Writes a number of at most seven digits, such as a pid. */
   writeNumber(descriptor: Value, number: Variable): Variable {
     const { text, length } = this.decimal(number);
-    return this.attempt('write', descriptor, text, length);
+    return this.tryCall('write', descriptor, text, length);
   }
 
   /** Formats a number of at most seven digits. `text` is an address. */
@@ -206,7 +206,7 @@ export class Plan {
     this.print(this.errorOutput, 'errno ');
     this.writeNumber(this.errorOutput, this.compute('multiply', this.#errno, -1));
     this.fail('');
-    const addressOf = (step: number) => base + this.#dataBytes + step * stepBytes;
+    const addressOf = (step: number) => baseAddress + this.#dataBytes + step * stepBytes;
     const steps = this.#steps.flatMap(({ operation, addresses, next }, index) => [
       operation,
       ...addresses,
@@ -228,8 +228,8 @@ export class Plan {
 
   #addressOf(value: Value): number {
     if (typeof value === 'object') return value.address;
-    const address = this.#constants.get(value) ?? this.allocateWords(value);
-    this.#constants.set(value, address);
+    const address = this.#constantAddresses.get(value) ?? this.allocateWords(value);
+    this.#constantAddresses.set(value, address);
     return address;
   }
 

@@ -7,7 +7,7 @@ import { type Process, type SeccompProfile, UnsupportedFeatureError } from './sp
 import { architectures } from './syscalls.js';
 
 /** Every kernel that Node.js runs on knows this many capabilities. */
-const commonCapabilities = 38;
+const minCapabilityCount = 38;
 const seccompFlags: Readonly<Record<string, number>> = {
   SECCOMP_FILTER_FLAG_TSYNC: 1,
   SECCOMP_FILTER_FLAG_LOG: 2,
@@ -19,33 +19,33 @@ const seccompFlags: Readonly<Record<string, number>> = {
  * (user, capabilities and seccomp) and execute the program. Just before execve, the plan writes one byte to
  * `readyFd`. Later errors go to the process's own stderr.
  */
-export function becomeProcess(
+export function execContainerProcess(
   plan: Plan,
   process: Process,
   { seccomp, readyFd }: { readonly seccomp: SeccompProfile | undefined; readonly readyFd: Variable },
 ): void {
   const { user, capabilities, noNewPrivileges, apparmorProfile, cwd, args, env } = process;
   if (apparmorProfile !== undefined) throw new UnsupportedFeatureError('AppArmor profiles');
-  const chdir = plan.attempt('chdir', cwd);
+  const chdirResult = plan.tryCall('chdir', cwd);
   if (noNewPrivileges) plan.call('set no_new_privs', 'prctl', PR.SET_NO_NEW_PRIVS, 1);
   for (let capability = 0; capability < 64; capability += 1) {
     if (capabilities.bounding.includes(capabilityNames[capability] ?? '')) continue;
-    const dropped = plan.attempt('prctl', PR.CAPBSET_DROP, capability);
-    if (capability < commonCapabilities) plan.check('drop capabilities', dropped);
+    const dropped = plan.tryCall('prctl', PR.CAPBSET_DROP, capability);
+    if (capability < minCapabilityCount) plan.check('drop capabilities', dropped);
   }
   // Without no_new_privs, the seccomp filter must be set while the process is still privileged. With
   // no_new_privs, the filter is set last, so that the profile need not allow the setup calls.
   if (seccomp !== undefined && !noNewPrivileges) setSeccompFilter(plan, seccomp);
   plan.call('keep capabilities', 'prctl', PR.SET_KEEPCAPS, 1);
   const groups = plan.allocate(new Uint8Array(Uint32Array.from(user.additionalGids).buffer));
-  const setgroupsResult = plan.attempt('setgroups', user.additionalGids.length, groups);
+  const setgroupsResult = plan.tryCall('setgroups', user.additionalGids.length, groups);
   // A user namespace with a single id forbids setgroups.
   if (user.additionalGids.length > 0) plan.check('setgroups', setgroupsResult);
   plan.call('setgid', 'setresgid', user.gid, user.gid, user.gid);
   plan.call('setuid', 'setresuid', user.uid, user.uid, user.uid);
   setCapabilities(plan, capabilities);
   // Retries as the container's user, who on some file systems may enter a folder that root may not.
-  plan.when(chdir, 'failed', () =>
+  plan.when(chdirResult, 'failed', () =>
     plan.call(`chdir to cwd ("${cwd}") set in config.json failed`, 'chdir', cwd),
   );
   const program = findProgram(plan, process);
@@ -98,8 +98,8 @@ function findProgram(plan: Plan, { args: [name = ''], env }: Process): Variable 
     if (isPath) plan.call(`exec: "${name}": stat ${name}`, 'faccessat', AT.FDCWD, name, exists);
     for (const path of candidates) {
       plan.set(program, path);
-      const allowed = plan.attempt('faccessat', AT.FDCWD, path, executable);
-      plan.when(allowed, 'succeeded', () => whenFolder(plan, path, () => undefined, onFound));
+      const accessResult = plan.tryCall('faccessat', AT.FDCWD, path, executable);
+      plan.when(accessResult, 'succeeded', () => whenFolder(plan, path, () => undefined, onFound));
     }
     plan.fail(`exec: "${name}": ${isPath ? 'permission denied' : 'executable file not found in $PATH'}`);
   });

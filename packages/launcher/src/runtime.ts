@@ -4,7 +4,7 @@ import { monitorFiles } from './files.js';
 import { MS, NEW, O, PR } from './linux.js';
 import { enterRootfs } from './mounts.js';
 import { Plan, type Variable } from './plan.js';
-import { becomeProcess } from './process.js';
+import { execContainerProcess } from './process.js';
 import { type IdMapping, type Namespace, type Process, type Spec, UnsupportedFeatureError } from './spec.js';
 import { connectToMonitor, openTerminal } from './terminal.js';
 
@@ -44,8 +44,8 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
       // Creates files as the container's root. Without this secure bit, setfsuid would drop capabilities.
       const noSetuidFixup = 4;
       plan.call('keep capabilities', 'prctl', PR.SET_SECUREBITS, noSetuidFixup);
-      plan.attempt('setfsgid', gid);
-      plan.attempt('setfsuid', uid);
+      plan.tryCall('setfsgid', gid);
+      plan.tryCall('setfsuid', uid);
     });
   });
 }
@@ -91,8 +91,8 @@ function startProcess(
     if (file === undefined && type === 'pid') plan.call('make a pid namespace', 'unshare', NEW.pid);
   }
   const readyPipe = pipe(plan);
-  const child = fork(plan, () => {
-    plan.attempt('close', pidFile);
+  const childPid = fork(plan, () => {
+    plan.tryCall('close', pidFile);
     plan.call('setsid', 'setsid');
     makeContainer?.(plan);
     const owner = toHostId(linux.uidMappings, user.uid);
@@ -100,18 +100,18 @@ function startProcess(
     else openTerminal(plan, monitor, owner);
     // The mount may fail: if /dev is a volume, /dev/console need not exist.
     if (monitor !== undefined && makeContainer !== undefined)
-      plan.attempt('mount', '/proc/self/fd/0', '/dev/console', 0, MS.BIND);
+      plan.tryCall('mount', '/proc/self/fd/0', '/dev/console', 0, MS.BIND);
     const userNamespace = opened.find(({ type }) => type === 'user');
     if (userNamespace !== undefined) enterUserNamespace(plan, userNamespace.file, linux);
-    becomeProcess(plan, process, { seccomp: linux.seccomp, readyFd: readyPipe.writer });
+    execContainerProcess(plan, process, { seccomp: linux.seccomp, readyFd: readyPipe.writer });
   });
-  plan.attempt('close', readyPipe.writer);
+  plan.tryCall('close', readyPipe.writer);
   // If the pipe closes without a byte, the child has failed before execve.
-  plan.when(plan.attempt('read', readyPipe.reader, plan.allocateWords(0), 1), 'zero', () => {
-    plan.attempt('wait4', child);
+  plan.when(plan.tryCall('read', readyPipe.reader, plan.allocateWords(0), 1), 'zero', () => {
+    plan.tryCall('wait4', childPid);
     plan.exit(1);
   });
-  plan.check('write the pid', plan.writeNumber(pidFile, child));
+  plan.check('write the pid', plan.writeNumber(pidFile, childPid));
   plan.exit(0);
   return plan.encode();
 }
@@ -126,7 +126,7 @@ function toHostId(mappings: readonly IdMapping[] | undefined, id: number): numbe
 function chownPipes(plan: Plan, owner: number): void {
   const getPipeSize = 1032;
   for (const stream of [0, 1, 2])
-    plan.when(plan.attempt('fcntl', stream, getPipeSize), 'succeeded', () =>
+    plan.when(plan.tryCall('fcntl', stream, getPipeSize), 'succeeded', () =>
       plan.call('chown a pipe', 'fchown', stream, owner, -1),
     );
 }

@@ -12,7 +12,7 @@ import type { SyscallTable } from './syscalls.js';
 /** An instruction of classic BPF (`linux/filter.h`): code, jumps if true and if false, operand. */
 type Instruction = readonly [code: number, ifTrue: number, ifFalse: number, operand: number];
 
-const code = { load: 0x20, and: 0x54, jump: 0x05, equal: 0x15, greater: 0x25, atLeast: 0x35, return: 0x06 };
+const opcodes = { load: 0x20, and: 0x54, jump: 0x05, equal: 0x15, greater: 0x25, atLeast: 0x35, return: 0x06 };
 /** Offsets in the kernel's `struct seccomp_data`. */
 const offsets = { number: 0, architecture: 4, arguments: 16 };
 const instructionsMax = 4_096;
@@ -39,14 +39,14 @@ function resultOf(action: string, errno = errnoNotPermitted): number {
   return action === 'SCMP_ACT_ERRNO' || action === 'SCMP_ACT_TRACE' ? result + (errno & 0xffff) : result;
 }
 
-const returnWith = (result: number): Instruction[] => [[code.return, 0, 0, result]];
+const returnWith = (result: number): Instruction[] => [[opcodes.return, 0, 0, result]];
 
 /**
  * Emits the comparison of a 64-bit argument, which BPF loads as two 32-bit halves. On a match, execution
  * continues after the returned instructions. On a mismatch, it also jumps over the next `skipped`
  * instructions.
  */
-function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
+function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
   const [low, high] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
   const halves = (whole: number) => [Math.floor(whole / 2 ** 32) >>> 0, (whole % 2 ** 32) >>> 0] as const;
   const [high1, low1] = halves(value);
@@ -55,62 +55,62 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: numb
     case 'SCMP_CMP_EQ':
       return [
         ...([
-          [code.load, 0, 0, high],
-          [code.equal, 0, skipped + 2, high1],
+          [opcodes.load, 0, 0, high],
+          [opcodes.equal, 0, skipped + 2, high1],
         ] as const),
         ...([
-          [code.load, 0, 0, low],
-          [code.equal, 0, skipped, low1],
+          [opcodes.load, 0, 0, low],
+          [opcodes.equal, 0, skipped, low1],
         ] as const),
       ];
     case 'SCMP_CMP_NE':
       return [
         ...([
-          [code.load, 0, 0, high],
-          [code.equal, 0, 2, high1],
+          [opcodes.load, 0, 0, high],
+          [opcodes.equal, 0, 2, high1],
         ] as const),
         ...([
-          [code.load, 0, 0, low],
-          [code.equal, skipped, 0, low1],
+          [opcodes.load, 0, 0, low],
+          [opcodes.equal, skipped, 0, low1],
         ] as const),
       ];
     case 'SCMP_CMP_MASKED_EQ':
       return [
         ...([
-          [code.load, 0, 0, high],
-          [code.and, 0, 0, high1],
-          [code.equal, 0, skipped + 3, high2],
+          [opcodes.load, 0, 0, high],
+          [opcodes.and, 0, 0, high1],
+          [opcodes.equal, 0, skipped + 3, high2],
         ] as const),
         ...([
-          [code.load, 0, 0, low],
-          [code.and, 0, 0, low1],
-          [code.equal, 0, skipped, low2],
+          [opcodes.load, 0, 0, low],
+          [opcodes.and, 0, 0, low1],
+          [opcodes.equal, 0, skipped, low2],
         ] as const),
       ];
     case 'SCMP_CMP_GE':
     case 'SCMP_CMP_GT':
       return [
         ...([
-          [code.load, 0, 0, high],
-          [code.greater, 3, 0, high1],
-          [code.equal, 0, skipped + 2, high1],
+          [opcodes.load, 0, 0, high],
+          [opcodes.greater, 3, 0, high1],
+          [opcodes.equal, 0, skipped + 2, high1],
         ] as const),
         ...([
-          [code.load, 0, 0, low],
-          [op.endsWith('E') ? code.atLeast : code.greater, 0, skipped, low1],
+          [opcodes.load, 0, 0, low],
+          [op.endsWith('E') ? opcodes.atLeast : opcodes.greater, 0, skipped, low1],
         ] as const),
       ];
     case 'SCMP_CMP_LT':
     case 'SCMP_CMP_LE':
       return [
         ...([
-          [code.load, 0, 0, high],
-          [code.greater, skipped + 3, 0, high1],
-          [code.equal, 0, 2, high1],
+          [opcodes.load, 0, 0, high],
+          [opcodes.greater, skipped + 3, 0, high1],
+          [opcodes.equal, 0, 2, high1],
         ] as const),
         ...([
-          [code.load, 0, 0, low],
-          [op.endsWith('E') ? code.greater : code.atLeast, skipped, 0, low1],
+          [opcodes.load, 0, 0, low],
+          [op.endsWith('E') ? opcodes.greater : opcodes.atLeast, skipped, 0, low1],
         ] as const),
       ];
     default:
@@ -119,9 +119,9 @@ function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: numb
 }
 
 /** Emits instructions that return `result` if all arguments match, and fall through otherwise. */
-function conditional(args: readonly ArgumentRule[], result: number): Instruction[] {
+function emitConditional(args: readonly ArgumentRule[], result: number): Instruction[] {
   let program = returnWith(result);
-  for (const argument of [...args].reverse()) program = [...compare(argument, program.length), ...program];
+  for (const argument of [...args].reverse()) program = [...emitComparison(argument, program.length), ...program];
   return program;
 }
 
@@ -129,7 +129,7 @@ function conditional(args: readonly ArgumentRule[], result: number): Instruction
  * Splits a rule's conditions into alternatives. Conditions are normally ANDed, but as in runc they are ORed
  * if two of them test the same argument.
  */
-function alternatives(args: readonly ArgumentRule[]): (readonly ArgumentRule[])[] {
+function splitAlternatives(args: readonly ArgumentRule[]): (readonly ArgumentRule[])[] {
   const isRepeated = new Set(args.map(({ index }) => index)).size < args.length;
   return isRepeated ? args.map((argument) => [argument]) : [args];
 }
@@ -141,7 +141,7 @@ function compileSyscall(rules: readonly SyscallRule[], defaultResult: number): I
     ...rules.flatMap(({ args = [], action, errnoRet }) =>
       args.length === 0
         ? []
-        : alternatives(args).flatMap((comparisons) => conditional(comparisons, resultOf(action, errnoRet))),
+        : splitAlternatives(args).flatMap((comparisons) => emitConditional(comparisons, resultOf(action, errnoRet))),
     ),
     ...returnWith(
       unconditional === undefined ? defaultResult : resultOf(unconditional.action, unconditional.errnoRet),
@@ -163,7 +163,7 @@ function emitBinarySearch(ranges: readonly SyscallRange[]): Instruction[] {
   if (ranges.length <= 1) return [...(first?.program ?? [])];
   const middle = ranges.length >> 1;
   const [left, right] = [emitBinarySearch(ranges.slice(0, middle)), emitBinarySearch(ranges.slice(middle))];
-  return [[code.atLeast, 0, 1, ranges[middle]?.firstNumber ?? 0], [code.jump, 0, 0, left.length], ...left, ...right];
+  return [[opcodes.atLeast, 0, 1, ranges[middle]?.firstNumber ?? 0], [opcodes.jump, 0, 0, left.length], ...left, ...right];
 }
 
 function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile): Instruction[] {
@@ -186,7 +186,7 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
   const isStrict = profile.defaultAction !== 'SCMP_ACT_ALLOW' && profile.defaultAction !== 'SCMP_ACT_LOG';
   addRange(lastNumber + 1, returnWith(isStrict ? resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall) : defaultResult));
   addRange(x32Bit, returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
-  return [[code.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
+  return [[opcodes.load, 0, 0, offsets.number], ...emitBinarySearch(ranges)];
 }
 
 /**
@@ -198,10 +198,10 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
 export function compileProfile(profile: SeccompProfile, tables: readonly SyscallTable[]): Uint8Array {
   const { architectures: profileArchitectures = [] } = profile;
   const used = tables.filter(({ name }, index) => index === 0 || profileArchitectures.length === 0 || profileArchitectures.includes(name));
-  const program: Instruction[] = [[code.load, 0, 0, offsets.architecture]];
+  const program: Instruction[] = [[opcodes.load, 0, 0, offsets.architecture]];
   for (const architecture of used) {
-    const compiled = compileArchitecture(architecture, profile);
-    program.push([code.equal, 1, 0, architecture.audit], [code.jump, 0, 0, compiled.length], ...compiled);
+    const instructions = compileArchitecture(architecture, profile);
+    program.push([opcodes.equal, 1, 0, architecture.auditArch], [opcodes.jump, 0, 0, instructions.length], ...instructions);
   }
   program.push(...returnWith(resultOf('SCMP_ACT_ERRNO', errnoNoSuchCall)));
   if (program.length > instructionsMax)

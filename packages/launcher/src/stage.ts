@@ -92,7 +92,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         chown(at);
         break;
       case 'bind':
-        bind(plan, step, step.mapsIds === true ? users?.namespace : undefined);
+        bindMount(plan, step, step.mapsIds === true ? users?.namespace : undefined);
         break;
       case 'borrow':
         bindFromNamespace(plan, step, directory);
@@ -119,10 +119,10 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         step satisfies never;
     }
   }
-  plan.attempt('close', pinnedDescriptor);
+  plan.tryCall('close', pinnedDescriptor);
 }
 
-function bind(
+function bindMount(
   plan: Plan,
   step: StageStep & { readonly type: 'bind' },
   userNamespace: string | undefined,
@@ -133,9 +133,9 @@ function bind(
   for (const name of subPath.split('/').filter((part) => part !== '')) {
     const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
     const childDescriptor = plan.call(`open ${sourcePath}`, 'openat', sourceDescriptor, name, flags);
-    const readlinkResult = plan.attempt('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
+    const readlinkResult = plan.tryCall('readlinkat', childDescriptor, '', plan.allocateWords(0), 1);
     plan.when(readlinkResult, 'succeeded', () => plan.fail(`open ${sourcePath}: a part of the subPath has become a link`));
-    plan.attempt('close', sourceDescriptor);
+    plan.tryCall('close', sourceDescriptor);
     sourceDescriptor = childDescriptor;
   }
   moveDescriptor(plan, sourceDescriptor, pinnedDescriptor);
@@ -161,8 +161,8 @@ function bind(
   const attributes = plan.allocateWords(idMap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
   plan.call(errorContext, 'mount_setattr', tree, '', AT.EMPTY_PATH, attributes, 32);
-  plan.attempt('close', namespace);
-  attach(plan, tree, at);
+  plan.tryCall('close', namespace);
+  attachMountTree(plan, tree, at);
 }
 
 function bindFromNamespace(
@@ -181,12 +181,12 @@ function bindFromNamespace(
   );
   plan.call('return to the own mounts', 'setns', ownNamespace, NEW.mount);
   plan.call(`chdir ${directory}`, 'chdir', directory);
-  for (const namespace of [ownNamespace, sourceNamespace]) plan.attempt('close', namespace);
+  for (const namespace of [ownNamespace, sourceNamespace]) plan.tryCall('close', namespace);
   createIfMissing(plan, step.at, 'folder');
-  attach(plan, tree, step.at);
+  attachMountTree(plan, tree, step.at);
 }
 
-function attach(plan: Plan, tree: Variable, at: string): void {
+function attachMountTree(plan: Plan, tree: Variable, at: string): void {
   plan.call(`mount ${at}`, 'move_mount', tree, '', AT.FDCWD, at, emptySource);
-  plan.attempt('close', tree);
+  plan.tryCall('close', tree);
 }

@@ -96,7 +96,7 @@ move_mount fsopen fsconfig fsmount fspick pidfd_open clone3 close_range openat2 
 process_madvise epoll_pwait2 mount_setattr quotactl_fd landlock_create_ruleset landlock_add_rule
 landlock_restrict_self memfd_secret process_mrelease futex_waitv set_mempolicy_home_node ${recent}`;
 
-const arm64 = `
+const arm64Syscalls = `
 io_setup io_destroy io_submit io_cancel io_getevents setxattr lsetxattr fsetxattr getxattr lgetxattr
 fgetxattr listxattr llistxattr flistxattr removexattr lremovexattr fremovexattr getcwd lookup_dcookie
 eventfd2 epoll_create1 epoll_ctl epoll_pwait dup dup3 fcntl inotify_init1 inotify_add_watch
@@ -148,13 +148,13 @@ export interface SyscallTable {
   /** The architecture's name in seccomp profiles. */
   readonly name: string;
   /** AUDIT_ARCH_* of the kernel's `linux/audit.h`. */
-  readonly audit: number;
+  readonly auditArch: number;
   readonly syscalls: ReadonlyMap<string, number>;
 }
 
-const x86_64 = { name: 'SCMP_ARCH_X86_64', audit: 0xc000003e, syscalls: parse(x64) };
-const i386 = { name: 'SCMP_ARCH_X86', audit: 0x40000003, syscalls: parse(x86) };
-const aarch64 = { name: 'SCMP_ARCH_AARCH64', audit: 0xc00000b7, syscalls: parse(arm64) };
+const x86_64 = { name: 'SCMP_ARCH_X86_64', auditArch: 0xc000003e, syscalls: parse(x64) };
+const i386 = { name: 'SCMP_ARCH_X86', auditArch: 0x40000003, syscalls: parse(x86) };
+const aarch64 = { name: 'SCMP_ARCH_AARCH64', auditArch: 0xc00000b7, syscalls: parse(arm64Syscalls) };
 
 /** The tables of each machine architecture: the native one first, then the one for 32-bit programs. */
 export const architectures: Readonly<Record<Architecture, readonly [SyscallTable, ...SyscallTable[]]>> = {

@@ -10,7 +10,7 @@ import type { Plan, Value, Variable } from './plan.js';
  */
 
 const TIOC = { SCTTY: 0x540e, SWINSZ: 0x5414, GPTPEER: 0x5441, SPTLCK: 0x40045431 };
-const copyBytes = 4_096;
+const copyBufferBytes = 4_096;
 const addressBytes = 2 + monitorFiles.console.length;
 
 const unixSocket = (plan: Plan) => plan.call('socket', 'socket', 1, 1 | O.CLOEXEC);
@@ -22,8 +22,8 @@ const socketAddress = (plan: Plan) => plan.allocate(Buffer.from(`\x01\0${monitor
  */
 function descriptorMessage(plan: Plan): { readonly header: number; readonly descriptor: Variable } {
   const iovec = plan.allocateWords('/dev/ptmx', 9);
-  const control = plan.allocateWords(20, 1 + 2 ** 32, 0);
-  return { header: plan.allocateWords(0, 0, iovec, 1, control, 24, 0), descriptor: { address: control + 16 } };
+  const controlMessage = plan.allocateWords(20, 1 + 2 ** 32, 0);
+  return { header: plan.allocateWords(0, 0, iovec, 1, controlMessage, 24, 0), descriptor: { address: controlMessage + 16 } };
 }
 
 export function listenForTerminal(plan: Plan): Variable {
@@ -64,35 +64,35 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const [setFlags, fifoMode, readable] = [4, 0o10600, 2 ** 32];
   const message = descriptorMessage(plan);
   // Do not block: the runtime has exited, so it has either connected already or never will.
-  plan.attempt('fcntl', listener, setFlags, O.NONBLOCK);
+  plan.tryCall('fcntl', listener, setFlags, O.NONBLOCK);
   const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
-  const iovec = plan.allocateWords(plan.allocate(new Uint8Array(copyBytes)), copyBytes);
+  const iovec = plan.allocateWords(plan.allocate(new Uint8Array(copyBufferBytes)), copyBufferBytes);
   plan.set({ address: message.header + 16 }, iovec);
   plan.call('receive the terminal', 'recvmsg', socket, message.header);
   const master = plan.compute('and', message.descriptor, 0xffffffff);
   plan.when(master, 'zero', () => plan.fail('the runtime sent no terminal'));
-  plan.attempt('fcntl', master, setFlags, 0);
+  plan.tryCall('fcntl', master, setFlags, 0);
   // Holds the slave side open. Otherwise reads would fail while the process has its terminal closed.
-  plan.attempt('ioctl', master, TIOC.GPTPEER, O.RDWR | O.NOCTTY);
+  plan.tryCall('ioctl', master, TIOC.GPTPEER, O.RDWR | O.NOCTTY);
   plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, fifoMode);
   const sizes = open(plan, monitorFiles.resize, O.RDWR);
 
-  const buffer = plan.allocate(new Uint8Array(copyBytes));
+  const buffer = plan.allocate(new Uint8Array(copyBufferBytes));
   const copy = (from: Value, to: Value, leave: () => void) => {
-    const bytes = plan.attempt('read', from, buffer, copyBytes);
+    const bytes = plan.tryCall('read', from, buffer, copyBufferBytes);
     plan.when(
       bytes,
       'positive',
-      () => plan.when(plan.attempt('write', to, buffer, bytes), 'failed', leave),
+      () => plan.when(plan.tryCall('write', to, buffer, bytes), 'failed', leave),
       leave,
     );
   };
-  const monitor = plan.attempt('getpid');
+  const monitor = plan.tryCall('getpid');
   const inChild = (steps: () => void) =>
     fork(plan, () => {
       killOnParentExit(plan);
       // The monitor of a short command may have exited before the parent-death signal was set.
-      plan.whenEqual(plan.attempt('getppid'), monitor, steps);
+      plan.whenEqual(plan.tryCall('getppid'), monitor, steps);
       plan.exit(0);
     });
   inChild(() => {
@@ -102,13 +102,13 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   inChild(() =>
     plan.loop(() => {
       plan.call('read a size', 'read', sizes, buffer, 8);
-      plan.attempt('ioctl', master, TIOC.SWINSZ, buffer);
+      plan.tryCall('ioctl', master, TIOC.SWINSZ, buffer);
     }),
   );
   // The monitor closes this pipe when the process has exited.
   const exitPipe = pipe(plan);
   const output = inChild(() => {
-    plan.attempt('close', exitPipe.writer);
+    plan.tryCall('close', exitPipe.writer);
     // Two `struct pollfd`: the descriptor, the wanted events from bit 32 on, and the results from bit 48 on.
     const polled = plan.allocateWords(0, 0);
     plan.set({ address: polled }, plan.compute('add', master, readable));
@@ -120,7 +120,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
     });
   });
   return () => {
-    plan.attempt('close', exitPipe.writer);
-    plan.attempt('wait4', output);
+    plan.tryCall('close', exitPipe.writer);
+    plan.tryCall('wait4', output);
   };
 }

@@ -35,7 +35,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
         () => plan.print(1, '-'),
       );
   // mmap takes all six arguments.
-  plan.whenEqual(plan.attempt('mmap', 0x20000000, 4096, 3, 0x32, -1, 0), 0x20000000, () =>
+  plan.whenEqual(plan.tryCall('mmap', 0x20000000, 4096, 3, 0x32, -1, 0), 0x20000000, () =>
     plan.print(1, ' mapped '),
   );
   const { reader, writer } = pipe(plan);
@@ -44,7 +44,7 @@ function samplePlan(architecture: Architecture): Uint8Array {
     plan.exit(0);
   });
   const buffer = plan.allocateWords(0);
-  plan.attempt('write', 1, buffer, plan.attempt('read', reader, buffer, 8));
+  plan.tryCall('write', 1, buffer, plan.tryCall('read', reader, buffer, 8));
   plan.call('close nothing', 'close', 999);
   return plan.encode();
 }

@@ -31,7 +31,7 @@ export interface ObjectCache<T> {
 
 export interface PolicyFeedOptions {
   /** Creates the cache for a kind, without starting it. */
-  readonly copy: <T extends KubeObject>(kind: KindInfo) => ObjectCache<T>;
+  readonly createCache: <T extends KubeObject>(kind: KindInfo) => ObjectCache<T>;
   /**
    * The endpoints of the cluster's components (see `PolicyInputs`). The caller starts and stops this cache.
    */
@@ -54,21 +54,21 @@ export class PolicyFeed {
   #index: PolicyIndex | undefined;
   #watchesPods = false;
 
-  constructor({ copy, slices, followsNodes }: PolicyFeedOptions) {
-    this.#policies = copy<NetworkPolicy>(networkPolicyKind);
-    this.#pods = copy<Pod>(podKind);
-    this.#namespaces = copy<Namespace>(namespaceKind);
-    this.#nodes = followsNodes ? copy<Node>(nodeKind) : undefined;
+  constructor({ createCache, slices, followsNodes }: PolicyFeedOptions) {
+    this.#policies = createCache<NetworkPolicy>(networkPolicyKind);
+    this.#pods = createCache<Pod>(podKind);
+    this.#namespaces = createCache<Namespace>(namespaceKind);
+    this.#nodes = followsNodes ? createCache<Node>(nodeKind) : undefined;
     this.#slices = slices;
-    const changed = () => this.#changed();
+    const invalidate = () => this.#invalidate();
     this.#policies.handle({ changed: () => this.#watchPods() });
     for (const informer of [this.#policies, this.#pods, this.#namespaces, slices])
-      informer.handle({ changed, deleted: changed });
+      informer.handle({ changed: invalidate, deleted: invalidate });
     this.#nodes?.handle({
       changed: (node, oldObject) => {
-        if (JSON.stringify(node.status?.addresses) !== JSON.stringify(oldObject?.status?.addresses)) changed();
+        if (JSON.stringify(node.status?.addresses) !== JSON.stringify(oldObject?.status?.addresses)) invalidate();
       },
-      deleted: changed,
+      deleted: invalidate,
     });
   }
 
@@ -125,7 +125,7 @@ export class PolicyFeed {
     return this.#policies.size > 0;
   }
 
-  #changed(): void {
+  #invalidate(): void {
     this.#index = undefined;
     for (const listener of this.#listeners) listener();
   }
@@ -135,7 +135,7 @@ export class PolicyFeed {
     this.#watchesPods = true;
     for (const informer of this.#onDemand) {
       informer.start();
-      void informer.whenSynced().then(() => this.#changed());
+      void informer.whenSynced().then(() => this.#invalidate());
     }
   }
 }

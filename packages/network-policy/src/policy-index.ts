@@ -60,10 +60,10 @@ export class PolicyIndex {
   constructor({ policies, pods, namespaces, slices = [] }: PolicyInputs) {
     const compiledPolicies = policies.map(compilePolicy);
     this.isolatesEgress = compiledPolicies.some(({ rules }) => rules.egress !== undefined);
-    for (const compiled of compiledPolicies) {
-      const namespacePolicies = this.#policies.get(compiled.namespace);
-      if (namespacePolicies === undefined) this.#policies.set(compiled.namespace, [compiled]);
-      else namespacePolicies.push(compiled);
+    for (const policy of compiledPolicies) {
+      const namespacePolicies = this.#policies.get(policy.namespace);
+      if (namespacePolicies === undefined) this.#policies.set(policy.namespace, [policy]);
+      else namespacePolicies.push(policy);
     }
     this.#namespaces = new Map(namespaces.map((namespace) => [namespace.metadata.name, namespace]));
     this.dnsServers = dnsServers(slices);

@@ -12,7 +12,7 @@ interface Case {
   readonly title: string;
   readonly policies: readonly NetworkPolicy[];
   readonly permitted?: readonly string[];
-  readonly closed?: readonly string[];
+  readonly denied?: readonly string[];
 }
 
 const everything = { podSelector: {} };
@@ -28,25 +28,25 @@ const cases: readonly Case[] = [
   {
     title: 'podSelector {} selects all pods in the namespace of the policy, and no others',
     policies: [denyIngress],
-    closed: ['y/b -> x/a:80', 'y/b -> x/c:80', 'x/b -> x/a:80'],
+    denied: ['y/b -> x/a:80', 'y/b -> x/c:80', 'x/b -> x/a:80'],
     permitted: ['x/b -> y/a:80', 'x/b -> z/a:80'],
   },
   {
     title: 'without policyTypes and egress rules, egress stays open',
     policies: [policy({ ...everything, ingress: [] })],
-    closed: ['y/b -> x/b:80'],
+    denied: ['y/b -> x/b:80'],
     permitted: ['x/b -> y/b:80'],
   },
   {
     title: 'without policyTypes, egress rules isolate egress, and ingress as well',
     policies: [policy({ podSelector: selectPod('b'), egress: [{ to: [{ podSelector: selectPod('c') }] }] })],
-    closed: ['x/b -> x/a:80', 'y/b -> x/b:80'],
+    denied: ['x/b -> x/a:80', 'y/b -> x/b:80'],
     permitted: ['x/b -> x/c:80'],
   },
   {
     title: 'policyTypes without Ingress leaves ingress open',
     policies: [denyEgress],
-    closed: ['x/b -> y/b:80', 'x/b -> 198.51.100.7:443'],
+    denied: ['x/b -> y/b:80', 'x/b -> 198.51.100.7:443'],
     permitted: ['y/b -> x/b:80'],
   },
   {
@@ -57,7 +57,7 @@ const cases: readonly Case[] = [
   {
     title: 'an empty list of rules allows nothing',
     policies: [policy({ ...everything, ingress: [] })],
-    closed: ['x/b -> x/c:80', '198.51.100.7 -> x/c:80'],
+    denied: ['x/b -> x/c:80', '198.51.100.7 -> x/c:80'],
   },
   {
     title: 'one empty rule allows everything',
@@ -74,7 +74,7 @@ const cases: readonly Case[] = [
       ),
     ],
     permitted: ['y/b -> x/b:80', '198.51.100.7 -> x/b:80', 'y/b -> x/c:80', '198.51.100.7 -> x/c:80'],
-    closed: ['y/b -> x/b:81', '198.51.100.7 -> x/c:81'],
+    denied: ['y/b -> x/b:81', '198.51.100.7 -> x/c:81'],
   },
   {
     title: 'one peer with two selectors: both must match',
@@ -85,7 +85,7 @@ const cases: readonly Case[] = [
       }),
     ],
     permitted: ['y/b -> x/a:80'],
-    closed: ['y/c -> x/a:80', 'x/b -> x/a:80', 'z/b -> x/a:80'],
+    denied: ['y/c -> x/a:80', 'x/b -> x/a:80', 'z/b -> x/a:80'],
   },
   {
     title: 'two peers with one selector each: one of them must match',
@@ -96,19 +96,19 @@ const cases: readonly Case[] = [
       }),
     ],
     permitted: ['y/b -> x/a:80', 'y/c -> x/a:80', 'x/b -> x/a:80'],
-    closed: ['z/b -> x/a:80', 'x/c -> x/a:80'],
+    denied: ['z/b -> x/a:80', 'x/c -> x/a:80'],
   },
   {
     title: 'namespaceSelector {} matches all pods of all namespaces, but no external address',
     policies: [policy({ ...everything, ingress: [{ from: [{ namespaceSelector: {} }] }] })],
     permitted: ['x/b -> x/a:80', 'y/c -> x/a:80'],
-    closed: ['198.51.100.7 -> x/a:80'],
+    denied: ['198.51.100.7 -> x/a:80'],
   },
   {
     title: 'a podSelector alone matches pods in the namespace of the policy',
     policies: [policy({ ...everything, ingress: [{ from: [{ podSelector: {} }] }] })],
     permitted: ['x/b -> x/a:80'],
-    closed: ['y/b -> x/a:80'],
+    denied: ['y/b -> x/a:80'],
   },
   {
     title: 'NotIn also matches pods and namespaces without the label',
@@ -125,42 +125,42 @@ const cases: readonly Case[] = [
       }),
     ],
     permitted: ['y/b -> x/a:80'],
-    closed: ['z/b -> x/a:80'],
+    denied: ['z/b -> x/a:80'],
   },
   {
     title: 'a port without protocol is a TCP port',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 53 }] }] })],
     permitted: ['y/b -> x/b:53'],
-    closed: ['y/b -> x/b:53/UDP', 'y/b -> x/b:53/SCTP'],
+    denied: ['y/b -> x/b:53/UDP', 'y/b -> x/b:53/SCTP'],
   },
   {
     title: 'a protocol without port stands for all its ports',
     policies: [policy({ ...everything, ingress: [{ ports: [{ protocol: 'UDP' }] }] })],
     permitted: ['y/b -> x/b:53/UDP', 'y/b -> x/b:9999/UDP'],
-    closed: ['y/b -> x/b:53'],
+    denied: ['y/b -> x/b:53'],
   },
   {
     title: 'a named port is resolved for each target pod',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 'http' }] }] })],
     permitted: ['y/b -> x/b:80', 'y/b -> x/c:8080'],
-    closed: ['y/b -> x/b:8080', 'y/b -> x/c:80'],
+    denied: ['y/b -> x/b:8080', 'y/b -> x/c:80'],
   },
   {
     title: 'a named port also works for egress, but not for external addresses',
     policies: [policy({ ...everything, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'http' }] }] })],
     permitted: ['x/b -> y/b:80', 'x/b -> y/c:8080'],
-    closed: ['x/b -> y/c:80', 'x/b -> 198.51.100.7:80'],
+    denied: ['x/b -> y/c:80', 'x/b -> 198.51.100.7:80'],
   },
   {
     title: 'a named port with another protocol, or that no container has, opens nothing',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 'dns' }, { port: 'absent' }] }] })],
-    closed: ['y/b -> x/b:53', 'y/b -> x/b:53/UDP', 'y/b -> x/b:80'],
+    denied: ['y/b -> x/b:53', 'y/b -> x/b:53/UDP', 'y/b -> x/b:80'],
   },
   {
     title: 'a range of ports includes both ends',
     policies: [policy({ ...everything, ingress: [{ ports: [{ port: 80, endPort: 82 }] }] })],
     permitted: ['y/b -> x/b:80', 'y/b -> x/b:81', 'y/b -> x/b:82'],
-    closed: ['y/b -> x/b:79', 'y/b -> x/b:83'],
+    denied: ['y/b -> x/b:79', 'y/b -> x/b:83'],
   },
   {
     title: 'policies add up, in any order',
@@ -169,7 +169,7 @@ const cases: readonly Case[] = [
       policy({ podSelector: selectPod('b'), ingress: [{ from: [{ podSelector: {} }] }] }),
     ],
     permitted: ['x/a -> x/b:80'],
-    closed: ['x/a -> x/c:80', 'y/a -> x/b:80'],
+    denied: ['x/a -> x/c:80', 'y/a -> x/b:80'],
   },
   {
     title: 'both sides must allow a connection',
@@ -178,7 +178,7 @@ const cases: readonly Case[] = [
       policy({ ...everything, ingress: [] }, { namespace: 'y' }),
     ],
     permitted: ['x/b -> z/b:80'],
-    closed: ['x/b -> y/b:80'],
+    denied: ['x/b -> y/b:80'],
   },
   {
     title: '`except` applies only to its own ipBlock: another entry may allow the address',
@@ -203,7 +203,7 @@ const cases: readonly Case[] = [
       ),
     ],
     permitted: ['198.51.100.8 -> x/b:80', '198.51.100.7 -> x/c:80'],
-    closed: ['198.51.100.7 -> x/b:80', '192.0.2.77 -> x/b:80', 'y/b -> x/b:80'],
+    denied: ['198.51.100.7 -> x/b:80', '192.0.2.77 -> x/b:80', 'y/b -> x/b:80'],
   },
   {
     title: 'an ipBlock that contains pod addresses matches those pods too',
@@ -212,13 +212,13 @@ const cases: readonly Case[] = [
       policy({ ...everything, ingress: [{ from: [{ ipBlock: { cidr: '::/0' } }] }] }, { namespace: 'y' }),
     ],
     permitted: ['y/b -> x/b:80'],
-    closed: ['198.51.100.7 -> x/b:80', 'x/b -> y/b:80'],
+    denied: ['198.51.100.7 -> x/b:80', 'x/b -> y/b:80'],
   },
   {
     title: "a pod's own node always reaches it, and the pod its node; other nodes are like any address",
     policies: [denyIngress, denyEgress],
     permitted: ['192.0.2.1 -> x/a:80', '192.0.2.2 -> x/b:80', 'x/a -> 192.0.2.1:6443'],
-    closed: ['192.0.2.2 -> x/a:80', 'x/a -> 192.0.2.2:6443'],
+    denied: ['192.0.2.2 -> x/a:80', 'x/a -> 192.0.2.2:6443'],
   },
   {
     title: 'a pod always reaches itself',
@@ -228,11 +228,11 @@ const cases: readonly Case[] = [
 ];
 
 t.test('connections that policies allow and refuse', async (t) => {
-  for (const { title, policies, permitted = [], closed = [] } of cases)
+  for (const { title, policies, permitted = [], denied = [] } of cases)
     t.test(title, async (t) => {
       for (const order of [policies, [...policies].reverse()]) {
         for (const connection of permitted) t.equal(query(order, connection).allowed, true, connection);
-        for (const connection of closed) t.equal(query(order, connection).allowed, false, connection);
+        for (const connection of denied) t.equal(query(order, connection).allowed, false, connection);
       }
     });
 });
@@ -250,8 +250,8 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
         ? { ...member, metadata: { ...member.metadata, labels: { pod } } }
         : member,
     );
-  const isAllowed = (changed: Parameters<typeof query>[2], connection: string) =>
-    query(rules, connection, changed).allowed;
+  const isAllowed = (objects: Parameters<typeof query>[2], connection: string) =>
+    query(rules, connection, objects).allowed;
   t.equal(isAllowed({ pods, namespaces }, 'y/c -> x/b:80'), true);
   const renamed = namespaces.map((namespace) => ({
     ...namespace,
@@ -259,7 +259,7 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
   }));
   t.equal(isAllowed({ pods, namespaces: renamed }, 'y/c -> x/b:80'), false, 'the namespace of the source');
   const [source, withTargetRelabelled] = [relabelled('y/b', 'c'), relabelled('x/b', 'a')];
-  const withPods = (changed: readonly Pod[]) => ({ pods: changed, namespaces });
+  const withPods = (changedPods: readonly Pod[]) => ({ pods: changedPods, namespaces });
   t.equal(isAllowed(withPods(source), 'y/b -> x/b:80'), true, 'the source');
   t.equal(isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'), true, 'the target');
 });

@@ -25,8 +25,8 @@ export const namespaces: readonly Namespace[] = namespaceNames.map((name) => ({
  * 80 in all other pods.
  */
 export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, namespaceIndex) =>
-  podNames.map((name, column) => {
-    const nodeNumber = column === 0 ? 1 : 2;
+  podNames.map((name, podIndex) => {
+    const nodeNumber = podIndex === 0 ? 1 : 2;
     return {
       apiVersion: 'v1',
       kind: 'Pod',
@@ -42,7 +42,7 @@ export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, namespace
           },
         ],
       },
-      status: { podIP: `10.244.${nodeNumber}.${10 * (namespaceIndex + 1) + column}`, hostIP: `192.0.2.${nodeNumber}` },
+      status: { podIP: `10.244.${nodeNumber}.${10 * (namespaceIndex + 1) + podIndex}`, hostIP: `192.0.2.${nodeNumber}` },
     };
   }),
 );
@@ -63,17 +63,17 @@ export const selectNamespace = (name: string) => labelled({ ns: name });
 export function query(
   policies: readonly NetworkPolicy[],
   text: string,
-  changed: Omit<PolicyInputs, 'policies'> = { pods, namespaces },
+  objects: Omit<PolicyInputs, 'policies'> = { pods, namespaces },
 ): Verdict {
   const [, from = '', to = '', port = '', protocol = 'TCP'] =
     /^(\S+) -> ([^:]+):(\d+)(?:\/(\w+))?$/.exec(text) ?? [];
   const party = (name: string): Party => {
     if (!name.includes('/')) return { address: name };
-    const pod = changed.pods.find(({ metadata }) => `${metadata.namespace}/${metadata.name}` === name);
+    const pod = objects.pods.find(({ metadata }) => `${metadata.namespace}/${metadata.name}` === name);
     if (pod === undefined) throw new Error(`no pod ${name}`);
     return { pod };
   };
-  const index = new PolicyIndex({ ...changed, policies });
+  const index = new PolicyIndex({ ...objects, policies });
   const connection = { from: party(from), to: party(to), port: Number(port) };
   return allowed(index, { ...connection, protocol: protocol as Protocol });
 }

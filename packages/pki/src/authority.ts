@@ -20,7 +20,7 @@ const dayMs = 86_400_000;
 const backdateMs = 3_600_000;
 
 /** A certificate and its private key as PEM text, as stored on disk. */
-export interface AuthorityPem {
+export interface CertificateKeyPair {
   readonly certPem: string;
   readonly keyPem: string;
 }
@@ -40,7 +40,7 @@ export interface IssueOptions {
   readonly serialNumber: Uint8Array;
 }
 
-export async function createAuthority(commonName: string, options: IssueOptions): Promise<AuthorityPem> {
+export async function createAuthority(commonName: string, options: IssueOptions): Promise<CertificateKeyPair> {
   const { publicKey, privateKey: keyPem } = generateKeys();
   const subject = { name: encodeName(commonName, []), publicKey };
   const fields = { subject, issuer: subject, extensions: authorityExtensions(subject), ...validity(options) };
@@ -50,9 +50,9 @@ export async function createAuthority(commonName: string, options: IssueOptions)
 /**
  * Caches each CA's parsed certificate and key, because parsing them takes longer than issuing a certificate.
  */
-const signers = new WeakMap<AuthorityPem, { readonly issuer: Party; readonly key: KeyObject }>();
+const signers = new WeakMap<CertificateKeyPair, { readonly issuer: Party; readonly key: KeyObject }>();
 
-function signerOf(authority: AuthorityPem) {
+function signerOf(authority: CertificateKeyPair) {
   const signer = signers.get(authority) ?? {
     issuer: subjectOf(new X509Certificate(authority.certPem)),
     key: createPrivateKey(authority.keyPem),
@@ -63,10 +63,10 @@ function signerOf(authority: AuthorityPem) {
 
 /** Issues a certificate that is valid for both client and server authentication. */
 export async function issueCertificate(
-  authority: AuthorityPem,
+  authority: CertificateKeyPair,
   subject: CertificateSubject,
   options: IssueOptions,
-): Promise<AuthorityPem> {
+): Promise<CertificateKeyPair> {
   const { issuer, key } = signerOf(authority);
   const { publicKey, privateKey: keyPem } = generateKeys();
   const fields = {
@@ -83,8 +83,8 @@ export async function issueCertificate(
  * and stay valid until `untilMs`. False for text that is not a certificate or key.
  */
 export function isUsable(
-  authority: AuthorityPem,
-  pair: AuthorityPem,
+  authority: CertificateKeyPair,
+  pair: CertificateKeyPair,
   expectedSubject: CertificateSubject & { readonly untilMs: number },
 ): boolean {
   const parsed = parsePair(pair);
@@ -110,7 +110,7 @@ export function isUsable(
  * Returns what is wrong with an authority's files, or undefined when it can
  * issue certificates until `untilMs`.
  */
-export function authorityProblem(authority: AuthorityPem, untilMs: number): string | undefined {
+export function authorityProblem(authority: CertificateKeyPair, untilMs: number): string | undefined {
   const parsed = parsePair(authority);
   if (parsed === undefined) return 'its certificate and key cannot be read or do not belong together';
   if (!parsed.certificate.ca) return 'its certificate is not one of an authority';
@@ -118,7 +118,7 @@ export function authorityProblem(authority: AuthorityPem, untilMs: number): stri
   return Date.parse(validTo) < untilMs ? `it expires on ${validTo}` : undefined;
 }
 
-function parsePair({ certPem, keyPem }: AuthorityPem): { readonly certificate: X509Certificate } | undefined {
+function parsePair({ certPem, keyPem }: CertificateKeyPair): { readonly certificate: X509Certificate } | undefined {
   try {
     const certificate = new X509Certificate(certPem);
     return certificate.checkPrivateKey(createPrivateKey(keyPem)) ? { certificate } : undefined;

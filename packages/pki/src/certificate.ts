@@ -73,12 +73,12 @@ function encodeTime(date: Date): Uint8Array {
 }
 
 export function encodeName(commonName: string, organizations: readonly string[]): Uint8Array {
-  const attribute = (type: Identifier, text: string) => {
+  const encodeAttribute = (type: Identifier, text: string) => {
     const tag = /^[A-Za-z0-9 '()+,./:=?-]*$/.test(text) ? tags.printableString : tags.utf8String;
     return encode(tags.set, sequence(identifier(type), encode(tag, Buffer.from(text))));
   };
-  const groups = organizations.map((organization) => attribute('organization', organization));
-  return sequence(attribute('commonName', commonName), ...groups);
+  const groups = organizations.map((organization) => encodeAttribute('organization', organization));
+  return sequence(encodeAttribute('commonName', commonName), ...groups);
 }
 
 /** Returns the subject with its original bytes, because Go matches issuer and subject names byte for byte. */

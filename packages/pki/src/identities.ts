@@ -15,7 +15,7 @@ export interface ClusterIdentities extends Topology {
 }
 
 const local = ['localhost', '127.0.0.1'];
-const apiNames = [
+const apiserverHostnames = [
   'kubernetes',
   'kubernetes.default',
   'kubernetes.default.svc',
@@ -38,7 +38,7 @@ export function componentCertificates(cluster: ClusterIdentities): CertificateRe
   });
   return [
     ...instancesOf(cluster).map(({ name, description: { identity } }) => {
-      const hosts = identity.servesApi ? [...apiNames, cluster.kubernetesServiceAddress] : [];
+      const hosts = identity.servesApi ? [...apiserverHostnames, cluster.kubernetesServiceAddress] : [];
       return makeRequest(name, identity.user?.(name) ?? name, identity.groups, hosts);
     }),
     makeRequest('prometheus', 'prometheus', [groups.monitoring]),

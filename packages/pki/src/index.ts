@@ -1,5 +1,5 @@
 export {
-  type AuthorityPem,
+  type CertificateKeyPair,
   type CertificateSubject,
   createAuthority,
   issueCertificate,

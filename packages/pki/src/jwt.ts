@@ -70,18 +70,18 @@ export function signJwt(key: SigningKey | 'unsigned', claims: JwtClaims): string
 export function verifyJwt(keys: readonly VerifyingKey[], token: string): JwtClaims | undefined {
   if (token.length > tokenBytesMax) return undefined;
   const parts = token.split('.');
-  const [encodedHeader = '', body = '', signature = ''] = parts;
+  const [encodedHeader = '', encodedClaims = '', signature = ''] = parts;
   if (parts.length !== 3 || signature === '') return undefined;
   const header = decodePart(encodedHeader);
   if (header === undefined) return undefined;
   const { alg, kid } = header;
-  const candidates = keys.filter((key) => key.algorithm === alg && (kid === undefined || kid === key.kid));
-  const signingInput = Buffer.from(`${encodedHeader}.${body}`);
+  const candidateKeys = keys.filter((key) => key.algorithm === alg && (kid === undefined || kid === key.kid));
+  const signingInput = Buffer.from(`${encodedHeader}.${encodedClaims}`);
   const signatureBytes = Buffer.from(signature, 'base64url');
-  const isValid = candidates.some(({ publicKey }) =>
+  const isValid = candidateKeys.some(({ publicKey }) =>
     verify('sha256', signingInput, { key: publicKey, dsaEncoding: 'ieee-p1363' }, signatureBytes),
   );
-  return isValid ? decodePart(body) : undefined;
+  return isValid ? decodePart(encodedClaims) : undefined;
 }
 
 /**

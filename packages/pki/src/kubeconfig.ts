@@ -15,7 +15,7 @@ export interface KubeconfigOptions {
  */
 export function kubeconfig(options: KubeconfigOptions): string {
   const { server, clusterName, userName } = options;
-  const context = `${userName}@${clusterName}`;
+  const contextName = `${userName}@${clusterName}`;
   return `apiVersion: v1
 kind: Config
 clusters:
@@ -29,11 +29,11 @@ users:
     client-certificate-data: ${base64(options.certPem)}
     client-key-data: ${base64(options.keyPem)}
 contexts:
-- name: ${context}
+- name: ${contextName}
   context:
     cluster: ${clusterName}
     user: ${userName}
-current-context: ${context}
+current-context: ${contextName}
 `;
 }
 

@@ -80,8 +80,8 @@ export function readLegacyClaims(claims: JwtClaims): LegacyClaims | undefined {
   };
   const [namespace, secretName] = [stringClaim('namespace'), stringClaim('secret.name')];
   const serviceAccount = { name: stringClaim('service-account.name'), uid: stringClaim('service-account.uid') };
-  const complete = namespace !== '' && secretName !== '' && serviceAccount.name !== '';
-  if (!complete || claims.sub !== subjectOf(namespace, serviceAccount.name)) return undefined;
+  const isComplete = namespace !== '' && secretName !== '' && serviceAccount.name !== '';
+  if (!isComplete || claims.sub !== subjectOf(namespace, serviceAccount.name)) return undefined;
   return { namespace, secretName, serviceAccount };
 }
 

@@ -1,7 +1,7 @@
 // Parses, validates and signs the PKCS #10 requests in CertificateSigningRequest objects.
 
 import type { Pkcs10CertificateRequest } from '@peculiar/x509';
-import { type AuthorityPem, serialText } from './authority.js';
+import { type CertificateKeyPair, serialText } from './authority.js';
 import { type SubjectNames, subjectNames } from './subject.js';
 
 /** The contents of a PKCS #10 certificate request. */
@@ -88,7 +88,7 @@ const shortLifeMs = 8 * 3_600_000;
  * Issues a certificate with the subject, names and key of a request. It expires no later than the authority.
  */
 export async function signRequest(
-  authority: AuthorityPem,
+  authority: CertificateKeyPair,
   pem: string,
   options: {
     readonly usages: readonly string[];

@@ -1,6 +1,6 @@
 import { DiskError, type World } from '@kubelab/world';
 import {
-  type AuthorityPem,
+  type CertificateKeyPair,
   authorityProblem,
   type CertificateSubject,
   createAuthority,
@@ -87,7 +87,7 @@ async function ensureAuthority(
   world: PkiWorld,
   directory: string,
   { baseName, commonName }: AuthorityFile,
-): Promise<AuthorityPem> {
+): Promise<CertificateKeyPair> {
   const [certPem, keyPem] = await readPair(world, directory, baseName);
   if (certPem !== undefined && keyPem !== undefined) {
     const problem = authorityProblem({ certPem, keyPem }, world.clock.nowMs() + renewBeforeMs);
@@ -109,7 +109,7 @@ async function ensureAuthority(
 async function ensureCertificate(
   world: PkiWorld,
   directory: string,
-  authority: AuthorityPem,
+  authority: CertificateKeyPair,
   request: CertificateRequest,
 ): Promise<void> {
   const [certPem, keyPem] = await readPair(world, directory, request.name);
@@ -133,9 +133,9 @@ async function ensureServiceAccountKeys(world: PkiWorld, directory: string): Pro
   const existingKeyPem = await readText(world, `${directory}/sa.key`);
   const keyPem = existingKeyPem ?? generateSigningKeyPem();
   if (existingKeyPem === undefined) await world.disk.writeFileAtomic(`${directory}/sa.key`, keyPem, { mode: 0o600 });
-  const accepted = (await readText(world, `${directory}/sa.pub`)) ?? '';
-  const updatedPublicKeys = acceptedKeysPem(serviceAccountKeys(keyPem, accepted));
-  if (updatedPublicKeys !== accepted) await world.disk.writeFileAtomic(`${directory}/sa.pub`, updatedPublicKeys, { mode: 0o644 });
+  const existingPublicKeys = (await readText(world, `${directory}/sa.pub`)) ?? '';
+  const updatedPublicKeys = acceptedKeysPem(serviceAccountKeys(keyPem, existingPublicKeys));
+  if (updatedPublicKeys !== existingPublicKeys) await world.disk.writeFileAtomic(`${directory}/sa.pub`, updatedPublicKeys, { mode: 0o644 });
 }
 
 function issueOptions(world: PkiWorld, days: number) {
@@ -166,7 +166,7 @@ async function writePair(
   world: PkiWorld,
   directory: string,
   name: string,
-  pair: AuthorityPem,
+  pair: CertificateKeyPair,
 ): Promise<void> {
   await world.disk.writeFileAtomic(`${directory}/${name}.key`, pair.keyPem, { mode: 0o600 });
   await world.disk.writeFileAtomic(`${directory}/${name}.crt`, pair.certPem, { mode: 0o644 });

@@ -24,7 +24,7 @@ const decoders: ReadonlyMap<number, (bytes: Uint8Array) => string> = new Map([
 ]);
 
 /** Attribute types by their encoded object identifiers (RFC 5280, appendix A.1): 2.5.4.3 and 2.5.4.10. */
-const attributes: Readonly<Record<string, 'CN' | 'O'>> = { '550403': 'CN', '55040a': 'O' };
+const attributeTypes: Readonly<Record<string, 'CN' | 'O'>> = { '550403': 'CN', '55040a': 'O' };
 
 /**
  * Reads a DER-encoded Name: a sequence of sets, each with one or more attributes. Throws when a
@@ -36,7 +36,7 @@ export function subjectNames(name: Uint8Array): SubjectNames {
   for (const set of elements(singleElementBody(name, tags.sequence)))
     for (const attribute of elements(set.body)) {
       const [type, value] = elements(attribute.body);
-      const field = attributes[Buffer.from(type?.body ?? []).toString('hex')];
+      const field = attributeTypes[Buffer.from(type?.body ?? []).toString('hex')];
       if (field === undefined) continue;
       const decode = decoders.get(value?.tag ?? 0);
       if (decode === undefined || value === undefined) throw new Error(`${field} is no text`);

@@ -67,8 +67,8 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
 
 t.test('a certificate is reissued if its subject or hosts change, or if it is about to expire', async (t) => {
   await inWorld(async (world, skewClock) => {
-    const ensure = async (changed: Partial<CertificateRequest> = {}) => {
-      await ensurePki(world, directory, [{ ...request, ...changed }]);
+    const ensure = async (overrides: Partial<CertificateRequest> = {}) => {
+      await ensurePki(world, directory, [{ ...request, ...overrides }]);
       return readPkiFile(world, 'node-1.crt');
     };
     const originalPem = await ensure();

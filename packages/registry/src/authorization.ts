@@ -50,8 +50,8 @@ export interface AuthorizationRequest {
  */
 export async function authorize(request: AuthorizationRequest): Promise<string | undefined> {
   const { challenges, credentials } = request;
-  const bearer = challenges.find(({ scheme }) => scheme === 'bearer');
-  if (bearer !== undefined) return `Bearer ${await fetchToken(request, bearer)}`;
+  const bearerChallenge = challenges.find(({ scheme }) => scheme === 'bearer');
+  if (bearerChallenge !== undefined) return `Bearer ${await fetchToken(request, bearerChallenge)}`;
   const isBasic = challenges.some(({ scheme }) => scheme === 'basic');
   return isBasic && credentials !== undefined ? basicAuthHeader(credentials) : undefined;
 }

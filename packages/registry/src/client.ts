@@ -76,18 +76,18 @@ export class RegistryClient {
 
   /** Fetches a manifest or an index, by tag or digest. */
   async manifest(tagOrDigest: string): Promise<Document> {
-    const byDigest = isDigest(tagOrDigest);
+    const isByDigest = isDigest(tagOrDigest);
     const response = await this.#request(
       `manifests/${tagOrDigest}`,
       { headers: { accept: manifestTypes } },
-      ({ resolves }) => byDigest || resolves,
+      ({ resolves }) => isByDigest || resolves,
     );
     const bytes = await this.#readManifestBody(response);
-    const claimed = byDigest ? tagOrDigest : (response.headers['docker-content-digest'] ?? '');
-    const algorithm = isDigest(claimed) ? (claimed.split(':')[0] ?? '') : 'sha256';
+    const expectedDigest = isByDigest ? tagOrDigest : (response.headers['docker-content-digest'] ?? '');
+    const algorithm = isDigest(expectedDigest) ? (expectedDigest.split(':')[0] ?? '') : 'sha256';
     const digest = `${algorithm}:${createHash(algorithm).update(bytes).digest('hex')}`;
-    if (isDigest(claimed) && claimed !== digest)
-      throw new RegistryError('invalid', `the manifest is damaged: its digest is ${digest}, not ${claimed}`);
+    if (isDigest(expectedDigest) && expectedDigest !== digest)
+      throw new RegistryError('invalid', `the manifest is damaged: its digest is ${digest}, not ${expectedDigest}`);
     const mediaType = (response.headers['content-type'] ?? '').split(';')[0]?.trim() ?? '';
     return { descriptor: { mediaType, digest, size: bytes.length }, bytes };
   }
@@ -104,7 +104,7 @@ export class RegistryClient {
    * Fetches a blob from byte `offset` on. `start` is where the response begins: 0 if the server does not
    * support range requests. `chunks` rejects with the connection's error if it breaks.
    */
-  async blob(
+  async fetchBlob(
     { digest }: Descriptor,
     offset: number,
   ): Promise<{ readonly start: number; readonly chunks: AsyncIterable<Uint8Array>; close(): void }> {
@@ -163,7 +163,7 @@ export class RegistryClient {
     const { world, reference, signal } = this.#options;
     const url = new URL(`${reference.repository}/${path}`, host.url);
     if (host.namespace !== undefined) url.searchParams.set('ns', host.namespace);
-    const authorized = new Set<string>();
+    const authorizedOrigins = new Set<string>();
     for (let attempt = 1; ; attempt += 1) {
       signal?.throwIfAborted();
       const response = await this.#send(host, url, request).catch((error: unknown) => {
@@ -175,10 +175,10 @@ export class RegistryClient {
         if (response.status < 300) return response;
         if (
           response.status === 401 &&
-          !authorized.has(response.url.origin) &&
-          authorized.size <= redirectsMax
+          !authorizedOrigins.has(response.url.origin) &&
+          authorizedOrigins.size <= redirectsMax
         ) {
-          authorized.add(response.url.origin);
+          authorizedOrigins.add(response.url.origin);
           response.discard();
           if (await this.#authorize(host, response)) continue;
         }

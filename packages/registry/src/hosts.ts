@@ -40,8 +40,8 @@ export function registryFolders(
   { HOME, XDG_CONFIG_HOME }: Readonly<Record<string, string | undefined>>,
   extraFolders: readonly string[],
 ): string[] {
-  const config = XDG_CONFIG_HOME || (HOME === undefined ? undefined : `${HOME}/.config`);
-  const userFolders = config === undefined ? [] : [`${config}/kubelab/certs.d`];
+  const configHome = XDG_CONFIG_HOME || (HOME === undefined ? undefined : `${HOME}/.config`);
+  const userFolders = configHome === undefined ? [] : [`${configHome}/kubelab/certs.d`];
   return [...extraFolders, ...userFolders, '/etc/containerd/certs.d'];
 }
 
@@ -205,16 +205,16 @@ function isMisspelling(name: string, key: string): boolean {
   );
 }
 
-const capabilities = ['pull', 'resolve', 'push', 'referrers'];
+const knownCapabilities = ['pull', 'resolve', 'push', 'referrers'];
 
 /** Like containerd, ignores case and treats an empty list as all capabilities. */
 function capabilitiesOf({ field, error }: Table): readonly string[] {
   const rawCapabilities = field('capabilities') ?? [];
   if (!Array.isArray(rawCapabilities)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
   const capabilityNames = rawCapabilities.map((name) => String(name).toLowerCase());
-  const unknown = capabilityNames.find((name) => !capabilities.includes(name));
-  if (unknown !== undefined) throw error('capabilities', `are ${capabilities.join(', ')}, not '${unknown}'`);
-  return capabilityNames.length === 0 ? capabilities : capabilityNames;
+  const unknown = capabilityNames.find((name) => !knownCapabilities.includes(name));
+  if (unknown !== undefined) throw error('capabilities', `are ${knownCapabilities.join(', ')}, not '${unknown}'`);
+  return capabilityNames.length === 0 ? knownCapabilities : capabilityNames;
 }
 
 function flagOf({ field, error }: Table, name: string): boolean {

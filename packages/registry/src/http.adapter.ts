@@ -11,7 +11,7 @@ import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls, createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
-import { addressAttemptMs, propertiesOf } from '@kubelab/world/helpers';
+import { addressAttemptTimeoutMs, propertiesOf } from '@kubelab/world/helpers';
 import { idleMsMax } from './contract.js';
 import { type ProxySettings, createProxyError, proxyOf } from './proxy.js';
 
@@ -76,14 +76,14 @@ export function createHttp(options: HttpOptions): Http {
   };
   return {
     send: async ({ url, method, headers, tls, signal }) => {
-      const common = { method, headers, ...(signal === undefined ? {} : { signal }) };
-      if (url.protocol === 'https:') return sendRequest(requestHttps(url, { ...common, agent: secure(tls) }));
+      const requestOptions = { method, headers, ...(signal === undefined ? {} : { signal }) };
+      if (url.protocol === 'https:') return sendRequest(requestHttps(url, { ...requestOptions, agent: secure(tls) }));
       const proxy = proxyOf(url, options.proxies);
-      if (proxy === undefined) return sendRequest(requestHttp(url, { ...common, agent: plain }));
+      if (proxy === undefined) return sendRequest(requestHttp(url, { ...requestOptions, agent: plain }));
       // A proxy gets the whole URL of requests without TLS.
       return sendRequest(
         requestHttp({
-          ...common,
+          ...requestOptions,
           agent: plain,
           ...addressOf(proxy),
           path: url.href,
@@ -176,7 +176,7 @@ class TunnelAgent extends HttpsAgent {
   readonly #options: HttpOptions;
   readonly #tls: TlsSettings | undefined;
   /** Cached, because it takes several milliseconds to create. */
-  #context: SecureContext | undefined;
+  #secureContext: SecureContext | undefined;
 
   constructor(options: HttpOptions, tls: TlsSettings | undefined) {
     super({ keepAlive: true });
@@ -199,14 +199,14 @@ class TunnelAgent extends HttpsAgent {
           Promise.reject(createProxyError(error, { proxy, url })),
         ));
     const { ca = [], cert, key, skipVerify = false } = this.#tls ?? {};
-    this.#context ??= createSecureContext({
-      ca: [...authorities(), ...ca],
+    this.#secureContext ??= createSecureContext({
+      ca: [...trustedCas(), ...ca],
       ...(cert === undefined ? {} : { cert }),
       ...(key === undefined ? {} : { key }),
     });
     return this.#startTls(socket, {
       servername: serverName(target.host),
-      secureContext: this.#context,
+      secureContext: this.#secureContext,
       rejectUnauthorized: !skipVerify,
       host: target.host,
     });
@@ -217,7 +217,7 @@ class TunnelAgent extends HttpsAgent {
     const socket = await dial(this.#options, proxyAddress);
     const proxySocket =
       proxy.protocol === 'https:'
-        ? await this.#startTls(socket, { servername: serverName(proxyAddress.host), host: proxyAddress.host, ca: authorities() })
+        ? await this.#startTls(socket, { servername: serverName(proxyAddress.host), host: proxyAddress.host, ca: trustedCas() })
         : socket;
     return tunnel(proxySocket, target, proxyAuthorization(proxy));
   }
@@ -247,7 +247,7 @@ class TunnelAgent extends HttpsAgent {
 let trusted: readonly string[] | undefined;
 
 /** The CAs of Node.js plus those of the machine, which may include corporate CAs. */
-function authorities(): readonly string[] {
+function trustedCas(): readonly string[] {
   trusted ??= [
     ...rootCertificates,
     ...[process.env.SSL_CERT_FILE, process.env.NODE_EXTRA_CA_CERTS, ...systemCertificates].flatMap((path) => {
@@ -263,7 +263,7 @@ function authorities(): readonly string[] {
 
 async function dial({ egressSocket }: HttpOptions, target: Target): Promise<Duplex> {
   if (egressSocket === undefined)
-    return waitForConnect(connect({ autoSelectFamilyAttemptTimeout: addressAttemptMs, ...target }));
+    return waitForConnect(connect({ autoSelectFamilyAttemptTimeout: addressAttemptTimeoutMs, ...target }));
   return tunnel(await waitForConnect(connect(egressSocket)), target, {});
 }
 

@@ -37,7 +37,7 @@ function entriesOf(data: PullSecretData): Entry[] {
   const { '.dockerconfigjson': json, '.dockercfg': legacyJson = '{}' } = data;
   const entries = json === undefined ? JSON.parse(legacyJson) : propertiesOf(JSON.parse(json)).auths;
   return Object.entries(propertiesOf(entries)).flatMap(([key, value]) => {
-    const credentials = credentialsOf(propertiesOf(value));
+    const credentials = parseCredentials(propertiesOf(value));
     const [, address = '', rawPath = ''] = /^(?:https?:\/\/)?([^/]*)(\/.*)?$/.exec(key) ?? [];
     const [, host = '', port = ''] = /^(.*?)(?::(\d+))?$/.exec(address) ?? [];
     // Drops the API version: in Docker's config, `https://index.docker.io/v1/` means the whole registry.
@@ -47,7 +47,7 @@ function entriesOf(data: PullSecretData): Entry[] {
 }
 
 /** `auth` is base64 of `USER:PASSWORD`, and takes precedence over the username and password fields. */
-function credentialsOf(value: object): Credentials | undefined {
+function parseCredentials(value: object): Credentials | undefined {
   const field = (name: string) => String(propertiesOf(value)[name] ?? '');
   const auth = Buffer.from(field('auth'), 'base64').toString('utf8');
   const colon = auth.indexOf(':');

@@ -32,7 +32,7 @@ interface Source {
   /** Returns a small file's text, or undefined if there is none. */
   readText(path: string): Promise<string | undefined>;
   /** Adds the file to the image store as a blob. Returns undefined if there is no such file. */
-  blob(path: string): Promise<Descriptor | undefined>;
+  importBlob(path: string): Promise<Descriptor | undefined>;
 }
 
 /** An entry of `manifest.json` in what `docker save` writes. */
@@ -82,7 +82,7 @@ export async function loadImageFile(
       throw new RegistryError('invalid', `${path} is not an image, or is damaged: ${messageOf(error)}`);
     }
   });
-  await store.collect(); // Deletes imported files that no image refers to.
+  await store.collectGarbage(); // Deletes imported files that no image refers to.
   return images;
 }
 
@@ -94,14 +94,14 @@ async function loadDockerSave(
   const { store, world } = options;
   const loadedImages: StoredImage[] = [];
   for (const { Config, Layers, RepoTags } of images) {
-    const blob = async (path: string, mediaType: string) => {
-      const descriptor = await source.blob(path);
+    const importBlob = async (path: string, mediaType: string) => {
+      const descriptor = await source.importBlob(path);
       if (descriptor === undefined) throw new RegistryError('invalid', `${options.path} lacks ${path}`);
       return { ...descriptor, mediaType };
     };
-    const config = await blob(Config, dockerTypes.config);
+    const config = await importBlob(Config, dockerTypes.config);
     const layers: Descriptor[] = [];
-    for (const layer of Layers) layers.push(await blob(layer, dockerTypes.layer));
+    for (const layer of Layers) layers.push(await importBlob(layer, dockerTypes.layer));
     const content = { schemaVersion: 2, mediaType: dockerTypes.manifest, config, layers };
     const { digest, size } = await store.addContent([new TextEncoder().encode(JSON.stringify(content))]);
     const manifest = { mediaType: dockerTypes.manifest, digest, size };
@@ -172,7 +172,7 @@ function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): str
 async function fetchBlob({ path }: LoadOptions, source: Source, { digest }: Descriptor): Promise<void> {
   if (!isDigest(digest))
     throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is not a digest`);
-  const storedBlob = await source.blob(`blobs/${digest.replace(':', '/')}`);
+  const storedBlob = await source.importBlob(`blobs/${digest.replace(':', '/')}`);
   if (storedBlob === undefined) throw new RegistryError('invalid', `${path} lacks the blob ${digest}`);
   if (storedBlob.digest !== digest) throw new RegistryError('invalid', `${path}: blob ${digest} is damaged`);
 }
@@ -188,7 +188,7 @@ function folderSource(store: ImageStore, file: ImageFile): Source {
   };
   return {
     readText: (path) => orAbsent(async () => readText(file.read(path))),
-    blob: (path) => orAbsent(() => store.addContent(file.read(path))),
+    importBlob: (path) => orAbsent(() => store.addContent(file.read(path))),
   };
 }
 
@@ -238,6 +238,6 @@ async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source
       const blob = find(name);
       return blob === undefined ? undefined : readText(readChunks(store.blobPath(blob.digest)));
     },
-    blob: async (name) => find(name),
+    importBlob: async (name) => find(name),
   };
 }

@@ -73,7 +73,7 @@ export function manageImages(options: ManagerOptions): ImageManager {
     remove: async (names) => {
       const storedNames = await Promise.all(names.map((name) => storedName(store, name)));
       for (const name of storedNames) await store.remove(name);
-      await store.collect();
+      await store.collectGarbage();
       return storedNames;
     },
   };

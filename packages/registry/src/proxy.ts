@@ -86,9 +86,9 @@ function isExempt(host: string, port: string, entry: string): boolean {
 function isInCidr(host: string, cidr: string): boolean {
   const [network = '', length = ''] = cidr.split('/');
   const [address, networkAddress] = [ipv4ToNumber(host), ipv4ToNumber(network)];
-  const bits = Number(length);
-  if (address === undefined || networkAddress === undefined || !(bits >= 0 && bits <= 32)) return false;
-  const size = 2 ** (32 - bits);
+  const prefixBits = Number(length);
+  if (address === undefined || networkAddress === undefined || !(prefixBits >= 0 && prefixBits <= 32)) return false;
+  const size = 2 ** (32 - prefixBits);
   return Math.floor(address / size) === Math.floor(networkAddress / size);
 }
 

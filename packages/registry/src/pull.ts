@@ -33,15 +33,15 @@ export interface PullOptions extends RegistryFolders {
    * Called when the download of an image's blobs begins, so that its layers can be unpacked while other
    * layers are still downloading.
    */
-  readonly arriving?: (image: ArrivingImage) => void;
+  readonly onDownloadStart?: (image: DownloadingImage) => void;
 }
 
-export interface ArrivingImage {
+export interface DownloadingImage {
   readonly config: Descriptor;
   /** The base layer comes first. */
   readonly layers: readonly Descriptor[];
   /** Resolves when the blob is in the store. Rejects if the pull fails before that. */
-  readonly arrival: (blob: Descriptor) => Promise<void>;
+  readonly waitForBlob: (blob: Descriptor) => Promise<void>;
 }
 
 /**
@@ -59,8 +59,8 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
     const client = new RegistryClient({ world, http, hosts, reference, credentials, signal });
     const name = formatReference(reference);
     try {
-      const image = await store.during(name, (blobs) =>
-        fetchImage(options, client, { reference, name, blobs }),
+      const image = await store.during(name, (reportBlobs) =>
+        fetchImage(options, client, { reference, name, reportBlobs }),
       );
       for (const warning of warnings) options.warn?.(warning);
       return image;
@@ -74,7 +74,7 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
 interface PullTarget {
   readonly reference: ImageReference;
   readonly name: string;
-  readonly blobs: (wanted: readonly Descriptor[]) => void;
+  readonly reportBlobs: (wanted: readonly Descriptor[]) => void;
 }
 
 async function fetchImage(
@@ -97,7 +97,7 @@ async function fetchImage(
     ? await resolveManifest(options, index, ({ digest }) => fetchDocument(store, client, digest))
     : top;
   const blobs = await blobsOf(store, name, manifest);
-  target.blobs(blobs);
+  target.reportBlobs(blobs);
   await fetchBlobs(options, client, blobs);
   const image: StoredImage = {
     name,
@@ -193,19 +193,19 @@ const isDescriptor = (descriptor: Descriptor | null): boolean =>
 
 /** Fetches several blobs at a time. The first failure cancels the others; the next pull resumes them. */
 async function fetchBlobs(
-  { store, signal, arriving }: PullOptions,
+  { store, signal, onDownloadStart }: PullOptions,
   client: RegistryClient,
   blobs: readonly Descriptor[],
 ) {
   const queue = [...blobs];
   const abortOnFailure = new AbortController();
-  const arrived = new Map(blobs.map(({ digest }) => [digest, new Deferred()]));
+  const downloads = new Map(blobs.map(({ digest }) => [digest, new Deferred()]));
   const [config, ...layers] = blobs;
   if (config !== undefined)
-    arriving?.({
+    onDownloadStart?.({
       config,
       layers,
-      arrival: ({ digest }) => arrived.get(digest)?.promise ?? Promise.resolve(),
+      waitForBlob: ({ digest }) => downloads.get(digest)?.promise ?? Promise.resolve(),
     });
   const combinedSignal = signal === undefined ? abortOnFailure.signal : AbortSignal.any([signal, abortOnFailure.signal]);
   const work = async () => {
@@ -213,8 +213,8 @@ async function fetchBlobs(
       const { digest } = blob;
       const descriptor = blob;
       try {
-        await store.addBlob(descriptor, (offset) => client.blob(descriptor, offset), combinedSignal);
-        arrived.get(digest)?.resolve();
+        await store.addBlob(descriptor, (offset) => client.fetchBlob(descriptor, offset), combinedSignal);
+        downloads.get(digest)?.resolve();
       } catch (error) {
         abortOnFailure.abort(new RegistryError('unavailable', 'another layer of the image failed'));
         if (error instanceof RegistryError) throw error;
@@ -229,7 +229,7 @@ async function fetchBlobs(
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
   const [firstError = undefined] = errors.filter((error) => error !== abortOnFailure.signal.reason);
   if (errors.length === 0) return;
-  for (const arrival of arrived.values()) arrival.reject(firstError ?? errors[0]);
+  for (const arrival of downloads.values()) arrival.reject(firstError ?? errors[0]);
   throw firstError ?? errors[0];
 }
 

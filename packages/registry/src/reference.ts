@@ -15,8 +15,8 @@ export class ImageNameError extends Error {
 }
 
 /** The grammar of Docker's names (distribution/reference). */
-const component = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
-const repositoryPattern = new RegExp(`^${component}(?:/${component})*$`);
+const pathComponent = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
+const repositoryPattern = new RegExp(`^${pathComponent}(?:/${pathComponent})*$`);
 const label = '(?:[a-zA-Z0-9]|[a-zA-Z0-9][a-zA-Z0-9-]*[a-zA-Z0-9])';
 const registryPattern = new RegExp(`^(?:${label}(?:\\.${label})*|\\[[a-fA-F0-9:]+\\])(?::[0-9]+)?$`);
 const tagPattern = /^\w[\w.-]{0,127}$/;
@@ -38,9 +38,9 @@ export function parseReference(text: string): ImageReference {
   const atIndex = text.indexOf('@');
   const digest = atIndex < 0 ? undefined : text.slice(atIndex + 1);
   const nameAndTag = atIndex < 0 ? text : text.slice(0, atIndex);
-  const colon = nameAndTag.indexOf(':', nameAndTag.lastIndexOf('/') + 1);
-  const path = colon < 0 ? nameAndTag : nameAndTag.slice(0, colon);
-  const tag = colon < 0 ? undefined : nameAndTag.slice(colon + 1);
+  const colonIndex = nameAndTag.indexOf(':', nameAndTag.lastIndexOf('/') + 1);
+  const path = colonIndex < 0 ? nameAndTag : nameAndTag.slice(0, colonIndex);
+  const tag = colonIndex < 0 ? undefined : nameAndTag.slice(colonIndex + 1);
   const { registry, repository } = splitRegistry(path);
   if (!repositoryPattern.test(repository) && repositoryPattern.test(repository.toLowerCase()))
     throw new ImageNameError(`invalid reference format: repository name (${repository}) must be lowercase`);

@@ -340,7 +340,7 @@ export class ImageStore {
   }
 
   /** Removes the blobs that no image needs. Does nothing while an image is being pulled. */
-  async collect(): Promise<void> {
+  async collectGarbage(): Promise<void> {
     const { disk } = this.#world;
     if (!(await disk.exists(this.directory))) return;
     await this.exclusively('collect', async () => {

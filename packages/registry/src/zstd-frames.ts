@@ -61,8 +61,8 @@ function frameHeaderBytes(descriptor: number): number {
   const isSingleSegment = (descriptor & 0x20) !== 0;
   const window = isSingleSegment ? 0 : 1;
   const dictionaryId = [0, 1, 2, 4][descriptor & 3] ?? 0;
-  const contentSize = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6] ?? 0;
-  return magicBytes + 1 + window + dictionaryId + contentSize;
+  const contentSizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6] ?? 0;
+  return magicBytes + 1 + window + dictionaryId + contentSizeBytes;
 }
 
 async function readExactly(source: ByteReader, bytes: number): Promise<Buffer> {

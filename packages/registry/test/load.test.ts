@@ -30,31 +30,31 @@ function setUp(t: Test) {
 
 /** Writes an OCI image layout with two platforms, as `docker buildx` does, and returns the layers' data. */
 function writeLayout(write: (path: string, data: Buffer | object) => void, folder: string, refName?: string) {
-  const blob = (content: Buffer | object, mediaType: string) => {
+  const writeBlob = (content: Buffer | object, mediaType: string) => {
     const data = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content));
     write(`${folder}/blobs/sha256/${digestOf(data).slice(7)}`, data);
     return { mediaType, digest: digestOf(data), size: data.length };
   };
   const layer = randomBytes(2_000_000);
   const manifests = ['arm64', 'amd64'].map((architecture) => {
-    const config = blob({ architecture, os: 'linux' }, 'application/vnd.oci.image.config.v1+json');
-    const layers = architecture === 'amd64' ? [blob(layer, 'application/vnd.oci.image.layer.v1.tar')] : [];
-    const manifest = blob({ schemaVersion: 2, config, layers }, manifestType);
+    const config = writeBlob({ architecture, os: 'linux' }, 'application/vnd.oci.image.config.v1+json');
+    const layers = architecture === 'amd64' ? [writeBlob(layer, 'application/vnd.oci.image.layer.v1.tar')] : [];
+    const manifest = writeBlob({ schemaVersion: 2, config, layers }, manifestType);
     return { ...manifest, platform: { os: 'linux', architecture } };
   });
-  const index = blob({ schemaVersion: 2, manifests }, 'application/vnd.oci.image.index.v1+json');
+  const index = writeBlob({ schemaVersion: 2, manifests }, 'application/vnd.oci.image.index.v1+json');
   const annotations = refName === undefined ? {} : { 'org.opencontainers.image.ref.name': refName };
   write(`${folder}/index.json`, { schemaVersion: 2, manifests: [{ ...index, annotations }] });
   write(`${folder}/oci-layout`, { imageLayoutVersion: '1.0.0' });
-  return { layer, index, amd64: manifests[1]?.digest };
+  return { layer, index, amd64Digest: manifests[1]?.digest };
 }
 
 t.test('an OCI image layout loads from a folder or an archive', async (t) => {
   const { store, load, write, pack, directory } = setUp(t);
-  const { layer, index, amd64 } = writeLayout(write, 'web', 'v1');
+  const { layer, index, amd64Digest } = writeLayout(write, 'web', 'v1');
   const [image] = await load('web');
   t.match(image, { name: 'docker.io/library/web:v1', digest: index.digest, source: 'file' });
-  t.equal(image?.manifest.digest, amd64);
+  t.equal(image?.manifest.digest, amd64Digest);
   t.ok(existsSync(store.blobPath(digestOf(layer))));
   pack('web', 'other.tar.gz', '-z');
   t.match(await load('other.tar.gz'), [{ name: 'docker.io/library/other:v1', digest: index.digest }]);

@@ -104,27 +104,27 @@ t.test('after a redirect, no credentials are sent', async (t) => {
 
 t.test('a registry that is the target of a redirect gets its own token, and no password', async (t) => {
   const { registry: front, pull, host } = await setUp(t);
-  const { registry: back } = await setUp(t);
-  back.addImage('moved/app', 'latest', [randomBytes(10)]);
+  const { registry: targetRegistry } = await setUp(t);
+  targetRegistry.addImage('moved/app', 'latest', [randomBytes(10)]);
   front.instead = ({ url = '', headers }, response) => {
     if (headers.authorization?.startsWith('Basic '))
-      response.writeHead(307, { location: `http://${back.host}${url.replace('/app/', '/moved/app/')}` });
+      response.writeHead(307, { location: `http://${targetRegistry.host}${url.replace('/app/', '/moved/app/')}` });
     else response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' });
     response.end();
     return true;
   };
-  back.instead = ({ url, headers }, response) => {
+  targetRegistry.instead = ({ url, headers }, response) => {
     if (headers.authorization === 'Bearer good') return false;
     if (url === '/token?scope=repository%3Amoved%2Fapp%3Apull') response.end('{"token":"good"}');
-    else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${back.host}/token"` }).end();
+    else response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${targetRegistry.host}/token"` }).end();
     return true;
   };
   await pull(`${host}/app`, { credentials: { username: 'a', password: 'b' } });
   t.strictSame(
-    [...new Set(back.headers.flatMap(({ authorization }) => authorization ?? []))],
+    [...new Set(targetRegistry.headers.flatMap(({ authorization }) => authorization ?? []))],
     ['Bearer good'],
   );
-  t.equal(back.countRequests(/token/), 1);
+  t.equal(targetRegistry.countRequests(/token/), 1);
 });
 
 t.test('when a token server redirects, the password is sent only to the same origin', async (t) => {

@@ -46,7 +46,7 @@ function resolveLocally(t: Test, afterLookup = () => {}): void {
  * Starts a TLS-intercepting corporate proxy: every connection goes to the mock registry, whose certificate
  * comes from the company's CA.
  */
-async function behindProxy(t: Test, login?: string) {
+async function setUpBehindProxy(t: Test, login?: string) {
   const fixture = await setUp(t, { cert, key });
   fixture.registry.addImage('library/nginx', 'latest', [randomBytes(10)]);
   const proxy = createServer().on('connect', ({ headers }, client) => {
@@ -75,13 +75,13 @@ const certificateCases = [
 ];
 for (const { title, folders, before = '' } of certificateCases)
   t.test(`the advice for a company's certificate works for ${title}`, async (t) => {
-    const { pull, hosts, proxies, directory } = await behindProxy(t);
+    const { pull, hosts, proxies, directory } = await setUpBehindProxy(t);
     if (before !== '') hosts('docker.io', before);
     const message = await failureOf(pull('nginx', { proxies, ...folders }));
-    const [, copy = '', section = '', hostsTomlPath = '', advisedLine] =
+    const [, caPath = '', section = '', hostsTomlPath = '', advisedLine] =
       /certificate to (\S+), and write (?:at the top of|below (\S+) in) (\S+): (ca = ".*")/.exec(message) ??
       [];
-    writeTextFile(resolve(directory, copy), authority.certPem);
+    writeTextFile(resolve(directory, caPath), authority.certPem);
     writeTextFile(resolve(directory, hostsTomlPath), before.replace(section, `${section}\n${advisedLine}`));
     await t.resolves(pull('nginx', { proxies, ...folders }));
   });
@@ -138,15 +138,15 @@ t.test('the error for an unusable proxy omits its password, and its NO_PROXY adv
 });
 
 t.test('the advice works for a loopback proxy in a node and for a missing proxy password', async (t) => {
-  const { pull, hosts, port } = await behindProxy(t, 'USER:PASSWORD');
+  const { pull, hosts, port } = await setUpBehindProxy(t, 'USER:PASSWORD');
   hosts('docker.io', 'skip_verify = true');
   const pullInNode = (HTTPS_PROXY = '') =>
     pull('nginx', { shownFolder: './certs.d', proxies: proxySettings({ HTTPS_PROXY }) });
-  const adviceFor = async (proxy?: string) =>
+  const getAdvisedProxy = async (proxy?: string) =>
     /HTTPS_PROXY=(\S+\d)/.exec(await failureOf(pullInNode(proxy)))?.[1];
-  const hostProxy = await adviceFor(`http://127.0.0.2:${port}`);
+  const hostProxy = await getAdvisedProxy(`http://127.0.0.2:${port}`);
   t.equal(hostProxy, `http://host.docker.internal:${port}`);
-  await t.resolves(pullInNode(await adviceFor(hostProxy)));
+  await t.resolves(pullInNode(await getAdvisedProxy(hostProxy)));
 });
 
 t.test('a slow IPv4 connection attempt is not abandoned for an unreachable IPv6 address', async (t) => {

@@ -22,7 +22,7 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
     rmSync(directory, { recursive: true, force: true });
   });
   const store = new ImageStore(world, join(directory, 'images'));
-  const certs = join(directory, 'certs.d');
+  const certsFolder = join(directory, 'certs.d');
   const pull = async (
     name: string,
     overrides: {
@@ -36,7 +36,7 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
     const http = createHttp({ proxies: overrides.proxies ?? noProxies, egressSocket: overrides.egressSocket });
     try {
       return await pullImage(
-        { world, store, http, hostsFolders: [certs], architecture: 'amd64', credentials: undefined, ...overrides },
+        { world, store, http, hostsFolders: [certsFolder], architecture: 'amd64', credentials: undefined, ...overrides },
         parseReference(name),
       );
     } finally {
@@ -44,8 +44,8 @@ export async function setUp(t: Test, tls?: { readonly cert: string; readonly key
     }
   };
   const hosts = (host: string, text: string | Uint8Array) => {
-    mkdirSync(join(certs, host), { recursive: true });
-    writeFileSync(join(certs, host, 'hosts.toml'), text);
+    mkdirSync(join(certsFolder, host), { recursive: true });
+    writeFileSync(join(certsFolder, host, 'hosts.toml'), text);
   };
   return { directory, registry, store, pull, hosts, host: registry.host };
 }

@@ -35,10 +35,10 @@ t.test('an interrupted download resumes, also after the process was killed', asy
   const { registry, store, pull, host, directory } = await setUp(t);
   const layerData = layer();
   registry.addImage('app', 'latest', [layerData]);
-  let breaks = 2;
+  let interruptionsLeft = 2;
   registry.instead = ({ url, headers }, response) => {
-    if (!url?.endsWith(digestOf(layerData)) || breaks === 0) return false;
-    breaks -= 1;
+    if (!url?.endsWith(digestOf(layerData)) || interruptionsLeft === 0) return false;
+    interruptionsLeft -= 1;
     const rangeStart = Number(/\d+/.exec(headers.range ?? '0')?.[0]);
     response.writeHead(rangeStart === 0 ? 200 : 206, {
       'content-length': layerData.length - rangeStart,
@@ -90,10 +90,10 @@ t.test('several processes fetch a blob only once', async (t) => {
   await Promise.all(stores.flatMap((store) => [pull(`${host}/a`, { store }), pull(`${host}/b`, { store })]));
   t.equal(registry.countRequests(/GET .*blobs/), 4, 'three layers and one configuration');
   await store.remove(`${host}/a:latest`);
-  await store.collect();
+  await store.collectGarbage();
   t.ok(existsSync(store.blobPath(digestOf(shared))), 'the other image needs the shared layer');
   await store.remove(`${host}/b:latest`);
-  await store.collect();
+  await store.collectGarbage();
   t.notOk(existsSync(store.blobPath(digestOf(shared))));
 });
 
@@ -113,13 +113,13 @@ t.test('a process with a skewed clock recognizes running and finished pulls', as
   await store.during('slow', async () => {
     const { digest } = await store.addContent([Buffer.from('a layer')]);
     t.match(await skewedStore.pulls(), [{ name: 'slow' }]);
-    await skewedStore.collect();
+    await skewedStore.collectGarbage();
     t.ok(await store.has(digest));
   });
   const killed = { format: 1, name: 'killed', updatedAtMs: clock.nowMs() };
   writeFileSync(join(directory, 'images/pulls/killed.json'), JSON.stringify(killed));
   t.strictSame(await store.pulls(), []);
-  await store.collect();
+  await store.collectGarbage();
   t.strictSame(
     readdirSync(join(directory, 'images/locks')).filter((name) => name.startsWith('pull')),
     [],
@@ -133,7 +133,7 @@ t.test('files that are empty after a power cut do not stop the clean-up', async 
   writeFileSync(join(directory, 'images/pulls/x.json'), '');
   t.strictSame(await store.pulls(), []);
   writeFileSync(store.blobPath(manifest.digest), '');
-  await store.collect();
+  await store.collectGarbage();
   t.strictSame(readdirSync(join(directory, 'images/pulls')), []);
   t.strictSame(readdirSync(join(directory, 'images/blobs/sha256')), []);
   await pull(`${host}/app`);
@@ -252,9 +252,9 @@ t.test('hosts.toml: mirrors are tried first, and get the name of the registry', 
 t.test('a mirror that is not a web server is tried once for each pull, and named in errors', async (t) => {
   const { registry, pull, hosts, host } = await setUp(t);
   registry.addImage('library/nginx', 'latest', [randomBytes(10), randomBytes(10)]);
-  let connections = 0;
+  let connectionCount = 0;
   const mirror = createNetServer((socket) => {
-    connections += 1;
+    connectionCount += 1;
     socket.on('error', () => undefined).end('no HTTP');
   });
   await new Promise<void>((done) => void mirror.listen(0, '127.0.0.1', done));
@@ -262,9 +262,9 @@ t.test('a mirror that is not a web server is tried once for each pull, and named
   const { port } = mirror.address() as AddressInfo;
   hosts('docker.io', `server = "http://${host}"\n[host."http://127.0.0.1:${port}"]\n`);
   await pull('nginx');
-  t.equal(connections, 1);
+  t.equal(connectionCount, 1);
   await t.rejects(pull('nginx:2'), new RegExp(`not found \\(mirrors: 127.0.0.1:${port}: `));
-  t.equal(connections, 2);
+  t.equal(connectionCount, 2);
 });
 
 t.test('hosts.toml can add a private CA, and a server without TLS gets a clear error', async (t) => {

@@ -10,28 +10,28 @@ import { proxyOf, proxySettings } from '../src/proxy.js';
 const secret = (auths: object) => ({
   '.dockerconfigjson': JSON.stringify({ auths }),
 });
-const auth = (user: string) => ({ auth: Buffer.from(`${user}:a:b`).toString('base64') });
+const authEntry = (user: string) => ({ auth: Buffer.from(`${user}:a:b`).toString('base64') });
 const usersFor = (image: string, ...secrets: Record<string, string>[]) =>
   credentialsFor(parseReference(image), secrets).map(({ username }) => username);
 
 t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
-  const hub = secret({ 'https://index.docker.io/v1/': auth('hub') });
+  const hub = secret({ 'https://index.docker.io/v1/': authEntry('hub') });
   t.strictSame(credentialsFor(parseReference('nginx'), [hub]), [{ username: 'hub', password: 'a:b' }]);
   t.strictSame(usersFor('docker.io/team/x', hub), ['hub']);
   t.strictSame(usersFor('ghcr.io/team/x', hub), []);
-  const pathSecret = secret({ 'r.io': auth('all'), 'r.io/team': auth('team'), 'r.io/other': auth('other') });
+  const pathSecret = secret({ 'r.io': authEntry('all'), 'r.io/team': authEntry('team'), 'r.io/other': authEntry('other') });
   t.strictSame(usersFor('r.io/teams/x', pathSecret), ['team', 'all'], 'a path matches as a string prefix');
-  const wild = secret({ '*.example.com': auth('wild'), 'https://r.example.com:5000': auth('port') });
+  const wild = secret({ '*.example.com': authEntry('wild'), 'https://r.example.com:5000': authEntry('port') });
   t.strictSame(usersFor('a.example.com/x', wild), ['wild']);
   t.strictSame(usersFor('example.com/x', wild), []);
   t.strictSame(usersFor('r.example.com:5000/x', wild), ['port']);
-  t.strictSame(usersFor('r.io/x', secret({ 'r.io': auth('new') }), secret({ 'r.io': auth('old') })), [
+  t.strictSame(usersFor('r.io/x', secret({ 'r.io': authEntry('new') }), secret({ 'r.io': authEntry('old') })), [
     'new',
     'old',
   ]);
   const passwordSecret = secret({ 'r.io': { username: 'u', password: 'p' } });
   t.strictSame(credentialsFor(parseReference('r.io/x'), [passwordSecret]), [{ username: 'u', password: 'p' }]);
-  const legacySecret = { '.dockercfg': JSON.stringify({ 'r.io': auth('cfg') }) };
+  const legacySecret = { '.dockercfg': JSON.stringify({ 'r.io': authEntry('cfg') }) };
   t.strictSame(usersFor('r.io/x', legacySecret), ['cfg']);
   t.throws(() => usersFor('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);
 });

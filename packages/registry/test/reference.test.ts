@@ -20,9 +20,9 @@ t.test('short image names get the default registry and tag, as in Kubernetes', a
     ['a__b/c-.d', undefined],
     ['a__b/c--d', 'docker.io/a__b/c--d:latest'],
   ] as const;
-  for (const [text, complete] of cases) {
-    if (complete === undefined) t.throws(() => parseReference(text), ImageNameError);
-    else t.equal(formatReference(parseReference(text)), complete, text);
+  for (const [text, expectedName] of cases) {
+    if (expectedName === undefined) t.throws(() => parseReference(text), ImageNameError);
+    else t.equal(formatReference(parseReference(text)), expectedName, text);
   }
 });
 

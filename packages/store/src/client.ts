@@ -212,7 +212,7 @@ class StoreClient implements Store {
         this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.reach({ untilMs, gone }));
       try {
         const response = await this.#sendRequest(member, method, message, { untilMs, tryMs, ...options });
-        if (method !== 'store.status') this.#members.answered(member, response.head);
+        if (method !== 'store.status') this.#members.recordResponse(member, response.head);
         this.#failoverSteps.reached(member.client.server);
         return response;
       } catch (error) {

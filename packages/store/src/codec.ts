@@ -61,8 +61,8 @@ function readKeyRange(reader: ByteReader): KeyRange {
   return reader.flags(1) === 0 ? { key } : { key, rangeEnd: reader.bytes() };
 }
 
-function bitsOf(...flags: readonly (boolean | undefined)[]): number {
-  return flags.reduce<number>((bits, flag, bitIndex) => bits | (flag === true ? 1 << bitIndex : 0), 0);
+function packFlags(...flags: readonly (boolean | undefined)[]): number {
+  return flags.reduce<number>((flagBits, flag, bitIndex) => flagBits | (flag === true ? 1 << bitIndex : 0), 0);
 }
 
 /** Order: key, end, limit, revision, flags, then sorting and bounds if their flags are set. */
@@ -74,31 +74,31 @@ function writeRange(writer: ByteWriter, request: RangeRequest): void {
   const order = sortOrders.indexOf(request.sortOrder ?? 'none');
   const sorted = target + order > 0;
   const bounds = [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision];
-  const bounded = bounds.some((bound) => bound !== 0);
-  writer.u8(bitsOf(request.keysOnly, request.countOnly, request.serializable, sorted, bounded));
+  const hasBounds = bounds.some((bound) => bound !== 0);
+  writer.u8(packFlags(request.keysOnly, request.countOnly, request.serializable, sorted, hasBounds));
   if (sorted) writer.u8(target).u8(order);
-  if (bounded) for (const bound of bounds) writer.int(bound);
+  if (hasBounds) for (const bound of bounds) writer.int(bound);
 }
 
 function readRange(reader: ByteReader): RangeRequest {
   const range = readKeyRange(reader);
   const limit = reader.int();
   const revision = reader.int();
-  const bits = reader.flags(31);
+  const flagBits = reader.flags(31);
   const request: RangeRequest = {
     ...range,
     limit,
     revision,
-    keysOnly: (bits & 1) > 0,
-    countOnly: (bits & 2) > 0,
-    serializable: (bits & 4) > 0,
+    keysOnly: (flagBits & 1) > 0,
+    countOnly: (flagBits & 2) > 0,
+    serializable: (flagBits & 4) > 0,
   };
-  if (bits < 8) return request;
+  if (flagBits < 8) return request;
   const sort =
-    (bits & 8) === 0
+    (flagBits & 8) === 0
       ? {}
       : { sortTarget: enumValue(sortTargets, reader.u8()), sortOrder: enumValue(sortOrders, reader.u8()) };
-  if ((bits & 16) === 0) return { ...request, ...sort };
+  if ((flagBits & 16) === 0) return { ...request, ...sort };
   const minModRevision = reader.int();
   const maxModRevision = reader.int();
   const minCreateRevision = reader.int();
@@ -112,11 +112,11 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
     case 'put':
       writer.bytes(operation.key).bytes(operation.value);
       writer.bigUint(operation.lease ?? 0n);
-      writer.u8(bitsOf(operation.prevKv, operation.ignoreValue, operation.ignoreLease));
+      writer.u8(packFlags(operation.prevKv, operation.ignoreValue, operation.ignoreLease));
       return;
     case 'deleteRange':
       writeKeyRange(writer, operation);
-      writer.u8(bitsOf(operation.prevKv));
+      writer.u8(packFlags(operation.prevKv));
       return;
     case 'range':
       writeRange(writer, operation);
@@ -136,9 +136,9 @@ function readOperation(reader: ByteReader, depth: number): Operation {
       const key = reader.bytes();
       const value = reader.bytes();
       const lease = reader.bigUint();
-      const bits = reader.flags(7);
-      const put = { type, key, value, lease, prevKv: (bits & 1) > 0 };
-      return bits < 2 ? put : { ...put, ignoreValue: (bits & 2) > 0, ignoreLease: (bits & 4) > 0 };
+      const flagBits = reader.flags(7);
+      const put = { type, key, value, lease, prevKv: (flagBits & 1) > 0 };
+      return flagBits < 2 ? put : { ...put, ignoreValue: (flagBits & 2) > 0, ignoreLease: (flagBits & 4) > 0 };
     }
     case 'deleteRange':
       return { type, ...readKeyRange(reader), prevKv: reader.flags(1) === 1 };
@@ -214,7 +214,7 @@ export function encodeWatch(request: WatchRequest): Uint8Array {
   const { prevKv, progressNotify, fragment, filters = [] } = request;
   writer
     .int(request.startRevision ?? 0)
-    .u8(bitsOf(prevKv, progressNotify, fragment, filters.includes('noPut'), filters.includes('noDelete')));
+    .u8(packFlags(prevKv, progressNotify, fragment, filters.includes('noPut'), filters.includes('noDelete')));
   return writer.finish();
 }
 
@@ -222,16 +222,16 @@ export function decodeWatch(bytes: Uint8Array): WatchRequest {
   const reader = new ByteReader(bytes);
   const range = readKeyRange(reader);
   const startRevision = reader.int();
-  const bits = reader.flags(31);
+  const flagBits = reader.flags(31);
   const filters: ('noPut' | 'noDelete')[] = [];
-  if ((bits & 8) > 0) filters.push('noPut');
-  if ((bits & 16) > 0) filters.push('noDelete');
+  if ((flagBits & 8) > 0) filters.push('noPut');
+  if ((flagBits & 16) > 0) filters.push('noDelete');
   return whole(reader, {
     ...range,
     startRevision,
-    prevKv: (bits & 1) > 0,
-    progressNotify: (bits & 2) > 0,
-    fragment: (bits & 4) > 0,
+    prevKv: (flagBits & 1) > 0,
+    progressNotify: (flagBits & 2) > 0,
+    fragment: (flagBits & 4) > 0,
     filters,
   });
 }
@@ -353,15 +353,15 @@ function writeEvent(writer: ByteWriter, event: StoreEvent): void {
 }
 
 function readEvent(reader: ByteReader): StoreEvent {
-  const bits = reader.flags(3);
-  const event = { type: (bits & 1) === 0 ? ('put' as const) : ('delete' as const), kv: readKeyValue(reader) };
-  return (bits & 2) === 0 ? event : { ...event, prevKv: readKeyValue(reader) };
+  const flagBits = reader.flags(3);
+  const event = { type: (flagBits & 1) === 0 ? ('put' as const) : ('delete' as const), kv: readKeyValue(reader) };
+  return (flagBits & 2) === 0 ? event : { ...event, prevKv: readKeyValue(reader) };
 }
 
 export function encodeWatchResponse(response: WatchResponse): Uint8Array {
   const writer = new ByteWriter(512);
   writeHeader(writer, response.header);
-  writer.u8(bitsOf(response.fragment));
+  writer.u8(packFlags(response.fragment));
   writeList(writer, response.events, writeEvent);
   return writer.finish();
 }
@@ -376,8 +376,8 @@ export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
 /** Approximate size of an event on the wire, for limits. */
 export function eventBytes({ kv, prevKv }: StoreEvent): number {
   // The 90 bytes are an estimate for the revisions, the version, the lease and the trace context.
-  const bytesOf = (kv: KeyValue) => kv.key.byteLength + kv.value.byteLength + 90;
-  return bytesOf(kv) + (prevKv === undefined ? 0 : bytesOf(prevKv));
+  const estimateBytes = (kv: KeyValue) => kv.key.byteLength + kv.value.byteLength + 90;
+  return estimateBytes(kv) + (prevKv === undefined ? 0 : estimateBytes(prevKv));
 }
 
 /** Returns the decoded value, or throws BytesError if the reader has bytes left over. */

@@ -16,8 +16,8 @@ function firstKey(method: string, payload: Uint8Array): string {
     if (method === 'store.range') return reader.text();
     if (method === 'store.watch') return firstWatchedKey(reader);
     if (method !== 'store.txn') return '';
-    const compares = reader.uint();
-    if (compares > 0) return reader.text();
+    const compareCount = reader.uint();
+    if (compareCount > 0) return reader.text();
     // Without compares, uses the first success operation. Its key follows the operation count and a type
     // byte.
     if (reader.uint() === 0) return '';
@@ -29,7 +29,7 @@ function firstKey(method: string, payload: Uint8Array): string {
   }
 }
 
-const clusterId = /^[0-9a-f]{16}$/;
+const clusterIdPattern = /^[0-9a-f]{16}$/;
 
 /**
  * Returns the first key in a watch message. The first message of a watch is a request, which starts with the
@@ -37,7 +37,7 @@ const clusterId = /^[0-9a-f]{16}$/;
  */
 function firstWatchedKey(reader: ByteReader): string {
   const keyOrClusterId = reader.text();
-  if (!clusterId.test(keyOrClusterId)) return keyOrClusterId;
+  if (!clusterIdPattern.test(keyOrClusterId)) return keyOrClusterId;
   // Skips the member's id, the revision, the term, and whether more fragments follow.
   reader.text();
   reader.uint();

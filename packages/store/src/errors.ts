@@ -104,10 +104,10 @@ export function fromWireError(error: WireError): StoreError {
     cause: error,
   };
   if (isStoreCode(storeCode)) return new StoreError(storeCode, error.message, options);
-  return new StoreError(codeOf(error), error.message, options);
+  return new StoreError(inferStoreCode(error), error.message, options);
 }
 
-function codeOf({ code, mayHaveExecuted }: WireError): StoreErrorCode {
+function inferStoreCode({ code, mayHaveExecuted }: WireError): StoreErrorCode {
   switch (code) {
     case 'permissionDenied':
     case 'unauthenticated':

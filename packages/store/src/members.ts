@@ -1,4 +1,4 @@
-import { currentOf, type MayChange, onChange, type WireClient, type WireError } from '@kubelab/wire';
+import { currentValueOf, type MayChange, onChange, type WireClient, type WireError } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { storeError } from './errors.js';
@@ -137,7 +137,7 @@ export class Members {
     listed: MayChange<readonly Address[]>,
     dial: (address: Address) => WireClient,
   ) {
-    const addresses = currentOf(listed);
+    const addresses = currentValueOf(listed);
     if (addresses.length === 0)
       throw storeError('invalidArgument', { detail: 'no members of the store are configured' });
     this.#world = world;
@@ -198,7 +198,7 @@ export class Members {
     for (let pollMs = pollMinMs; ; pollMs = Math.min(pollMaxMs, pollMs * 2)) {
       const nowMs = clock.monotonicMs();
       if (this.#closed) throw storeError('unavailable', { detail: 'the client was closed' });
-      const member = this.#choose(nowMs, options.forWatch === true);
+      const member = this.#chooseMember(nowMs, options.forWatch === true);
       if (member !== undefined) return member;
       if (options.gone()) throw storeError('timeout', { detail: 'the caller gave up' });
       if (nowMs + pollMs >= options.untilMs)
@@ -232,11 +232,11 @@ export class Members {
   }
 
   /** Learns the leader's name from the response of a member that forwarded the request to the leader. */
-  answered(member: Member, head: unknown): void {
+  recordResponse(member: Member, head: unknown): void {
     const { leader } = propertiesOf(head);
     if (typeof leader !== 'string' || leader === '' || leader === this.#leader) return;
-    const avoided = this.#unreachable;
-    if (avoided?.leader === leader && this.#world.clock.monotonicMs() < avoided.untilMs) return;
+    const unreachableLeader = this.#unreachable;
+    if (unreachableLeader?.leader === leader && this.#world.clock.monotonicMs() < unreachableLeader.untilMs) return;
     if (member.is(leader) === true) return;
     this.#leader = leader;
     this.#forwarded = true;
@@ -263,7 +263,7 @@ export class Members {
    * Takes one step towards a connection. Dials at most one member, and waits for it until it fails or times
    * out.
    */
-  #choose(nowMs: number, forWatch: boolean): Member | undefined {
+  #chooseMember(nowMs: number, forWatch: boolean): Member | undefined {
     const leader = forWatch ? undefined : this.#chooseLeader(nowMs);
     if (leader === 'wait') return undefined;
     if (leader !== undefined) return leader;

@@ -22,7 +22,7 @@ export class ResponseMonitor {
    * Records a request. Call the returned function when the request finishes, with the time of the response,
    * or undefined if there was none.
    */
-  asked(nowMs: number): (respondedAtMs: number | undefined) => void {
+  trackRequest(nowMs: number): (respondedAtMs: number | undefined) => void {
     const request = { sinceMs: nowMs };
     this.#pending.add(request);
     return (respondedAtMs) => {

@@ -62,8 +62,8 @@ t.test('written values can be read at any revision, with their versions', async 
     earlier.kvs.map((kv) => toText(kv.value)),
     ['one'],
   );
-  const counted = await store.range({ ...range, countOnly: true });
-  t.strictSame([counted.kvs.length, counted.count], [0, 2]);
+  const countResponse = await store.range({ ...range, countOnly: true });
+  t.strictSame([countResponse.kvs.length, countResponse.count], [0, 2]);
 });
 
 t.test('a transaction compares, returns a result for each operation, and may be nested', async (t) => {

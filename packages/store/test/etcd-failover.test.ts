@@ -71,13 +71,13 @@ async function put(key: string, value: string): Promise<void> {
 async function leaderOf(cluster: EtcdCluster): Promise<EtcdMember> {
   const { leader } = await store.status();
   for (const member of cluster.members) {
-    const memberClient = connect({ endpoints: [member.client], tls: await clientTls() });
+    const memberClient = connect({ endpoints: [member.clientAddress], tls: await issueClientTls() });
     if ((await memberClient.status()).header.memberId === leader) return member;
   }
   throw new Error('no member is the leader');
 }
 
-async function clientTls() {
+async function issueClientTls() {
   return loadTls(world, await issueTlsFiles(`${t.testdirName}/pki`, 'apiserver'));
 }
 
@@ -119,8 +119,8 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
   })();
   const leader = await leaderOf(etcd);
   await leader.kill();
-  const atLeast = written + 20;
-  while (written < atLeast) await world.timers.sleep(20);
+  const targetWriteCount = written + 20;
+  while (written < targetWriteCount) await world.timers.sleep(20);
   await leader.start();
   for (const member of etcd.members.filter((candidate) => candidate !== leader)) {
     await member.kill();
@@ -150,7 +150,7 @@ t.test('a server is refused if its certificate has another name', async (sub) =>
     tls: await issueTlsFiles(`${t.testdirName}/pki`, 'misnamed', ['elsewhere']),
   });
   sub.teardown(() => misnamed.stop());
-  const client = connect({ endpoints: misnamed.endpoints, tls: await clientTls() });
+  const client = connect({ endpoints: misnamed.endpoints, tls: await issueClientTls() });
   await sub.rejects(client.range({ key: toBytes('k') }, { deadlineMs: 2_000 }), {
     message: /altnames|cert's list/,
   });

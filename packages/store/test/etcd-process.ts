@@ -7,7 +7,7 @@ import type { Address } from '@kubelab/world';
 
 /** A real etcd process that a test can kill, restart and pause. */
 export interface EtcdMember {
-  readonly client: Address;
+  readonly clientAddress: Address;
   /** Kills the process with SIGKILL. */
   kill(): Promise<void>;
   /** Starts the member with its existing data; resolves when it serves requests. */
@@ -72,17 +72,17 @@ export async function startEtcd({ members = 1, tls }: EtcdClusterOptions = {}): 
     await stop();
     throw error;
   }
-  return { endpoints: started.map(({ client }) => client), members: started, stop };
+  return { endpoints: started.map(({ clientAddress }) => clientAddress), members: started, stop };
 }
 
 class Member implements EtcdMember {
-  readonly client: Address;
+  readonly clientAddress: Address;
   readonly #args: readonly string[];
   #child: ChildProcess | undefined;
   #exited: Promise<void> = Promise.resolve();
 
   constructor(client: Address, args: readonly string[]) {
-    this.client = client;
+    this.clientAddress = client;
     this.#args = args;
   }
 

@@ -73,10 +73,10 @@ function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], 
       const script = scripts[opened];
       opened += 1;
       let cancel: (error: Error) => void = () => undefined;
-      const canceled = new Promise<never>((_, reject) => {
+      const cancellation = new Promise<never>((_, reject) => {
         cancel = reject;
       });
-      canceled.catch(() => undefined);
+      cancellation.catch(() => undefined);
       const stream = {
         send: (message: unknown) => void sent.push(message),
         cancel: () => cancel(new GrpcError({ code: grpcCodes.canceled, details: 'canceled' })),
@@ -85,7 +85,7 @@ function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], 
             if (response instanceof GrpcError) throw response;
             yield response;
           }
-          await canceled;
+          await cancellation;
         })(),
       };
       const version = () => Promise.resolve(server.version);
@@ -113,7 +113,7 @@ async function take(responses: AsyncIterator<WatchResponse>, count: number): Pro
   return lines;
 }
 
-const broken = new GrpcError({ code: grpcCodes.unavailable, details: 'the member died' });
+const connectionLost = new GrpcError({ code: grpcCodes.unavailable, details: 'the member died' });
 const watchAllKeys = { key: toBytes('/'), rangeEnd: prefixEnd(toBytes('/')), startRevision: 5 };
 
 t.test('if a stream breaks between the fragments of a revision, each event is delivered once', async (t) => {
@@ -124,7 +124,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
         reply(9, { created: true }),
         reply(9, { events: [put('/x', 5), ...fragmentedEvents.slice(0, 1)], fragment: true }),
         reply(9, { events: fragmentedEvents.slice(1, 2), fragment: true }),
-        broken,
+        connectionLost,
       ],
     },
     {
@@ -132,7 +132,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
         reply(9, { created: true }),
         reply(9, { events: fragmentedEvents.slice(0, 1), fragment: true }),
         reply(9, { events: fragmentedEvents.slice(1, 3), fragment: true }),
-        broken,
+        connectionLost,
       ],
     },
     {
@@ -180,9 +180,9 @@ function oldServerWith(
     range: async (request) => {
       const { revision = 0, minModRevision = 0, countOnly } = request;
       const keys = new Map<string, KeyValue>();
-      for (const [changeRevision, key, alive] of changes) {
+      for (const [changeRevision, key, isPut] of changes) {
         if (changeRevision > revision || !inRange(toBytes(key), request)) continue;
-        if (alive) keys.set(key, kv(key, changeRevision));
+        if (isPut) keys.set(key, kv(key, changeRevision));
         else keys.delete(key);
       }
       const kvs = [...keys.values()].filter(({ modRevision }) => modRevision >= minModRevision);
@@ -241,11 +241,11 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
 });
 
 t.test('a watch ends if the progress of an old server can no longer be checked', async (t) => {
-  const compacted = { version: '3.5.7', range: () => Promise.reject(storeError('compacted')) };
+  const compactedServer = { version: '3.5.7', range: () => Promise.reject(storeError('compacted')) };
   const { responses } = scriptedWatch(
     watchAllKeys,
     [{ responses: [reply(8, { created: true }), reply(8, { watchId: -1 })] }],
-    compacted,
+    compactedServer,
   );
   await t.rejects(responses.next(), { code: 'compacted', compactRevision: 5 });
 });
@@ -258,18 +258,18 @@ t.test('progress notifications are trusted from etcd 3.4.25 and 3.5.8 on', async
 });
 
 t.test('compaction and denied permission end a watch, but a lost leader does not', async (t) => {
-  const canceled = (fields: Partial<EtcdResponse>) => [
+  const cancelScripts = (fields: Partial<EtcdResponse>) => [
     { responses: [reply(9, { created: true }), reply(9, { canceled: true, ...fields })] },
     { responses: [reply(9, { created: true }), reply(9, { events: [put('/a', 9)] })] },
   ];
-  const compacted = scriptedWatch(watchAllKeys, canceled({ compactRevision: 7 })).responses;
-  await t.rejects(compacted.next(), { code: 'compacted', compactRevision: 7 });
+  const compactedResponses = scriptedWatch(watchAllKeys, cancelScripts({ compactRevision: 7 })).responses;
+  await t.rejects(compactedResponses.next(), { code: 'compacted', compactRevision: 7 });
   const denied = scriptedWatch(
     watchAllKeys,
-    canceled({ cancelReason: 'rpc error: etcdserver: permission denied' }),
+    cancelScripts({ cancelReason: 'rpc error: etcdserver: permission denied' }),
   ).responses;
   await t.rejects(denied.next(), { code: 'permissionDenied' });
-  const leaderlessWatch = scriptedWatch(watchAllKeys, canceled({ cancelReason: 'etcdserver: no leader' }));
+  const leaderlessWatch = scriptedWatch(watchAllKeys, cancelScripts({ cancelReason: 'etcdserver: no leader' }));
   t.strictSame(await take(leaderlessWatch.responses, 1), ['9: put /a@9']);
   leaderlessWatch.watch.close();
 });
@@ -278,10 +278,10 @@ t.test('a paged read uses a single revision, and starts over if that revision is
   const keys = Array.from({ length: 25_000 }, (_, at) => toBytes(`/k/${String(at).padStart(6, '0')}`));
   const requests: RangeRequest[] = [];
   let revision = 10;
-  let compactAt = 0;
+  let failingRequestNumber = 0;
   const readRange = async (request: RangeRequest): Promise<RangeResponse> => {
     requests.push(request);
-    if (requests.length === compactAt) throw storeError('compacted');
+    if (requests.length === failingRequestNumber) throw storeError('compacted');
     const inside = keys.filter((key) => inRange(key, request)).sort(compareKeys);
     const kvs = inside.slice(0, request.limit).map((key) => kv(toText(key), request.revision ?? revision));
     revision += 1;
@@ -307,12 +307,12 @@ t.test('a paged read uses a single revision, and starts over if that revision is
   );
   const some = await readInPages({ ...range, limit: 12_000 }, readRange);
   t.strictSame([some.kvs.length, some.count, some.more], [12_000, 25_000, true]);
-  compactAt = requests.length + 2;
+  failingRequestNumber = requests.length + 2;
   t.equal((await readInPages(range, readRange)).kvs.length, 25_000);
-  compactAt = requests.length + 2;
+  failingRequestNumber = requests.length + 2;
   await t.rejects(readInPages({ ...range, revision: 3 }, readRange), { code: 'compacted' });
   requests.length = 0;
-  compactAt = 0;
+  failingRequestNumber = 0;
   await readInPages({ ...range, sortTarget: 'value', sortOrder: 'descend' }, readRange);
   t.equal(requests.length, 1, 'a range that is not sorted by key takes a single request');
 });

@@ -1,5 +1,5 @@
 import { silentTelemetry } from '@kubelab/telemetry';
-import { Changing, createLinks, type MayChange, serveWire, type WireService } from '@kubelab/wire';
+import { LiveValue, createLinks, type MayChange, serveWire, type WireService } from '@kubelab/wire';
 import { type Address, createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import {
@@ -29,11 +29,11 @@ function tlsOf(commonName: string): TlsMaterial {
  * Three simulated members that respond like the store, but hold no data. The test
  * sets the leader and the faults.
  */
-class Cluster {
+class FakeCluster {
   readonly simulation: Simulation;
   leader: string | undefined = 'b';
   /** A member that cannot reach the others and knows no leader. */
-  cutOff: string | undefined;
+  partitionedHost: string | undefined;
   revision = 1;
   /** Followers execute requests as the leader would, and name the leader in their responses. */
   forwards = false;
@@ -42,7 +42,7 @@ class Cluster {
   /** Hosts that any client tried to connect to. */
   readonly dialed: string[] = [];
   /** The member that answered each request. */
-  readonly answered: string[] = [];
+  readonly servedBy: string[] = [];
 
   constructor(seed: number, nameOf: (host: string) => string = (host) => host) {
     this.simulation = createSimulation({ seed });
@@ -65,16 +65,16 @@ class Cluster {
     return {
       unary: {
         'store.range': () => {
-          this.answered.push(host);
+          this.servedBy.push(host);
           const response = { header: this.header(), kvs: [], more: false, count: 0 };
           return { head: null, payload: encodeRangeResponse(response) };
         },
         'store.txn': () => {
-          const leader = this.cutOff === host ? undefined : this.leader;
+          const leader = this.partitionedHost === host ? undefined : this.leader;
           const leaderName = leader === undefined ? undefined : this.nameOf(leader);
           if (leader !== host && !(this.forwards && leader !== undefined))
             throw toWireError(storeError('noLeader'), leaderName);
-          this.answered.push(host);
+          this.servedBy.push(host);
           this.revision += 1;
           const response = { header: this.header(), succeeded: true, responses: [] };
           return { head: leader === host ? null : { leader: leaderName }, payload: encodeTxnResponse(response) };
@@ -82,7 +82,7 @@ class Cluster {
       },
       stream: {
         'store.watch': async (stream) => {
-          this.answered.push(host);
+          this.servedBy.push(host);
           stream.send({ head: null, payload: encodeWatchResponse({ header: this.header(), events: [] }) });
           await new Promise((resolve) => stream.signal.addEventListener('abort', resolve));
         },
@@ -90,7 +90,7 @@ class Cluster {
     };
   }
 
-  client(name: string, addresses: MayChange<readonly Address[]> = addressesOf(hosts)): Store {
+  connectClient(name: string, addresses: MayChange<readonly Address[]> = addressesOf(hosts)): Store {
     const world = this.simulation.world(name);
     const network = {
       listen: world.network.listen,
@@ -121,7 +121,7 @@ class Cluster {
     await completion;
   }
 
-  block(host: string, client: string): void {
+  blockLink(host: string, client: string): void {
     for (const [from, to] of [
       [host, client],
       [client, host],
@@ -130,7 +130,7 @@ class Cluster {
   }
 }
 
-async function timed(cluster: Cluster, call: () => Promise<unknown>): Promise<number> {
+async function timed(cluster: FakeCluster, call: () => Promise<unknown>): Promise<number> {
   const sinceMs = cluster.simulation.nowMs;
   await call();
   return cluster.simulation.nowMs - sinceMs;
@@ -142,15 +142,15 @@ const seeds = Array.from({ length: 20 }, (_, seed) => seed + 1);
 t.test('a client reuses one healthy connection, and clients spread over all members', async (t) => {
   const homes = new Set<string>();
   for (const seed of seeds) {
-    const cluster = new Cluster(seed);
+    const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       await Promise.all(Array.from({ length: 50 }, () => store.range(range)));
       const watch = store.watch(range)[Symbol.asyncIterator]();
       await watch.next();
       await store.range(range);
       t.equal(cluster.dialed.length, 1);
-      t.strictSame(new Set(cluster.answered), new Set(cluster.dialed));
+      t.strictSame(new Set(cluster.servedBy), new Set(cluster.dialed));
       homes.add(cluster.dialed[0] ?? '');
       await store.close();
     });
@@ -160,13 +160,13 @@ t.test('a client reuses one healthy connection, and clients spread over all memb
 
 t.test("a client dials the reported leader directly if the leader's name is its host name", async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed);
+    const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       await store.txn(writeRequest);
       t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
       await Promise.all(Array.from({ length: 20 }, () => store.txn(writeRequest)));
-      t.strictSame(new Set(cluster.answered), new Set(['b']));
+      t.strictSame(new Set(cluster.servedBy), new Set(['b']));
       t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
       await store.close();
     });
@@ -175,12 +175,12 @@ t.test("a client dials the reported leader directly if the leader's name is its 
 
 t.test('if only the name of the leader is known, its address is found by asking the members', async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed, (host) => `member-${host}`);
+    const cluster = new FakeCluster(seed, (host) => `member-${host}`);
     await cluster.run(async () => {
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 1_000);
       t.equal(new Set(cluster.dialed).size, cluster.dialed.length, 'no member is dialled twice');
-      t.strictSame(cluster.answered, ['b']);
+      t.strictSame(cluster.servedBy, ['b']);
       await store.close();
     });
   }
@@ -188,12 +188,12 @@ t.test('if only the name of the leader is known, its address is found by asking 
 
 t.test('a member forwards requests until the client is connected to the leader', async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed, (host) => `member-${host}`);
+    const cluster = new FakeCluster(seed, (host) => `member-${host}`);
     cluster.forwards = true;
     await cluster.run(async () => {
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       await store.txn(writeRequest);
-      const [home = ''] = cluster.answered;
+      const [home = ''] = cluster.servedBy;
       // Connecting to the leader takes long, but no request waits for it.
       cluster.simulation.network.setFaults('client', 'b', { delayMs: home === 'b' ? 0 : 200 });
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 100);
@@ -202,8 +202,8 @@ t.test('a member forwards requests until the client is connected to the leader',
         t.ok((await timed(cluster, () => store.txn(writeRequest))) < 500);
         await timers.sleep(100);
       }
-      t.strictSame(new Set(cluster.answered), new Set([home, 'b']));
-      t.equal(cluster.answered.at(-1), 'b');
+      t.strictSame(new Set(cluster.servedBy), new Set([home, 'b']));
+      t.equal(cluster.servedBy.at(-1), 'b');
       await store.close();
     });
   }
@@ -211,14 +211,14 @@ t.test('a member forwards requests until the client is connected to the leader',
 
 t.test('clients of an unreachable leader use members that forward to it', async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed);
+    const cluster = new FakeCluster(seed);
     cluster.forwards = true;
     await cluster.run(async () => {
-      cluster.block('b', 'client');
-      const store = cluster.client('client');
+      cluster.blockLink('b', 'client');
+      const store = cluster.connectClient('client');
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       for (let n = 0; n < 10; n += 1) t.ok((await timed(cluster, () => store.txn(writeRequest))) < 100);
-      t.notOk(cluster.answered.includes('b'));
+      t.notOk(cluster.servedBy.includes('b'));
       await store.close();
     });
   }
@@ -226,29 +226,29 @@ t.test('clients of an unreachable leader use members that forward to it', async 
 
 t.test('when its member dies, a client uses another within two seconds, and watches continue', async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed);
+    const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
       await watch.next();
-      const [home = ''] = cluster.answered;
+      const [home = ''] = cluster.servedBy;
       cluster.simulation.crash(home);
       if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
       const nextResponse = watch.next();
       t.ok((await timed(cluster, () => store.range(range))) < 2_000);
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       await nextResponse;
-      t.not(cluster.answered.at(-1), home);
+      t.not(cluster.servedBy.at(-1), home);
       await store.close();
     });
   }
 });
 
 t.test('a client and its watch fail over when their member is removed from the address list', async (t) => {
-  const cluster = new Cluster(1);
+  const cluster = new FakeCluster(1);
   await cluster.run(async () => {
-    const addresses = new Changing(addressesOf(['a']));
-    const store = cluster.client('client', addresses);
+    const addresses = new LiveValue(addressesOf(['a']));
+    const store = cluster.connectClient('client', addresses);
     const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
     await watch.next();
     cluster.leader = 'a';
@@ -257,20 +257,20 @@ t.test('a client and its watch fail over when their member is removed from the a
     await Promise.all([inFlight, watch.next()]);
     cluster.leader = 'c';
     await store.txn(writeRequest);
-    t.strictSame(cluster.answered, ['a', 'a', 'c', 'c']);
+    t.strictSame(cluster.servedBy, ['a', 'a', 'c', 'c']);
     await store.close();
   });
 });
 
 t.test('a client fails over from an unresponsive member within two seconds', async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed);
+    const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       await store.range(range);
-      const [home = ''] = cluster.answered;
+      const [home = ''] = cluster.servedBy;
       if (cluster.leader === home) cluster.leader = hosts.find((host) => host !== home);
-      cluster.block(home, 'client');
+      cluster.blockLink(home, 'client');
       const lost = store.txn(writeRequest).catch((error: unknown) => error);
       t.ok((await timed(cluster, () => store.range(range))) < 2_000, 'a read is retried on another member');
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
@@ -286,12 +286,12 @@ t.test('a client fails over from an unresponsive member within two seconds', asy
 
 t.test('a member that is unreachable from the start delays a client by less than two seconds', async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed);
+    const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
       cluster.leader = 'c';
-      cluster.block('a', 'client');
+      cluster.blockLink('a', 'client');
       cluster.simulation.crash('b');
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       t.ok((await timed(cluster, () => store.range(range))) < 2_000);
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
       await store.close();
@@ -301,28 +301,28 @@ t.test('a member that is unreachable from the start delays a client by less than
 
 t.test('a client waits out a short election, but fails over if its member stays leaderless', async (t) => {
   for (const seed of seeds) {
-    const cluster = new Cluster(seed);
+    const cluster = new FakeCluster(seed);
     await cluster.run(async () => {
       cluster.leader = undefined;
-      const store = cluster.client('client');
+      const store = cluster.connectClient('client');
       cluster.simulation.schedule(700, () => {
         cluster.leader = cluster.dialed[0];
       });
       await store.txn(writeRequest);
       t.equal(cluster.dialed.length, 1);
-      cluster.cutOff = cluster.dialed[0];
-      cluster.leader = hosts.find((host) => host !== cluster.cutOff);
+      cluster.partitionedHost = cluster.dialed[0];
+      cluster.leader = hosts.find((host) => host !== cluster.partitionedHost);
       t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
-      t.equal(cluster.answered.at(-1), cluster.leader);
+      t.equal(cluster.servedBy.at(-1), cluster.leader);
       await store.close();
     });
   }
 });
 
 t.test('with all members down, calls fail at their deadline, and succeed after a restart', async (t) => {
-  const cluster = new Cluster(7);
+  const cluster = new FakeCluster(7);
   await cluster.run(async () => {
-    const store = cluster.client('client');
+    const store = cluster.connectClient('client');
     await store.range(range);
     const watch = store.watch({ ...range, startRevision: 1 })[Symbol.asyncIterator]();
     await watch.next();

@@ -109,7 +109,7 @@ class LaneQueue {
   readonly #entries = new Map<number, Entry>();
   #firstNumber = 1;
   #nextNumber = 1;
-  #acknowledged = 0;
+  #acknowledgedNumber = 0;
   #bytes = 0;
 
   constructor(bytesMax: number) {
@@ -136,15 +136,15 @@ class LaneQueue {
     return {
       lines: entries.map(({ line }) => (typeof line === 'string' ? line : line())),
       last: startNumber + entries.length - 1,
-      dropped: startNumber - 1 - Math.max(afterLineNumber, this.#acknowledged),
+      dropped: startNumber - 1 - Math.max(afterLineNumber, this.#acknowledgedNumber),
       fromMs: entries[0]?.timeMs ?? 0,
       toMs: entries.at(-1)?.timeMs ?? 0,
     };
   }
 
   acknowledge(lastLineNumber: number): void {
-    this.#acknowledged = Math.max(this.#acknowledged, Math.min(lastLineNumber, this.#nextNumber - 1));
-    while (this.#firstNumber <= this.#acknowledged) this.#dropOldest();
+    this.#acknowledgedNumber = Math.max(this.#acknowledgedNumber, Math.min(lastLineNumber, this.#nextNumber - 1));
+    while (this.#firstNumber <= this.#acknowledgedNumber) this.#dropOldest();
   }
 
   #dropOldest(): void {

@@ -24,15 +24,15 @@ export function createMessageCollector(
   const startedAtMs = clock.nowMs();
   let totalCount = 0;
   const followers = new Set<MessageListener>();
-  const capturing = new Set<MessageListener>();
+  const contentListeners = new Set<MessageListener>();
   const remove = (follower: MessageListener) => {
     followers.delete(follower);
-    capturing.delete(follower);
+    contentListeners.delete(follower);
   };
   const notifyFollowers = (message: MessageRecord, readContent: ReadContent | undefined) => {
     for (const follower of followers) {
       try {
-        follower(message, readContent && capturing.has(follower) ? readContent : undefined);
+        follower(message, readContent && contentListeners.has(follower) ? readContent : undefined);
       } catch {
         // A listener that throws is removed, so that tracing never affects the component.
         remove(follower);
@@ -42,7 +42,7 @@ export function createMessageCollector(
   return {
     watchers: new Set(),
     nowMs: () => clock.nowMs(),
-    isCapturing: () => capturing.size > 0,
+    isCapturing: () => contentListeners.size > 0,
     record: (received, readContent) => {
       const message = truncateMessage(received);
       totalCount += 1;
@@ -64,7 +64,7 @@ export function createMessageCollector(
     pack: (packRecords) => latest.pack(packRecords),
     follow: (listener, options) => {
       followers.add(listener);
-      if (options?.wantsContents === true) capturing.add(listener);
+      if (options?.wantsContents === true) contentListeners.add(listener);
       return () => remove(listener);
     },
   };

@@ -70,7 +70,7 @@ export class Counter implements Metric {
 
   text(): string {
     return (
-      this.#header + this.#series.formatLines((name, labels, { value }) => `${name}${braced(labels)} ${value}\n`)
+      this.#header + this.#series.formatLines((name, labels, { value }) => `${name}${wrapInBraces(labels)} ${value}\n`)
     );
   }
 }
@@ -134,10 +134,10 @@ export class Histogram implements Metric {
         let cumulative = 0;
         const rows = this.#buckets.map((bound, bucketIndex) => {
           cumulative += counts[bucketIndex] ?? 0;
-          return `${name}_bucket${braced(joinLabels(labels, `le="${bound}"`))} ${cumulative}\n`;
+          return `${name}_bucket${wrapInBraces(joinLabels(labels, `le="${bound}"`))} ${cumulative}\n`;
         });
-        rows.push(`${name}_bucket${braced(joinLabels(labels, 'le="+Inf"'))} ${count}\n`);
-        rows.push(`${name}_sum${braced(labels)} ${sum}\n`, `${name}_count${braced(labels)} ${count}\n`);
+        rows.push(`${name}_bucket${wrapInBraces(joinLabels(labels, 'le="+Inf"'))} ${count}\n`);
+        rows.push(`${name}_sum${wrapInBraces(labels)} ${sum}\n`, `${name}_count${wrapInBraces(labels)} ${count}\n`);
         return rows.join('');
       })
     );
@@ -147,7 +147,7 @@ export class Histogram implements Metric {
 /** All metrics of a component, in the order of their creation. */
 export class Metrics {
   readonly #metrics: Metric[] = [];
-  readonly #byName = new Map<string, Metric>();
+  readonly #metricsByName = new Map<string, Metric>();
   readonly #updaters: ((isScrape: boolean) => void)[] = [];
 
   counter(name: string, help: string, labelNames: readonly string[] = []): Counter {
@@ -171,7 +171,7 @@ export class Metrics {
    * Registers a callback that refreshes sampled values, such as memory use. The callback runs before each
    * text(), which is a scrape, and before each read().
    */
-  collect(update: (isScrape: boolean) => void): void {
+  onCollect(update: (isScrape: boolean) => void): void {
     this.#updaters.push(update);
   }
 
@@ -185,11 +185,11 @@ export class Metrics {
     for (const update of this.#updaters) update(false);
     return {
       sum: (name, labels) => {
-        const metric = this.#byName.get(name);
+        const metric = this.#metricsByName.get(name);
         return metric instanceof Counter ? metric.sum(labels) : undefined;
       },
       distribution: (name) => {
-        const metric = this.#byName.get(name);
+        const metric = this.#metricsByName.get(name);
         return metric instanceof Histogram ? metric.distribution() : undefined;
       },
     };
@@ -197,7 +197,7 @@ export class Metrics {
 
   #register<T extends Metric>(name: string, metric: T): T {
     this.#metrics.push(metric);
-    this.#byName.set(name, metric);
+    this.#metricsByName.set(name, metric);
     return metric;
   }
 }
@@ -212,7 +212,7 @@ class SeriesMap<T> {
   readonly #name: string;
   readonly #labelNames: readonly string[];
   readonly #empty: () => T;
-  readonly #byLabels = new Map<string, T>();
+  readonly #seriesByLabels = new Map<string, T>();
   /** Finds a known series without formatting its labels, which takes longer than most measured operations. */
   #trie = new LabelTrie<T>();
 
@@ -233,7 +233,7 @@ class SeriesMap<T> {
 
   #add(labels: Labels): T {
     const series = this.#find(labels);
-    if (this.#byLabels.size >= seriesMax) return series;
+    if (this.#seriesByLabels.size >= seriesMax) return series;
     let level = this.#trie;
     for (const name of this.#labelNames) {
       const value = labels[name] ?? '';
@@ -247,27 +247,27 @@ class SeriesMap<T> {
 
   #find(labels: Labels): T {
     const key = this.#labelNames.map((name) => `${name}="${escapeLabelValue(labels[name] ?? '')}"`).join(',');
-    const existingSeries = this.#byLabels.get(key);
+    const existingSeries = this.#seriesByLabels.get(key);
     if (existingSeries !== undefined) return existingSeries;
-    const full = this.#byLabels.size >= seriesMax;
+    const full = this.#seriesByLabels.size >= seriesMax;
     const storedKey = full ? this.#labelNames.map((name) => `${name}="other"`).join(',') : key;
-    const series = this.#byLabels.get(storedKey) ?? this.#empty();
-    this.#byLabels.set(storedKey, series);
+    const series = this.#seriesByLabels.get(storedKey) ?? this.#empty();
+    this.#seriesByLabels.set(storedKey, series);
     return series;
   }
 
   clear(): void {
-    this.#byLabels.clear();
+    this.#seriesByLabels.clear();
     this.#trie = new LabelTrie();
   }
 
   /** Returns all series, keyed by their formatted labels. */
   all(): ReadonlyMap<string, T> {
-    return this.#byLabels;
+    return this.#seriesByLabels;
   }
 
   formatLines(formatLine: (name: string, labels: string, series: T) => string): string {
-    return [...this.#byLabels].map(([labels, series]) => formatLine(this.#name, labels, series)).join('');
+    return [...this.#seriesByLabels].map(([labels, series]) => formatLine(this.#name, labels, series)).join('');
   }
 }
 
@@ -275,7 +275,7 @@ function formatHeader(name: string, help: string, type: string): string {
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`;
 }
 
-function braced(labels: string): string {
+function wrapInBraces(labels: string): string {
   return labels === '' ? '' : `{${labels}}`;
 }
 

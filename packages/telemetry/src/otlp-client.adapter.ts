@@ -35,12 +35,12 @@ export function otlpClient(options: OtlpClientOptions): OtlpPost {
   headers.set('content-type', options.contentType);
   return async (body, signal) => {
     // Avoids AbortSignal.any(), which would leak one reference per request into a long-lived `signal`.
-    const abort = new AbortController();
-    const cancel = () => abort.abort();
-    const timer = setTimeout(() => abort.abort(new Error('no answer in time')), options.deadlineMs);
+    const controller = new AbortController();
+    const cancel = () => controller.abort();
+    const timer = setTimeout(() => controller.abort(new Error('no answer in time')), options.deadlineMs);
     signal?.addEventListener('abort', cancel);
     try {
-      const response = await fetch(options.url, { method: 'POST', headers, body, signal: abort.signal });
+      const response = await fetch(options.url, { method: 'POST', headers, body, signal: controller.signal });
       const content = await readLimitedBody(response);
       if (response.ok) return { body: content };
       const isRetryable = retryableCodes.includes(response.status);

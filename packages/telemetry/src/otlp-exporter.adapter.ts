@@ -94,7 +94,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
 function toExportRequest(batch: readonly SpanRecord[]): object {
   const [firstSpan] = batch;
   const resource = {
-    attributes: attributesOf({
+    attributes: toOtlpAttributes({
       'service.namespace': 'kubelab',
       'service.name': firstSpan?.component ?? '',
       'service.instance.id': firstSpan?.instance ?? '',
@@ -115,7 +115,7 @@ function toOtlpSpan(span: SpanRecord): object {
     ...(parentSpanId === '' ? {} : { parentSpanId }),
     startTimeUnixNano: nanoseconds(span.startMs),
     endTimeUnixNano: nanoseconds(span.endMs),
-    attributes: attributesOf(span.attributes),
+    attributes: toOtlpAttributes(span.attributes),
     links: span.links.flatMap((link) => {
       const context = parseTraceparent(link);
       return context === undefined ? [] : [{ traceId: context.traceId, spanId: context.spanId }];
@@ -130,7 +130,7 @@ function nanoseconds(timeMs: number): string {
   return String(BigInt(whole) * 1_000_000n + BigInt(Math.round((timeMs - whole) * 1e6)));
 }
 
-function attributesOf(attributes: Readonly<Record<string, AttributeValue>>): object[] {
+function toOtlpAttributes(attributes: Readonly<Record<string, AttributeValue>>): object[] {
   return Object.entries(attributes).map(([key, value]) => ({ key, value: otlpValue(value) }));
 }
 

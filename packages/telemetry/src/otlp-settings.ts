@@ -28,12 +28,12 @@ export function exportSettings(
   const prefix = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}`;
   const selector = `OTEL_${signal.toUpperCase()}_EXPORTER`;
   const endpoint = readVariable(`${prefix}_ENDPOINT`);
-  const base = readVariable('OTEL_EXPORTER_OTLP_ENDPOINT');
-  const hasEndpoint = endpoint !== undefined || (signal === 'traces' && base !== undefined);
+  const baseEndpoint = readVariable('OTEL_EXPORTER_OTLP_ENDPOINT');
+  const hasEndpoint = endpoint !== undefined || (signal === 'traces' && baseEndpoint !== undefined);
   const exporters = readVariable(selector)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
   if (exporters === 'none') return undefined;
   if (!exporters.split(/\s*,\s*/).includes('otlp')) return refuse(`${selector} must be otlp or none`);
-  const url = endpoint ?? `${(base ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
+  const url = endpoint ?? `${(baseEndpoint ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
   // The address is not logged, because it may have a password.
   if (!isHttpUrlWithoutLogin(url))
     return refuse('the OTLP endpoint must be an http or https URL without a password');

@@ -16,7 +16,7 @@ export function processMetrics(metrics: Metrics): { stop(): void } {
   const external = gauge('nodejs_external_memory_bytes', 'Memory of buffers outside of the heap.');
   const lag = metrics.gauge('nodejs_eventloop_lag_seconds', 'Delay of the event loop.', ['quantile']);
   const startedSeconds = Date.now() / 1000 - process.uptime();
-  metrics.collect((isScrape) => {
+  metrics.onCollect((isScrape) => {
     const { user, system } = process.cpuUsage();
     const memory = process.memoryUsage();
     cpu.set({}, (user + system) / 1e6);
@@ -57,7 +57,7 @@ function linuxMetrics(metrics: Metrics): void {
   };
   // The value `unlimited` parses as NaN, and is reported as 2^64.
   const limit = (name: string) => Number(readProcRows('limits', name)[0]?.[0]) || 2 ** 64;
-  metrics.collect((isScrape) => {
+  metrics.onCollect((isScrape) => {
     if (!isScrape) return;
     openFds.set({}, readdirSync('/proc/self/fd').length);
     openMax.set({}, limit('Max open files'));

@@ -48,7 +48,7 @@ export class SavedMessages {
     } else if (!kind.startsWith('debug.')) this.#recentMessages.add(truncateMessage(record));
   }
 
-  connectionLost(): void {
+  onConnectionLost(): void {
     this.#flushRepeats();
     for (const record of [...this.#recentMessages.all(), ...this.#heartbeats.all()]) this.#save('lastMessages', record);
   }

@@ -10,7 +10,7 @@ import { shortText } from './short-text.js';
 import { traceIdOf } from './trace-context.js';
 import { createTracer } from './tracer.js';
 
-const causesMax = 8;
+const causeDepthMax = 8;
 const journalLineMax = 16 * 1024;
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent';
@@ -117,7 +117,7 @@ function describeError(error: unknown, depth = 0): unknown {
     message: error.message,
     ...(code === undefined ? {} : { code }),
     stack: error.stack,
-    ...(error.cause === undefined || depth >= causesMax
+    ...(error.cause === undefined || depth >= causeDepthMax
       ? {}
       : { cause: describeError(error.cause, depth + 1) }),
   };

@@ -14,20 +14,20 @@ export function joinTrace(spans: readonly SpanRecord[]): {
   readonly roots: readonly TraceNode[];
   readonly orphans: readonly TraceNode[];
 } {
-  const byId = new Map(spans.map((span) => [span.spanId, span]));
-  const children = new Map<string, SpanRecord[]>();
-  for (const span of byId.values()) {
-    const siblings = children.get(span.parentSpanId) ?? [];
+  const spansById = new Map(spans.map((span) => [span.spanId, span]));
+  const childrenByParentId = new Map<string, SpanRecord[]>();
+  for (const span of spansById.values()) {
+    const siblings = childrenByParentId.get(span.parentSpanId) ?? [];
     siblings.push(span);
-    children.set(span.parentSpanId, siblings);
+    childrenByParentId.set(span.parentSpanId, siblings);
   }
   const toNodes = (siblingSpans: readonly SpanRecord[]): TraceNode[] =>
     siblingSpans
       .toSorted((a, b) => a.startMs - b.startMs || a.endMs - b.endMs)
-      .map((span) => ({ span, children: toNodes(children.get(span.spanId) ?? []) }));
-  const uniqueSpans = [...byId.values()];
+      .map((span) => ({ span, children: toNodes(childrenByParentId.get(span.spanId) ?? []) }));
+  const uniqueSpans = [...spansById.values()];
   return {
     roots: toNodes(uniqueSpans.filter((span) => span.parentSpanId === '')),
-    orphans: toNodes(uniqueSpans.filter((span) => span.parentSpanId !== '' && !byId.has(span.parentSpanId))),
+    orphans: toNodes(uniqueSpans.filter((span) => span.parentSpanId !== '' && !spansById.has(span.parentSpanId))),
   };
 }

@@ -50,19 +50,19 @@ t.test('without a watcher, connections above the rate limit are counted but not 
   const world = createSimulation({ seed: 1 }).world('proxy');
   const telemetry = silentTelemetry(world, 'kube-proxy', 'kube-proxy-1');
   const recorder = new HopRecorder({ timers: world.timers, telemetry, role: 'kube-proxy' });
-  const burst = (nowMs: number) => {
+  const open500Connections = (nowMs: number) => {
     for (let count = 0; count < 500; count += 1)
       recorder.start('default/web', nowMs, () => addresses)?.end('ok');
     return telemetry.messages.recent().map(({ hop }) => hop);
   };
-  t.equal(burst(0).length, 20);
-  t.equal(burst(1_000).length, 21, 'under load, only one more connection is recorded per second');
+  t.equal(open500Connections(0).length, 20);
+  t.equal(open500Connections(1_000).length, 21, 'under load, only one more connection is recorded per second');
   telemetry.messages.watchers.add({});
-  const recordedHops = burst(2_000);
+  const recordedHops = open500Connections(2_000);
   t.equal(new Set(recordedHops.map((hop) => hop?.id)).size, 521);
   t.equal(recordedHops[20]?.skipped, 480);
   telemetry.messages.watchers.clear();
-  burst(3_000);
+  open500Connections(3_000);
   for (const outcome of ['refused', 'denied'] as const) {
     for (let count = 0; count < 50; count += 1)
       recorder.start('default/web', 3_000, () => addresses)?.end(outcome);

@@ -2,7 +2,7 @@ import t from 'tap';
 import {
   apiRequestContent,
   apiResponseContent,
-  bodyLines,
+  formatBodyLines,
   type CapturedRecord,
   ContentBudget,
   MessageArchive,
@@ -11,8 +11,8 @@ import {
 import { createMessageCollector } from '../src/index.js';
 
 const secret = 'Zebra';
-const core = '/api/v1/namespaces/a';
-const bytesOf = (value: unknown) => Buffer.from(JSON.stringify(value));
+const namespacePath = '/api/v1/namespaces/a';
+const toJsonBytes = (value: unknown) => Buffer.from(JSON.stringify(value));
 const buildRecord = (fields: Partial<CapturedRecord>): CapturedRecord => ({
   timeMs: 0,
   direction: 'send',
@@ -27,36 +27,36 @@ const buildRecord = (fields: Partial<CapturedRecord>): CapturedRecord => ({
 
 /** For each API path, bodies that contain the secret in a place where redaction must hide it. */
 const bodiesWithSecrets: Readonly<Record<string, readonly unknown[]>> = {
-  [`${core}/secrets`]: [
+  [`${namespacePath}/secrets`]: [
     { items: [{ data: { name: secret, kind: secret } }] },
     { kind: 'Pod', stringData: { a: secret } },
     secret,
     [secret],
     { kind: 'Table', rows: [{ object: { metadata: { annotations: { a: secret } } } }] },
   ],
-  [`${core}/secrets/status`]: [{ data: { a: secret } }],
+  [`${namespacePath}/secrets/status`]: [{ data: { a: secret } }],
   '/api/v1/namespaces/pods/secrets': [{ data: { a: secret } }],
-  [`${core}/%73ecrets/x`]: [{ data: { a: secret } }],
-  [`${core}/pods/../secrets/x`]: [{ data: { a: secret } }],
+  [`${namespacePath}/%73ecrets/x`]: [{ data: { a: secret } }],
+  [`${namespacePath}/pods/../secrets/x`]: [{ data: { a: secret } }],
   '/api/v1/watch/secrets': [{ data: { a: secret } }],
-  [`${core}/serviceaccounts/x/token`]: [{ status: { a: secret } }],
-  [`${core}/pods/x/log`]: [{ [secret]: 1, kind: secret }],
-  [`${core}/services/x/proxy/status`]: [{ [secret]: 1 }],
-  [`${core}/services/x/proxy/reset/${secret}`]: [{}],
+  [`${namespacePath}/serviceaccounts/x/token`]: [{ status: { a: secret } }],
+  [`${namespacePath}/pods/x/log`]: [{ [secret]: 1, kind: secret }],
+  [`${namespacePath}/services/x/proxy/status`]: [{ [secret]: 1 }],
+  [`${namespacePath}/services/x/proxy/reset/${secret}`]: [{}],
   '/api/v1/nodes/x/proxy': [{ [secret]: 1 }],
   '/apis/example.com/v1/pods': [{ spec: { a: secret } }],
   '/apis/certificates.k8s.io/v1/certificatesigningrequests': [{ spec: { request: secret } }],
-  [`${core}/configmaps`]: [
+  [`${namespacePath}/configmaps`]: [
     { kind: 'Secret', data: { a: secret } },
     { binaryData: { a: secret } },
     { data: { DB_PW: secret, jwt: secret, dsn: secret } },
     { data: { apiKey: secret, a: `x\n${secret}`, b: secret.repeat(4), c: `db://u:${secret}@h` } },
   ],
-  [`${core}/events`]: [
+  [`${namespacePath}/events`]: [
     { reason: 'Unhealthy', message: secret },
     { kind: 'Table', rows: [{ cells: [secret] }] },
   ],
-  [`${core}/pods/x`]: [
+  [`${namespacePath}/pods/x`]: [
     [{ op: 'replace', path: '/spec/containers/0/env/0/value', value: secret }],
     { spec: { containers: [{ args: [secret], httpHeaders: [{ name: 'A', value: secret }] }] } },
     { metadata: { annotations: { 'kubectl.kubernetes.io/last-applied-configuration': secret } } },
@@ -71,13 +71,13 @@ t.test('secret values appear in no captured request, response or event', async (
   for (const [path, bodies] of Object.entries(bodiesWithSecrets))
     for (const object of bodies) {
       const head = { method: 'PUT', path, query: { command: secret }, headers: { authorization: secret } };
-      const bytes = bytesOf(object);
+      const bytes = toJsonBytes(object);
       const contents = [
         apiRequestContent(head, bytes),
         apiRequestContent(head, bytes.subarray(0, -1)),
         apiResponseContent(path, 200, bytes),
         watchContent(path, bytes),
-        watchContent(path, bytesOf({ type: 'ADDED', object })),
+        watchContent(path, toJsonBytes({ type: 'ADDED', object })),
       ];
       t.notMatch(JSON.stringify(contents), secret, path);
     }
@@ -88,8 +88,8 @@ t.test('ordinary values are shown', async (t) => {
     type: 'ADDED',
     object: { metadata: { resourceVersion: '7' }, data: { colour: 'dark blue' } },
   };
-  t.strictSame(watchContent(`${core}/configmaps`, bytesOf(event)), { body: event, revisions: [7] });
-  t.strictSame(bodyLines({ a: [{ b: 1, c: 'x\n\u001b' }], d: {} }), [
+  t.strictSame(watchContent(`${namespacePath}/configmaps`, toJsonBytes(event)), { body: event, revisions: [7] });
+  t.strictSame(formatBodyLines({ a: [{ b: 1, c: 'x\n\u001b' }], d: {} }), [
     'a:',
     '- b: 1',
     '  c: "x\\n\\u001b"',
@@ -124,10 +124,10 @@ t.test('captured bodies are truncated, and writes are still captured after a flo
 t.test('the archive pairs requests with responses, and keeps writes in a flood of reads', async (t) => {
   const archive = new MessageArchive(100);
   const request = archive.add(buildRecord({ kind: 'POST', requestId: 1, content: '{"body":"asked"}' }));
-  const back = { from: 'b', to: 'a', kind: 'POST ok' };
-  archive.add(buildRecord({ ...back, timeMs: 1, answerTo: 2 }));
-  archive.add(buildRecord({ ...back, timeMs: 900, answerTo: 1 }));
-  const response = archive.add(buildRecord({ ...back, timeMs: 5, answerTo: 1, content: '{"body":"done"}' }));
+  const responseFields = { from: 'b', to: 'a', kind: 'POST ok' };
+  archive.add(buildRecord({ ...responseFields, timeMs: 1, answerTo: 2 }));
+  archive.add(buildRecord({ ...responseFields, timeMs: 900, answerTo: 1 }));
+  const response = archive.add(buildRecord({ ...responseFields, timeMs: 5, answerTo: 1, content: '{"body":"done"}' }));
   const content = JSON.stringify({ body: 'x'.repeat(100_000) });
   for (let timeMs = 0; timeMs < 150; timeMs += 1) archive.add(buildRecord({ timeMs, content }));
   t.has(archive.open(request), { body: 'asked', answer: { afterMs: 5, body: 'done' } });

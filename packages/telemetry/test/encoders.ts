@@ -4,13 +4,13 @@
  */
 export type Encoder = (text: string) => string;
 
-const codeOf = (character: string): number => character.codePointAt(0) ?? 0;
+const codePointOf = (character: string): number => character.codePointAt(0) ?? 0;
 const hex = (code: number, width: number): string => code.toString(16).padStart(width, '0');
 const latin1: Encoder = (text) => Buffer.from(text).toString('latin1');
-const base64: Encoder = (text) => Buffer.from(text).toString('base64');
+const toBase64: Encoder = (text) => Buffer.from(text).toString('base64');
 const json: Encoder = (text) => JSON.stringify(text).slice(1, -1);
-const unicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${hex(codeOf(unit), 4)}`);
-const asciiJson: Encoder = (text) => json(text).replace(/[^ -~]/g, unicode);
+const unicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${hex(codePointOf(unit), 4)}`);
+const escapeAsciiJson: Encoder = (text) => json(text).replace(/[^ -~]/g, unicode);
 const percent: Encoder = (text) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
 const url =
   (unsafe: RegExp, space = '%20'): Encoder =>
@@ -29,7 +29,7 @@ const pythonAscii: Encoder = (text) =>
     .replace(text.includes('"') ? /[\\']/g : /\\/g, '\\$&')
     .replaceAll('\t', '\\t')
     .replace(/[^ -~]/gu, (character) => {
-      const code = codeOf(character);
+      const code = codePointOf(character);
       if (code > 0xffff) return `\\U${hex(code, 8)}`;
       return code > 0xff ? unicode(character) : `\\x${hex(code, 2)}`;
     });
@@ -41,7 +41,7 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
   'node JSON.stringify': json,
   'python quote': url(/[^\w.~/-]/gu),
   'python quote_plus': url(/[^\w.~-]/gu, '+'),
-  'python json.dumps': asciiJson,
+  'python json.dumps': escapeAsciiJson,
   'python ascii': pythonAscii,
   'python bytes': (text) => pythonAscii(latin1(text)),
   'python html.escape': (text) => text.replace(/[&<>"']/g, (character) => `&${entities[character]};`),
@@ -51,24 +51,24 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
     text
       .replace(/[\\=:#!]/g, '\\$&')
       .replaceAll('\t', '\\t')
-      .replace(/[^ -~]/g, (unit) => `\\u${hex(codeOf(unit), 4).toUpperCase()}`),
+      .replace(/[^ -~]/g, (unit) => `\\u${hex(codePointOf(unit), 4).toUpperCase()}`),
   'java US_ASCII': (text) => text.replace(/\P{ASCII}/gu, '?'),
   'perl Data::Dumper': (text) =>
     text
       .replace(/[\\"$@]/g, '\\$&')
       .replaceAll('\t', '\\t')
-      .replace(/[^ -~]/gu, (character) => `\\x{${hex(codeOf(character), 1)}}`),
+      .replace(/[^ -~]/gu, (character) => `\\x{${hex(codePointOf(character), 1)}}`),
   'perl quotemeta': (text) => latin1(text).replace(/\W/g, '\\$&'),
   'go json.Marshal': (text) => json(text).replace(/[<>&]/g, unicode),
-  'php json_encode': (text) => asciiJson(text).replaceAll('/', '\\/'),
+  'php json_encode': (text) => escapeAsciiJson(text).replaceAll('/', '\\/'),
   'sql literal': (text) => text.replaceAll("'", "''"),
 };
 
 export const blockEncoders: Readonly<Record<string, Encoder>> = {
-  'python b64encode': base64,
+  'python b64encode': toBase64,
   'python hex': (text) => Buffer.from(text).toString('hex'),
   'java Base64 URL': (text) => Buffer.from(text).toString('base64url'),
-  'perl encode_base64': (text) => base64(text).replace(/.{76}(?=.)/g, '$&\n'),
+  'perl encode_base64': (text) => toBase64(text).replace(/.{76}(?=.)/g, '$&\n'),
 };
 
 /**
@@ -80,8 +80,8 @@ export const characterEncoders: readonly Encoder[] = [
   percent,
   (character) => percent(character).toLowerCase(),
   unicode,
-  (character) => `\\u{${hex(codeOf(character), 1).toUpperCase()}}`,
-  (character) => `&#${codeOf(character)};`,
+  (character) => `\\u{${hex(codePointOf(character), 1).toUpperCase()}}`,
+  (character) => `&#${codePointOf(character)};`,
   (character) =>
     Array.from(Buffer.from(character), (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join(''),
 ];

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { changesOf } from '../src/contents/object-changes.js';
+import { describeChanges } from '../src/contents/object-changes.js';
 
 t.test(
   'changes between two states are listed by field, except fields that every write changes',
@@ -27,7 +27,7 @@ t.test(
         conditions: [{ type: 'Ready', status: 'False', reason: 'Starting', lastTransitionTime: 'now' }],
       },
     };
-    t.strictSame(changesOf(oldObject, newObject), [
+    t.strictSame(describeChanges(oldObject, newObject), [
       'metadata.labels.tier = front',
       'metadata.labels[example.com/of] = us',
       'spec.replicas 1 -> 3',
@@ -38,13 +38,13 @@ t.test(
       'condition Ready = False',
     ]);
     const readyObject = { ...newObject, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
-    t.strictSame(changesOf(newObject, readyObject), ['status.podIP removed', 'condition Ready False -> True']);
-    t.strictSame(changesOf(newObject, newObject), []);
+    t.strictSame(describeChanges(newObject, readyObject), ['status.podIP removed', 'condition Ready False -> True']);
+    t.strictSame(describeChanges(newObject, newObject), []);
   },
 );
 
 t.test('values of Secrets are not printed', async (t) => {
-  t.strictSame(changesOf({ data: { a: 'c2VjcmV0' } }, { data: { a: 'bmV3', b: 'eA==' } }, true), [
+  t.strictSame(describeChanges({ data: { a: 'c2VjcmV0' } }, { data: { a: 'bmV3', b: 'eA==' } }, true), [
     'data.a ... -> ...',
     'data.b = ...',
   ]);
@@ -52,7 +52,7 @@ t.test('values of Secrets are not printed', async (t) => {
 
 t.test('each added or removed taint is listed by key and effect', async (t) => {
   const taintedNode = (effect: string) => ({ spec: { taints: [{ key: 'down', effect }] } });
-  t.strictSame(changesOf(taintedNode('NoSchedule'), taintedNode('NoExecute')), [
+  t.strictSame(describeChanges(taintedNode('NoSchedule'), taintedNode('NoExecute')), [
     'taint down:NoExecute added',
     'taint down:NoSchedule removed',
   ]);

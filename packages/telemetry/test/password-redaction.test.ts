@@ -11,7 +11,7 @@ const redactorOf = (...secretValues: string[]) => outputRedactor({ pod: {}, secr
 type Choose = <T>(items: readonly T[]) => T;
 
 /** Each printed form of a generated password must disappear completely, and the text around it must stay. */
-function check(t: Test, print: (password: string, choose: Choose) => readonly string[]): void {
+function assertMasked(t: Test, print: (password: string, choose: Choose) => readonly string[]): void {
   const failures: object[] = [];
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { random } = createSimulation({ seed });
@@ -28,47 +28,47 @@ function check(t: Test, print: (password: string, choose: Choose) => readonly st
 }
 
 const escaping = Object.values(escapingEncoders);
-const blocks = Object.values(blockEncoders);
+const allBlockEncoders = Object.values(blockEncoders);
 
 t.test('a password is masked after the encoders of common languages', async (t) => {
-  check(t, (password) => [password, ...[...escaping, ...blocks].map((encode) => encode(password))]);
+  assertMasked(t, (password) => [password, ...[...escaping, ...allBlockEncoders].map((encode) => encode(password))]);
 });
 
 t.test('a password is masked in any mix of escaped and literal characters', async (t) => {
-  check(t, (password, choose) => [
+  assertMasked(t, (password, choose) => [
     Array.from(password, (character) => choose(characterEncoders)(character)).join(''),
   ]);
 });
 
 t.test('a password is masked inside nested encodings', async (t) => {
   const outer: Encoder[] = [encodeURIComponent, (text) => JSON.stringify(text).slice(1, -1)];
-  check(t, (password, choose) => [
+  assertMasked(t, (password, choose) => [
     choose(outer)(choose(outer)(choose(escaping)(password))),
-    choose(outer)(choose(blocks)(choose(escaping)(password))),
+    choose(outer)(choose(allBlockEncoders)(choose(escaping)(password))),
   ]);
 });
 
 t.test('a password is masked at any alignment in base64', async (t) => {
-  check(t, (password, choose) =>
+  assertMasked(t, (password, choose) =>
     ['app:', 'shop:', 'admin:'].map((user) =>
-      choose(blocks)(`${user}${password}@db`).slice(choose([0, 1, 2, 3])),
+      choose(allBlockEncoders)(`${user}${password}@db`).slice(choose([0, 1, 2, 3])),
     ),
   );
 });
 
 t.test('a truncated password is masked', async (t) => {
-  check(t, (password, choose) => {
+  assertMasked(t, (password, choose) => {
     const characters = [...password];
     const length = choose([4, 5, 7, 9]);
     const middle = characters.length > 10 ? characters.slice(2, 10) : characters;
     return [characters.slice(0, length), characters.slice(-length), middle].map((part) =>
-      choose([...escaping, ...blocks])(part.join('')),
+      choose([...escaping, ...allBlockEncoders])(part.join('')),
     );
   });
 });
 
 t.test('a password is masked in a list of bytes, as Go, Java and Node.js print it', async (t) => {
-  check(t, (password) => {
+  assertMasked(t, (password) => {
     const bytes = Buffer.from(password);
     return [bytes.join(' '), Int8Array.from(bytes).join(', '), bytes.join(',')];
   });

@@ -121,12 +121,12 @@ t.test('an incomplete last line is skipped and reported', async (t) => {
 t.test('a full recording ends with a line that says so, and is valid', async (t) => {
   const lines: string[] = [];
   const writer = new RecordingWriter(header, (text) => lines.push(text), { bytesMax: 900 });
-  const accepted = Array.from({ length: 100 }, (_, timeMs) => writer.add({ t: timeMs, note: `note ${timeMs}` }));
+  const addResults = Array.from({ length: 100 }, (_, timeMs) => writer.add({ t: timeMs, note: `note ${timeMs}` }));
   t.equal(writer.full, true);
-  t.ok(accepted[0]);
-  t.notOk(accepted.at(-1));
-  t.equal(writer.entries, accepted.filter(Boolean).length);
-  t.equal(writer.omitted, accepted.filter((isAccepted) => !isAccepted).length);
+  t.ok(addResults[0]);
+  t.notOk(addResults.at(-1));
+  t.equal(writer.entries, addResults.filter(Boolean).length);
+  t.equal(writer.omitted, addResults.filter((isAccepted) => !isAccepted).length);
   const text = lines.join('');
   t.ok(Buffer.byteLength(text) <= 900, `${text.length} bytes`);
   const recording = parseRecording(text);

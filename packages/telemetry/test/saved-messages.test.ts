@@ -35,6 +35,6 @@ t.test('when a connection is lost, its last 48 messages and its last 2 heartbeat
   const { saved, addMessage, savedTimes } = setUp();
   for (let time = 1; time <= 500; time += 1) addMessage(time <= 100 ? 'AppendEntries' : 'Heartbeat', time);
   t.strictSame(savedTimes('lastMessages'), []);
-  saved.connectionLost();
+  saved.onConnectionLost();
   t.strictSame(savedTimes('lastMessages'), [...Array.from({ length: 48 }, (_, at) => 53 + at), 499, 500]);
 });

@@ -19,7 +19,7 @@ const tracerOf = (options: { spansMax?: number; samplingRatio?: number } = {}) =
   createTracer({ component: 'tester', instance: 'tester-0', world, ...options });
 
 t.test('the last flag of a trace context says whether it is sampled', async (t) => {
-  const base = `00-${'a'.repeat(32)}-${'b'.repeat(16)}`;
+  const contextPrefix = `00-${'a'.repeat(32)}-${'b'.repeat(16)}`;
   for (const [flags, sampled] of [
     ['00', false],
     ['01', true],
@@ -28,7 +28,7 @@ t.test('the last flag of a trace context says whether it is sampled', async (t) 
     ['0a', false],
     ['ff', true],
   ] as const)
-    t.equal(isSampled(`${base}-${flags}`), sampled, flags);
+    t.equal(isSampled(`${contextPrefix}-${flags}`), sampled, flags);
   t.equal(isSampled(undefined), false);
   t.equal(isSampled('00-1'), false);
   t.equal(isSampled(newTraceparent(world.random)), false, 'a trace for logs only is not sampled');
@@ -145,7 +145,7 @@ t.test('joinTrace nests spans under their parents, and lists orphans separately'
 t.test('spans are exported by OTLP; spans that the collector rejects are dropped and counted', async (t) => {
   const bodies: string[] = [];
   const receivedHeaders: unknown[] = [];
-  let code = 200;
+  let statusCode = 200;
   const server = createServer((request, response) => {
     let body = '';
     request.on('data', (chunk) => {
@@ -154,7 +154,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
     request.on('end', () => {
       bodies.push(`${request.url} ${body}`);
       receivedHeaders.push(request.headers['x-api-key'], request.headers.authorization);
-      response.writeHead(code).end('{}');
+      response.writeHead(statusCode).end('{}');
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -190,7 +190,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   t.match(JSON.stringify(got.attributes), '{"doubleValue":1.5}');
   t.equal(got.links[0].spanId, root.slice(36, 52));
 
-  code = 503;
+  statusCode = 503;
   const failing = exportSpans({ ...settings, tracer, log, metrics });
   tracer.adopt('GET', 'server', root, undefined)?.end();
   await failing.stop();
@@ -203,7 +203,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   await new Promise((resolve) =>
     server.once('request', (_request, response) => response.on('finish', resolve)),
   );
-  code = 200;
+  statusCode = 200;
   await retrying.stop();
   t.strictSame([retrying.dropped, bodies.filter((body) => body.includes('retried')).length], [0, 2]);
 });

@@ -54,7 +54,7 @@ export class LiveLine {
   }
 }
 
-const codes = {
+const ansiCodes = {
   bold: '1',
   dim: '2',
   red: '31',
@@ -64,7 +64,7 @@ const codes = {
   magenta: '35',
   cyan: '36',
 } as const;
-export type Style = keyof typeof codes;
+export type Style = keyof typeof ansiCodes;
 
 /**
  * Markers for the beginning and end of a style, until the line is printed. They are Unicode noncharacters,
@@ -73,13 +73,13 @@ export type Style = keyof typeof codes;
  */
 const styleBegins = 0xfdd0;
 const styleEnds = '\ufdef';
-const styleNames = Object.keys(codes);
+const styleNames = Object.keys(ansiCodes);
 const marks = /[\ufdd0-\ufdef]/g;
 
 /** Prepares a line for the terminal: escapes control characters in the text and applies the styles. */
 export function terminalLine(text: string): string {
   return printable(text).replace(marks, (mark) => {
-    const code = Object.values(codes)[mark.charCodeAt(0) - styleBegins];
+    const code = Object.values(ansiCodes)[mark.charCodeAt(0) - styleBegins];
     return `\u001b[${code ?? '0'}m`;
   });
 }

@@ -108,7 +108,7 @@ function siteOf(layout: ClusterLayout, instance: Instance): Site {
     containerIp: layout.containerIp(instance),
     dataDirectory: layout.dataDirectory(instance),
     listen: (port) => layout.listen(instance, port),
-    advertised: (port) => layout.advertised(instance, port),
+    advertisedAddress: (port) => layout.advertised(instance, port),
     published: (port) => layout.published?.(port) ?? `127.0.0.1:${port}`,
     peers: (kind, port = 'wire') =>
       instances

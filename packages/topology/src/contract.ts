@@ -158,7 +158,7 @@ export interface Site {
   /** Returns the HOST:PORT on which the instance listens for the named port. */
   listen(port: string): string;
   /** Returns the IP:PORT at which other components reach the instance's named port. */
-  advertised(port: string): string;
+  advertisedAddress(port: string): string;
   /** Returns the HOST:PORT on the user's machine for a port in the container's `publishes`. */
   published(port: number): string;
   /** The address of its container. Undefined for a process. */

@@ -2,7 +2,7 @@
  * A value that can be replaced while a component runs, such as the list of apiservers. It holds plain data,
  * which is compared as JSON.
  */
-export class Changing<T> {
+export class LiveValue<T> {
   #current: T;
   readonly #listeners = new Set<(value: T) => void>();
 
@@ -32,15 +32,15 @@ export class Changing<T> {
 }
 
 /** The type of an option that is either fixed or updated at run time. */
-export type MayChange<T> = T | Changing<T>;
+export type MayChange<T> = T | LiveValue<T>;
 
-export function currentOf<T>(value: MayChange<T>): T {
-  return value instanceof Changing ? value.current : value;
+export function currentValueOf<T>(value: MayChange<T>): T {
+  return value instanceof LiveValue ? value.current : value;
 }
 
 /** Like Changing.onChange(). A fixed value never calls the listener. */
 export function onChange<T>(value: MayChange<T>, listener: (value: T) => void): () => void {
-  return value instanceof Changing ? value.onChange(listener) : () => {};
+  return value instanceof LiveValue ? value.onChange(listener) : () => {};
 }
 
 /**
@@ -48,8 +48,8 @@ export function onChange<T>(value: MayChange<T>, listener: (value: T) => void): 
  * during an update, the result is unchanged and the source's set() throws.
  */
 export function derived<T, U>(source: MayChange<T>, convert: (value: T) => U): MayChange<U> {
-  if (!(source instanceof Changing)) return convert(source);
-  const result = new Changing(convert(source.current));
+  if (!(source instanceof LiveValue)) return convert(source);
+  const result = new LiveValue(convert(source.current));
   source.onChange((value) => result.set(convert(value)));
   return result;
 }
@@ -68,7 +68,7 @@ export class PerEntry<V, T extends EntryResource> {
 
   constructor(entries: MayChange<Readonly<Record<string, V>>>, create: (name: string, value: V) => T) {
     this.#create = create;
-    this.#update(currentOf(entries));
+    this.#update(currentValueOf(entries));
     this.stop = onChange(entries, (later) => this.#update(later));
   }
 
@@ -88,11 +88,11 @@ export class PerEntry<V, T extends EntryResource> {
       made.end();
     }
     const updatedEntries = Object.entries(entries).map(([name, value]) => {
-      const cached = this.#cache.get(name) ?? {
+      const cacheEntry = this.#cache.get(name) ?? {
         text: JSON.stringify(value),
         made: this.#create(name, value),
       };
-      return [name, cached] as const;
+      return [name, cacheEntry] as const;
     });
     this.#cache = new Map(updatedEntries);
   }

@@ -12,7 +12,7 @@ interface Pending {
   /** On this side's monotonic clock. */
   readonly deadlineAtMs: number;
   /** The connection that carries the request, and its id there; undefined while it waits for a connection. */
-  carrier: { readonly session: ClientSession; readonly id: number } | undefined;
+  sentOn: { readonly session: ClientSession; readonly id: number } | undefined;
 }
 
 export interface PendingRequest extends Pending {
@@ -27,7 +27,7 @@ export interface PendingStream extends Pending {
 }
 
 export function failPending(pending: PendingRequest | PendingStream, error: WireError): void {
-  pending.carrier = undefined;
+  pending.sentOn = undefined;
   if ('end' in pending) pending.end.failLocally(error);
   else pending.reject(error);
 }
@@ -36,7 +36,7 @@ export interface ClientSessionHandlers {
   opened(): void;
   /** The server accepts no new requests, but still answers those in progress. */
   goAway(): void;
-  closed(reason: string, wasAbrupt: boolean): void;
+  onClose(reason: string, wasAbrupt: boolean): void;
 }
 
 /** One connection to a server, with its requests and streams in progress. */
@@ -63,7 +63,7 @@ export class ClientSession {
     this.#session = new Session(context, connection, options.to, {
       opened: () => handlers.opened(),
       frame: (frame) => this.#onFrame(frame),
-      closed: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
+      onClose: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
       sweep: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => ('method' in frame ? options.reveal?.(frame.method, frame.message) : undefined),
       silenceMaxMs: options.silenceMaxMs,
@@ -109,7 +109,7 @@ export class ClientSession {
   send(pending: PendingRequest | PendingStream): void {
     const id = this.#nextId;
     this.#nextId += 1;
-    pending.carrier = { session: this, id };
+    pending.sentOn = { session: this, id };
     const { method, message, label } = pending;
     const deadlineMs = pending.deadlineAtMs - this.#context.world.clock.monotonicMs();
     const frameFields = { id, method, message, deadlineMs, trace: label.trace };
@@ -212,7 +212,7 @@ export class ClientSession {
     const pending = this.#requests.get(frame.id);
     if (pending === undefined) return; // The caller gave up meanwhile.
     this.#requests.delete(frame.id);
-    pending.carrier = undefined;
+    pending.sentOn = undefined;
     const { label } = pending;
     const outcome = frame.type === 'response' ? 'ok' : frame.error.code;
     this.#session.received(frame, responseLabel(label, outcome));
@@ -246,7 +246,7 @@ export class ClientSession {
     const pending = [...this.#requests.values(), ...this.#streams.values()];
     this.#requests.clear();
     this.#streams.clear();
-    this.#handlers.closed(errorText, wasAbrupt);
+    this.#handlers.onClose(errorText, wasAbrupt);
     for (const call of pending) failPending(call, error);
   }
 }

@@ -5,7 +5,7 @@ import {
   type NetworkErrorCode,
   type Timer,
 } from '@kubelab/world';
-import { currentOf, onChange } from './changing.js';
+import { currentValueOf, onChange } from './changing.js';
 import { ClientSession, failPending, type PendingRequest, type PendingStream } from './client-session.js';
 import {
   type CallOptions,
@@ -67,12 +67,12 @@ class Client implements WireClient {
     this.#context = context;
     this.#options = options;
     this.#nextAddress = context.world.random.int(this.#attemptsPerRound);
-    this.#stopFollowing = onChange(options.addresses, () => this.#addressesChanged());
+    this.#stopFollowing = onChange(options.addresses, () => this.#onAddressesChanged());
   }
 
   /** A round tries each address once. */
   get #attemptsPerRound(): number {
-    return Math.max(1, currentOf(this.#options.addresses).length);
+    return Math.max(1, currentValueOf(this.#options.addresses).length);
   }
 
   get connected(): boolean {
@@ -113,25 +113,25 @@ class Client implements WireClient {
         message,
         label,
         deadlineAtMs,
-        carrier: undefined,
+        sentOn: undefined,
         resolve,
         reject,
       };
-      return this.#send(signal === undefined ? pending : this.#abortable(pending, signal));
+      return this.#send(signal === undefined ? pending : this.#withAbortSignal(pending, signal));
     });
   }
 
   openStream(method: string, message: Message, options: CallOptions = {}): WireStream {
     const { signal, trace } = options;
-    const abort = () => end.fail(canceled());
+    const abort = () => end.fail(canceledError());
     const end: StreamEnd = new StreamEnd(() => {
       signal?.removeEventListener('abort', abort);
       this.#queuedCalls.delete(pending);
-      pending.carrier?.session.forgetStream(pending.carrier.id);
+      pending.sentOn?.session.forgetStream(pending.sentOn.id);
     });
     const label = labelOf(this.#options.describe, method, message, trace);
     const deadlineAtMs = this.#deadline(options);
-    const pending: PendingStream = { method, message, label, deadlineAtMs, carrier: undefined, end };
+    const pending: PendingStream = { method, message, label, deadlineAtMs, sentOn: undefined, end };
     const admissionError = this.#admissionError(signal);
     if (admissionError !== undefined) end.failLocally(admissionError);
     else {
@@ -167,7 +167,7 @@ class Client implements WireClient {
 
   #admissionError(signal: AbortSignal | undefined): WireError | undefined {
     if (this.#closed) return new WireError('canceled', 'the client was closed');
-    if (signal?.aborted === true) return canceled();
+    if (signal?.aborted === true) return canceledError();
     const pendingCount = this.#queuedCalls.size + (this.#session?.inFlightCount ?? 0);
     if (pendingCount < limits.waitingMax) return undefined;
     const text = `${pendingCount} requests wait for ${this.#options.to}`;
@@ -190,9 +190,9 @@ class Client implements WireClient {
     );
   }
 
-  #abortable(pending: PendingRequest, signal: AbortSignal): PendingRequest {
+  #withAbortSignal(pending: PendingRequest, signal: AbortSignal): PendingRequest {
     const settled = () => signal.removeEventListener('abort', abort);
-    const abortable: PendingRequest = {
+    const abortableRequest: PendingRequest = {
       ...pending,
       resolve: (response) => {
         settled();
@@ -203,22 +203,22 @@ class Client implements WireClient {
         pending.reject(error);
       },
     };
-    const abort = () => this.#cancelRequest(abortable);
+    const abort = () => this.#cancelRequest(abortableRequest);
     signal.addEventListener('abort', abort, { once: true });
-    return abortable;
+    return abortableRequest;
   }
 
   #cancelRequest(pending: PendingRequest): void {
     this.#queuedCalls.delete(pending);
-    pending.carrier?.session.cancel(pending.carrier.id);
-    failPending(pending, canceled());
+    pending.sentOn?.session.cancel(pending.sentOn.id);
+    failPending(pending, canceledError());
   }
 
   /* ------------------------------------------------------------ connection */
 
   async #dial(): Promise<void> {
     const { tls } = this.#options;
-    const addresses = currentOf(this.#options.addresses);
+    const addresses = currentValueOf(this.#options.addresses);
     const address = addresses[this.#nextAddress % addresses.length];
     this.#address = address;
     if (address === undefined || this.#closed) return;
@@ -283,8 +283,8 @@ class Client implements WireClient {
     const session: ClientSession = new ClientSession(this.#context, connection, this.#options, {
       opened: () => this.#opened(session),
       goAway: () => this.#onGoAway(session),
-      closed: (reason, cut) => {
-        this.#closedAbruptly = cut;
+      onClose: (reason, wasAbrupt) => {
+        this.#closedAbruptly = wasAbrupt;
         this.#disconnected(session, reason, openedAtMs);
       },
     });
@@ -312,14 +312,14 @@ class Client implements WireClient {
 
   #isListed(): boolean {
     const { host, port } = this.#address ?? {};
-    return currentOf(this.#options.addresses).some((other) => other.host === host && other.port === port);
+    return currentValueOf(this.#options.addresses).some((other) => other.host === host && other.port === port);
   }
 
   /**
    * Disconnects if the current server is no longer in the address list. A connection that is still opening is
    * checked once it is open.
    */
-  #addressesChanged(): void {
+  #onAddressesChanged(): void {
     const isWaitingToDial = this.#redialTimer !== undefined || this.#address === undefined;
     if (this.#session !== undefined && !this.#isListed()) this.#leaveUnlisted(this.#session);
     else if (isWaitingToDial) this.#dialSoon(0);
@@ -356,7 +356,7 @@ class Client implements WireClient {
       const isUnresponsive = session.silentMs >= limits.silenceMaxMs;
       if (!this.#closed) this.#options.lost?.(session.peerName, isUnresponsive ? 'silent' : 'cut');
     }
-    this.#options.closed?.();
+    this.#options.onClose?.();
     if (wasRetired) return;
     const livedMs = this.#context.world.clock.monotonicMs() - openedAtMs;
     if (livedMs < limits.stableAfterMs) {
@@ -383,6 +383,6 @@ class Client implements WireClient {
   }
 }
 
-function canceled(): WireError {
+function canceledError(): WireError {
   return new WireError('canceled', 'the caller gave up');
 }

@@ -179,7 +179,7 @@ export interface DialOptions {
   /** Called when the connection for new requests is lost, unless this side closed it. */
   readonly lost?: ((server: string, how: ConnectionLoss) => void) | undefined;
   /** Called when a connection has closed, for any reason. */
-  readonly closed?: (() => void) | undefined;
+  readonly onClose?: (() => void) | undefined;
 }
 
 export interface CallOptions {

@@ -14,20 +14,20 @@ export async function raceConnections(
 ): Promise<{ readonly address: Address; readonly connection: Connection }> {
   const pending = new Set<AbortController>();
   const cancelPending = () => {
-    for (const attempt of pending) attempt.abort();
+    for (const controller of pending) controller.abort();
   };
   options.signal?.addEventListener('abort', cancelPending, { once: true });
   const attempts = addresses.map(async (address, index) => {
-    const attempt = new AbortController();
-    pending.add(attempt);
-    if (index > 0) await timers.sleep(index * staggerMs, attempt.signal);
-    const connection = await network.connect({ ...options, address, signal: attempt.signal });
+    const controller = new AbortController();
+    pending.add(controller);
+    if (index > 0) await timers.sleep(index * staggerMs, controller.signal);
+    const connection = await network.connect({ ...options, address, signal: controller.signal });
     // Another attempt has won, or the caller has given up, so this connection is not needed.
-    if (attempt.signal.aborted) {
+    if (controller.signal.aborted) {
       connection.start({ message: () => {}, drain: () => {}, close: () => {} });
       connection.close(1000, 'done');
     }
-    pending.delete(attempt);
+    pending.delete(controller);
     cancelPending();
     return { address, connection };
   });

@@ -68,7 +68,7 @@ const types = [
   'pong',
   'goAway',
 ] as const satisfies readonly Frame['type'][];
-const codeOf: ReadonlyMap<Frame['type'], number> = new Map(types.map((type, code) => [type, code]));
+const codesByType: ReadonlyMap<Frame['type'], number> = new Map(types.map((type, code) => [type, code]));
 /**
  * The type code of a repeat frame: a streamMessage with the same content as the previous frame, but for
  * another stream. Only the stream ID is sent, which makes many identical watches on one connection cheap.
@@ -117,11 +117,11 @@ export class FrameBatch {
     const latest = this.#latest;
     this.#latest = frame.type === 'streamMessage' ? frame : undefined;
     if (latest !== undefined && this.#latest !== undefined && hasSameContent(latest, this.#latest))
-      return this.#addRepeated(this.#latest.id);
-    return this.#addWhole(frame);
+      return this.#addRepeatFrame(this.#latest.id);
+    return this.#addFullFrame(frame);
   }
 
-  #addRepeated(id: number): number {
+  #addRepeatFrame(id: number): number {
     this.#reserve(repeatBytesMax);
     const frameStart = this.#offset;
     this.#offset += 4;
@@ -133,7 +133,7 @@ export class FrameBatch {
     return size;
   }
 
-  #addWhole(frame: Frame): number {
+  #addFullFrame(frame: Frame): number {
     const message = 'message' in frame ? frame.message : undefined;
     const payload = message?.payload ?? noBytes;
     const head = encodeHead(frame);
@@ -141,11 +141,11 @@ export class FrameBatch {
     const overheadBytes = 64 + head.byteLength + 3 * (texts.first.length + texts.second.length);
     if (overheadBytes + payload.byteLength > limits.messageBytesMax)
       throw tooLarge(payload.byteLength + head.byteLength);
-    const copied = payload.byteLength < referencedBytesMin ? payload.byteLength : 0;
-    this.#reserve(overheadBytes + copied);
+    const copiedBytes = payload.byteLength < referencedBytesMin ? payload.byteLength : 0;
+    this.#reserve(overheadBytes + copiedBytes);
     const frameStart = this.#offset;
     this.#offset += 4;
-    this.#u8(codeOf.get(frame.type) ?? 0);
+    this.#u8(codesByType.get(frame.type) ?? 0);
     if ('id' in frame) this.#uint(frame.id);
     if (frame.type === 'hello') this.#uint(frame.version);
     if (frame.type === 'window') this.#uint(frame.bytes);
@@ -154,14 +154,14 @@ export class FrameBatch {
     if (texts.count > 0) this.#writeText(texts.first);
     if (texts.count > 1) this.#writeText(texts.second);
     if (carriesHead(frame)) this.#writeBytes(head);
-    if (copied > 0) {
+    if (copiedBytes > 0) {
       this.#block.set(payload, this.#offset);
-      this.#offset += copied;
+      this.#offset += copiedBytes;
     }
-    const size = this.#offset - frameStart + payload.byteLength - copied;
+    const size = this.#offset - frameStart + payload.byteLength - copiedBytes;
     this.#block.writeUInt32LE(size - 4, frameStart);
     this.#bytes += size;
-    if (copied < payload.byteLength) {
+    if (copiedBytes < payload.byteLength) {
       this.#finishPart();
       this.#parts.push(payload);
     }
@@ -324,7 +324,7 @@ class FrameReader extends ByteReader {
         return { type, method, message: this.#message(), trace };
       }
       default:
-        return this.#requireEnd(this.#controlFrame(type));
+        return this.#requireEnd(this.#readControlFrame(type));
     }
   }
 
@@ -335,7 +335,7 @@ class FrameReader extends ByteReader {
     return this.#requireEnd({ type, id: this.uint(), message, trace });
   }
 
-  #controlFrame(
+  #readControlFrame(
     type: 'hello' | 'window' | 'cancel' | 'streamEnd' | 'ping' | 'pong' | 'goAway' | undefined,
   ): Frame {
     switch (type) {

@@ -13,9 +13,9 @@ export interface KeepAliveHandlers {
   /** Default: `limits.silenceMaxMs`. */
   readonly silenceMaxMs?: number | undefined;
   /** Called when the connection is idle or a response is overdue. */
-  ask(): void;
+  sendPing(): void;
   /** The other side has sent nothing for `silenceMaxMs` after the ping. */
-  broken(silentMs: number): void;
+  onTimeout(silentMs: number): void;
 }
 
 /**
@@ -48,7 +48,7 @@ export class KeepAlive {
 
   start(): void {
     this.heard();
-    this.#scheduleCheck(this.#aligned(this.#handlers.quietMs()));
+    this.#scheduleCheck(this.#alignDelay(this.#handlers.quietMs()));
   }
 
   stop(): void {
@@ -77,7 +77,7 @@ export class KeepAlive {
   }
 
   /** Shortens a delay of more than alignMs so that it ends at a multiple of alignMs. */
-  #aligned(delayMs: number): number {
+  #alignDelay(delayMs: number): number {
     return delayMs - ((this.#world.clock.nowMs() + delayMs) % alignMs);
   }
 
@@ -87,16 +87,16 @@ export class KeepAlive {
       const quietInMs = this.#lastReceivedAtMs + this.#handlers.quietMs() - nowMs;
       const responseDueMs = (this.#expectingSinceMs ?? Number.POSITIVE_INFINITY) + limits.pingIntervalMs;
       if (quietInMs > alignMs && nowMs < responseDueMs) {
-        this.#scheduleCheck(Math.min(this.#aligned(quietInMs), Math.max(1, responseDueMs - nowMs)));
+        this.#scheduleCheck(Math.min(this.#alignDelay(quietInMs), Math.max(1, responseDueMs - nowMs)));
         return;
       }
       // An overdue response already counts as silence.
       this.#missedChecks = nowMs >= responseDueMs ? 1 : 0;
-      this.#handlers.ask();
+      this.#handlers.sendPing();
     } else {
       this.#missedChecks += 1;
       if (this.silentMs >= (this.#handlers.silenceMaxMs ?? limits.silenceMaxMs)) {
-        this.#handlers.broken(this.silentMs);
+        this.#handlers.onTimeout(this.silentMs);
         return;
       }
     }

@@ -27,10 +27,10 @@ export interface FrameInfo {
 interface DelayedFrame {
   readonly parts: readonly Uint8Array[];
   readonly bytes: number;
-  readonly atMs: number;
+  readonly releaseAtMs: number;
   readonly exchange: number | undefined;
   /** Delayed by a fault of certain kinds of messages, so only frames of the same exchange wait behind it. */
-  readonly alone: boolean;
+  readonly delaysOnlyItsExchange: boolean;
 }
 
 /**
@@ -49,7 +49,7 @@ export class LinkSender {
   /** When a slow link has transmitted everything so far. */
   #linkFreeAtMs = 0;
   #timer: Timer | undefined;
-  #blackHole = false;
+  #isDroppingAll = false;
 
   constructor(world: World, links: Links, connection: Connection) {
     this.#world = world;
@@ -67,12 +67,12 @@ export class LinkSender {
    * directly without changing their order.
    */
   isClear(to: string): boolean {
-    return !this.#blackHole && this.#delayed.length === 0 && !this.#links.isFaulty(to);
+    return !this.#isDroppingAll && this.#delayed.length === 0 && !this.#links.isFaulty(to);
   }
 
   send(parts: readonly Uint8Array[], info: FrameInfo): void {
     const fault = this.#links.fault(info.to, info.kind);
-    if (this.#blackHole) return;
+    if (this.#isDroppingAll) return;
     if (fault?.blocked === true) this.#block(fault, info);
     else if (info.nature === 'datagram') this.#sendDatagram(parts, fault);
     else if (fault === undefined && this.#delayed.length === 0) this.#connection.send(parts);
@@ -93,15 +93,15 @@ export class LinkSender {
    */
   #block(fault: LinkFault, { nature }: FrameInfo): void {
     if (nature === 'datagram' || (nature === 'single' && fault.kinds !== undefined)) return;
-    this.#blackHole = true;
+    this.#isDroppingAll = true;
     this.stop();
     const disconnect = () => this.#connection.close(closeCodes.goingAway, 'the link is blocked');
     this.#timer = this.#world.timers.setTimeout(disconnect, limits.silenceMaxMs);
   }
 
   #enqueue(parts: readonly Uint8Array[], fault: LinkFault | undefined, exchange: number | undefined): void {
-    const alone = fault?.kinds !== undefined;
-    const predecessor = this.#delayed.findLast((queued) => !queued.alone || queued.exchange === exchange);
+    const isKindSpecific = fault?.kinds !== undefined;
+    const predecessor = this.#delayed.findLast((queued) => !queued.delaysOnlyItsExchange || queued.exchange === exchange);
     if (fault === undefined && predecessor === undefined) {
       this.#connection.send(parts);
       return;
@@ -110,19 +110,19 @@ export class LinkSender {
     const nowMs = this.#world.clock.monotonicMs();
     const dueMs =
       nowMs + this.#transmitMs(fault, bytes) + this.#delayMs(fault) + this.#retransmissionMs(fault);
-    const atMs = Math.max(predecessor?.atMs ?? 0, dueMs);
+    const releaseAtMs = Math.max(predecessor?.releaseAtMs ?? 0, dueMs);
     // A frame that only waits for its own exchange delays no other exchange.
     const item = {
       parts,
       bytes,
-      atMs,
+      releaseAtMs,
       exchange,
-      alone: fault === undefined ? predecessor?.alone === true : alone,
+      delaysOnlyItsExchange: fault === undefined ? predecessor?.delaysOnlyItsExchange === true : isKindSpecific,
     };
-    const insertIndex = this.#delayed.findLastIndex((queued) => queued.atMs <= atMs) + 1;
+    const insertIndex = this.#delayed.findLastIndex((queued) => queued.releaseAtMs <= releaseAtMs) + 1;
     this.#delayed.splice(insertIndex, 0, item);
     this.#delayedBytes += bytes;
-    if (insertIndex === 0) this.#scheduleRelease(atMs);
+    if (insertIndex === 0) this.#scheduleRelease(releaseAtMs);
   }
 
   #scheduleRelease(atMs: number): void {
@@ -134,15 +134,15 @@ export class LinkSender {
   #release(): void {
     const nowMs = this.#world.clock.monotonicMs();
     let due = 0;
-    for (const { parts, bytes, atMs } of this.#delayed) {
-      if (atMs > nowMs) break;
+    for (const { parts, bytes, releaseAtMs } of this.#delayed) {
+      if (releaseAtMs > nowMs) break;
       due += 1;
       this.#delayedBytes -= bytes;
       this.#connection.send(parts);
     }
     this.#delayed.splice(0, due);
     const nextFrame = this.#delayed[0];
-    if (nextFrame !== undefined) this.#scheduleRelease(nextFrame.atMs);
+    if (nextFrame !== undefined) this.#scheduleRelease(nextFrame.releaseAtMs);
   }
 
   #sendDatagram(parts: readonly Uint8Array[], fault: LinkFault | undefined): void {
@@ -154,8 +154,8 @@ export class LinkSender {
     if (random.next() < (fault.lossRate ?? 0)) return;
     const transmitMs = this.#transmitMs(fault, sizeOf(parts), bandwidthWaitMsMax);
     if (transmitMs === undefined) return;
-    const copies = random.next() < (fault.duplicateRate ?? 0) ? 2 : 1;
-    for (let copy = 0; copy < copies; copy += 1) {
+    const copyCount = random.next() < (fault.duplicateRate ?? 0) ? 2 : 1;
+    for (let copy = 0; copy < copyCount; copy += 1) {
       const late = copy > 0 || random.next() < (fault.reorderRate ?? 0) ? random.int(reorderDelayMs) : 0;
       const delayMs = transmitMs + this.#delayMs(fault) + late;
       const deliver = () => this.#connection.send(parts, { datagram: true });

@@ -53,10 +53,10 @@ function combineFaults(linkFaults: readonly LinkFault[], kind: string): LinkFaul
   const bandwidths = matching.flatMap(({ bandwidthBytesPerSecond: rate }) =>
     rate === undefined ? [] : [rate],
   );
-  const blocks = matching.filter(({ blocked }) => blocked === true);
-  const affectsAllKinds = (blocks.length > 0 ? blocks : matching).some(({ kinds }) => kinds === undefined);
+  const blockingFaults = matching.filter(({ blocked }) => blocked === true);
+  const affectsAllKinds = (blockingFaults.length > 0 ? blockingFaults : matching).some(({ kinds }) => kinds === undefined);
   return {
-    blocked: blocks.length > 0,
+    blocked: blockingFaults.length > 0,
     delayMs: sum('delayMs'),
     jitterMs: sum('jitterMs'),
     lossRate: combinedRate('lossRate'),

@@ -75,7 +75,7 @@ export async function withQueryTimeout<T>(
 }
 
 interface LoadSample {
-  readonly atMs: number;
+  readonly sampledAtMs: number;
   /** The number of CPUs, or 0 without Linux's /proc. */
   readonly cpus: Promise<number>;
   readonly slowdown: Promise<number>;
@@ -86,8 +86,8 @@ const samples = new WeakMap<World['disk'], LoadSample>();
 
 function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
   const previous = samples.get(disk);
-  const atMs = clock.monotonicMs();
-  if (previous !== undefined && atMs - previous.atMs < tickMs) return previous.slowdown;
+  const sampledAtMs = clock.monotonicMs();
+  if (previous !== undefined && sampledAtMs - previous.sampledAtMs < tickMs) return previous.slowdown;
   const cpus = previous?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
   const slowdown = cpus.then(async (cpuCount) => {
     if (cpuCount === 0) return 1;
@@ -96,7 +96,7 @@ function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
     const otherRunnable = Number(/(\d+)\//.exec(await readProc(disk, 'loadavg'))?.[1] ?? 1) - 1;
     return Math.min(slowdownMax, Math.max(1, otherRunnable / cpuCount));
   });
-  samples.set(disk, { atMs, cpus, slowdown });
+  samples.set(disk, { sampledAtMs, cpus, slowdown });
   return slowdown;
 }
 

@@ -89,14 +89,14 @@ export class ServerSession {
     this.#session = new Session(context, connection, connection.peer.commonName, {
       opened: () => undefined,
       frame: (frame) => this.#onFrame(frame),
-      closed: () => this.#handleClose(),
+      onClose: () => this.#handleClose(),
       sweep: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
-      quietMs: () => (this.busy || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs),
+      quietMs: () => (this.hasRunningRequests || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs),
     });
   }
 
-  get busy(): boolean {
+  get hasRunningRequests(): boolean {
     return this.#requests.size > 0;
   }
 
@@ -156,7 +156,7 @@ export class ServerSession {
     const entry = this.#methods.unary.get(method);
     try {
       if (entry === undefined) throw unknownMethod(method);
-      this.#checkLimit(this.#requests.size, limits.requestsMax, 'requests');
+      this.#requireCapacity(this.#requests.size, limits.requestsMax, 'requests');
       entry.service.authorize?.(call.peer, method);
     } catch (failure) {
       // Labels the message by its method alone, so that the content of a refused message is never decoded.
@@ -208,7 +208,7 @@ export class ServerSession {
     const entry = this.#methods.stream.get(method);
     try {
       if (entry === undefined) throw unknownMethod(method);
-      this.#checkLimit(this.#streams.size, limits.streamsMax, 'streams');
+      this.#requireCapacity(this.#streams.size, limits.streamsMax, 'streams');
       entry.service.authorize?.(call.peer, method);
     } catch (failure) {
       const label = { kind: method, key: '', trace };
@@ -278,7 +278,7 @@ export class ServerSession {
     return entry?.service.reveal?.(call.method, call.request, 'method' in frame ? undefined : frame.message);
   }
 
-  #checkLimit(runningCount: number, max: number, callKind: string): void {
+  #requireCapacity(runningCount: number, max: number, callKind: string): void {
     if (this.#draining) throw shutdownError();
     if (runningCount < max) return;
     throw new WireError('resourceExhausted', `more than ${max} ${callKind} run on this connection`, {

@@ -45,7 +45,7 @@ export async function serveWire(context: WireContext, options: ServeOptions): Pr
       for (const session of sessions) session.drain();
       const { clock, timers } = context.world;
       const deadlineMs = clock.monotonicMs() + graceMs;
-      while ([...sessions].some((session) => session.busy) && clock.monotonicMs() < deadlineMs)
+      while ([...sessions].some((session) => session.hasRunningRequests) && clock.monotonicMs() < deadlineMs)
         await timers.sleep(closePollMs);
       for (const session of sessions) session.close();
       await listener.close();

@@ -12,10 +12,10 @@ export interface SessionHandlers {
   /** Receives all frames except hello, ping and pong, in order. Throws ProtocolError for an invalid one. */
   frame(frame: Frame): void;
   /**
-   * `cut`: the connection closed without a close message, as when the operating system closes the
+   * `wasAbrupt`: the connection closed without a close message, as when the operating system closes the
    * connections of an exited process.
    */
-  closed(reason: string, cut: boolean): void;
+  onClose(reason: string, wasAbrupt: boolean): void;
   /** Ends everything whose deadline has passed. Returns the earliest remaining deadline, or infinity. */
   sweep(nowMs: number): number;
   /** Time without any message after which this side sends a ping. */
@@ -96,8 +96,8 @@ export class Session {
     this.#keepAlive = new KeepAlive(world, {
       quietMs: () => handlers.quietMs(),
       silenceMaxMs: handlers.silenceMaxMs,
-      ask: () => this.send({ type: 'ping' }),
-      broken: (silentMs) => this.close(closeCodes.goingAway, `no answer for ${silentMs} ms`),
+      sendPing: () => this.send({ type: 'ping' }),
+      onTimeout: (silentMs) => this.close(closeCodes.goingAway, `no answer for ${silentMs} ms`),
     });
   }
 
@@ -159,14 +159,14 @@ export class Session {
     const timeMs = this.#context.telemetry.messages.nowMs();
     const bytes =
       frame.type !== 'datagram' && this.#sender.isClear(this.peerName)
-        ? this.#batchUp(frame)
+        ? this.#addToBatch(frame)
         : this.#sendUnbatched(frame, label);
     if (label !== undefined) this.#recordMessage('send', frame, label, bytes, timeMs);
     if (this.bufferedBytes > limits.connectionBufferBytesMax)
       this.close(closeCodes.overloaded, 'the other side does not read what it is sent');
   }
 
-  #batchUp(frame: Frame): number {
+  #addToBatch(frame: Frame): number {
     const large = 'message' in frame && frame.message.payload.byteLength > limits.batchBytesMax;
     if (large) this.#flush();
     const bytes = this.#batch.add(frame);
@@ -211,8 +211,8 @@ export class Session {
         'an error message could not be sent completely',
       );
       const { code, message, retryable, mayHaveExecuted } = frame.error;
-      const bare = new WireError(code, message.slice(0, 1_000), { retryable, mayHaveExecuted });
-      this.send({ ...frame, error: bare }, label);
+      const plainError = new WireError(code, message.slice(0, 1_000), { retryable, mayHaveExecuted });
+      this.send({ ...frame, error: plainError }, label);
     }
   }
 
@@ -296,7 +296,7 @@ export class Session {
     this.#keepAlive.stop();
     this.#sweepTimer?.cancel();
     this.#sender.stop();
-    this.#savedMessages?.connectionLost();
-    this.#handlers.closed(reason, code === closeCodes.broken);
+    this.#savedMessages?.onConnectionLost();
+    this.#handlers.onClose(reason, code === closeCodes.broken);
   }
 }

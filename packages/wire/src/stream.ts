@@ -22,7 +22,7 @@ export interface StreamPort {
 
 /** Added to each message's size for flow control, so that a stream of empty payloads is also limited. */
 const messageOverheadBytes = 64;
-export const costOf = (message: Message): number => message.payload.byteLength + messageOverheadBytes;
+export const creditCostOf = (message: Message): number => message.payload.byteLength + messageOverheadBytes;
 
 /**
  * The client's or the server's end of a stream, with credit-based flow control. Invariants: `#creditBytes` is
@@ -32,7 +32,7 @@ export const costOf = (message: Message): number => message.payload.byteLength +
  */
 export class StreamEnd implements WireStream {
   readonly #onFinished: () => void;
-  readonly #abort = new AbortController();
+  readonly #abortController = new AbortController();
   #port: StreamPort | undefined;
   #creditBytes: number = limits.streamWindowBytes;
   #queue: { message: Message; trace: CallOptions['trace'] }[] = [];
@@ -56,7 +56,7 @@ export class StreamEnd implements WireStream {
   }
 
   get signal(): AbortSignal {
-    return this.#abort.signal;
+    return this.#abortController.signal;
   }
 
   get queuedBytes(): number {
@@ -76,7 +76,7 @@ export class StreamEnd implements WireStream {
   send(message: Message, options?: { readonly trace?: CallOptions['trace'] }): boolean {
     if (this.over || this.#endQueued) return false;
     this.#queue.push({ message, trace: options?.trace });
-    this.#queuedBytes += costOf(message);
+    this.#queuedBytes += creditCostOf(message);
     this.#flush();
     if (this.#queuedBytes <= limits.streamQueueBytesMax) return true;
     const text = `the reader is too slow: more than ${limits.streamQueueBytesMax} bytes wait for it; resume from the last message read`;
@@ -119,10 +119,10 @@ export class StreamEnd implements WireStream {
     const reader = this.#readers.shift();
     if (reader === undefined) {
       this.#inbox.push(message);
-      this.#unreadBytes += costOf(message);
+      this.#unreadBytes += creditCostOf(message);
       return;
     }
-    this.#consumed(message);
+    this.#grantCreditFor(message);
     reader.resolve({ value: message, done: false });
   }
 
@@ -154,8 +154,8 @@ export class StreamEnd implements WireStream {
   #readNext(): Promise<IteratorResult<StreamMessage>> {
     const message = this.#inbox.shift();
     if (message !== undefined) {
-      this.#unreadBytes -= costOf(message);
-      this.#consumed(message);
+      this.#unreadBytes -= creditCostOf(message);
+      this.#grantCreditFor(message);
       return Promise.resolve({ value: message, done: false });
     }
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
@@ -163,8 +163,8 @@ export class StreamEnd implements WireStream {
     return new Promise((resolve, reject) => this.#readers.push({ resolve, reject }));
   }
 
-  #consumed(message: Message): void {
-    this.#ungrantedBytes += costOf(message);
+  #grantCreditFor(message: Message): void {
+    this.#ungrantedBytes += creditCostOf(message);
     if (this.#ungrantedBytes < limits.streamWindowBytes / 4 || this.over) return;
     this.#port?.grant(this.#ungrantedBytes);
     this.#ungrantedBytes = 0;
@@ -177,7 +177,7 @@ export class StreamEnd implements WireStream {
     for (; sent < this.#queue.length && this.#creditBytes > 0; sent += 1) {
       const queuedItem = this.#queue[sent];
       if (queuedItem === undefined) break;
-      const cost = costOf(queuedItem.message);
+      const cost = creditCostOf(queuedItem.message);
       this.#creditBytes -= cost;
       this.#queuedBytes -= cost;
       try {
@@ -203,7 +203,7 @@ export class StreamEnd implements WireStream {
     this.#queuedBytes = 0;
     if (failure !== undefined) for (const reader of this.#readers.splice(0)) reader.reject(failure);
     for (const wake of this.#writableWaiters.splice(0)) wake();
-    this.#abort.abort(failure);
+    this.#abortController.abort(failure);
     this.#onFinished();
   }
 }

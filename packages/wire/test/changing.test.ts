@@ -1,13 +1,13 @@
 import type { Address } from '@kubelab/world';
 import t from 'tap';
-import { Changing, currentOf, derived, noBytes, PerEntry, type WireService } from '../src/index.js';
+import { LiveValue, currentValueOf, derived, noBytes, PerEntry, type WireService } from '../src/index.js';
 import { Hosts } from './two-hosts.js';
 
 const empty = { head: {}, payload: noBytes };
 const listOf = (...hosts: string[]): readonly Address[] => hosts.map((host) => ({ host, port: 1 }));
 
 t.test('listeners are notified only of changed values, also through a derived value', async (t) => {
-  const liveList = new Changing(['a']);
+  const liveList = new LiveValue(['a']);
   const length = derived(liveList, (names) => names.length);
   const notifications: string[][] = [];
   const stop = liveList.onChange((names) => notifications.push(names));
@@ -16,17 +16,17 @@ t.test('listeners are notified only of changed values, also through a derived va
   stop();
   liveList.set([]);
   t.strictSame(notifications, [['a', 'b']]);
-  t.equal(currentOf(length), 0);
+  t.equal(currentValueOf(length), 0);
 });
 
 t.test("an entry's resource is reused until its entry changes or is removed", async (t) => {
-  const entries = new Changing<Record<string, number>>({ a: 1, b: 2, c: 3 });
-  const closed: string[] = [];
-  const resources = new PerEntry(entries, (name, value) => ({ name, end: () => closed.push(name + value) }));
-  const cached = resources.get('a');
+  const entries = new LiveValue<Record<string, number>>({ a: 1, b: 2, c: 3 });
+  const closedResources: string[] = [];
+  const resources = new PerEntry(entries, (name, value) => ({ name, end: () => closedResources.push(name + value) }));
+  const originalResource = resources.get('a');
   entries.set({ d: 4, a: 1, b: 5 });
-  t.strictSame(closed, ['b2', 'c3']);
-  t.equal(resources.get('a'), cached);
+  t.strictSame(closedResources, ['b2', 'c3']);
+  t.equal(resources.get('a'), originalResource);
   t.strictSame(
     resources.values().map(({ name }) => name),
     ['d', 'a', 'b'],
@@ -46,7 +46,7 @@ t.test('a client fails over without losing requests when its server is unlisted'
   const hosts = new Hosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b', 'c']) await serve(hosts, name);
-    const addresses = new Changing(listOf('a'));
+    const addresses = new LiveValue(listOf('a'));
     const client = hosts.dial(hosts.host('client'), [], { addresses, lost: () => t.fail('no loss') });
     const requestServerName = async () => (await client.request('name', empty)).head;
     t.equal(await requestServerName(), 'a');
@@ -69,7 +69,7 @@ t.test('a connection that is being opened to a removed server is not used', asyn
   const hosts = new Hosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b']) await serve(hosts, name);
-    const addresses = new Changing(listOf('a'));
+    const addresses = new LiveValue(listOf('a'));
     const client = hosts.dial(hosts.host('client'), [], { addresses });
     addresses.set(listOf('b'));
     t.equal((await client.request('name', empty)).head, 'b');

@@ -119,22 +119,22 @@ t.test('invalid bytes cause a ProtocolError, and no other error', async () => {
 /** Connects a peer that sends frames which no valid client sends. */
 async function expectProtocolError(t: Test, ...frames: readonly Frame[]): Promise<void> {
   const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
     const hang = () => new Promise<Message>(() => undefined);
-    await hosts.serve(a, [{ unary: { hang }, stream: { flow: () => hang().then(() => undefined) } }]);
-    const connection = await b.world.network.connect({
+    await hosts.serve(serverHost, [{ unary: { hang }, stream: { flow: () => hang().then(() => undefined) } }]);
+    const connection = await clientHost.world.network.connect({
       address: { host: 'a', port: 1 },
       tls: tlsOf('b'),
       messageBytesMax: limits.messageBytesMax,
       timeoutMs: 1_000,
     });
-    const closed = new Promise<number>((resolve) => {
+    const closeCode = new Promise<number>((resolve) => {
       connection.start({ message: () => undefined, drain: () => undefined, close: (code) => resolve(code) });
     });
     for (const frame of frames) connection.send([encode(frame)]);
     // 1002 is the WebSocket close code for a protocol error.
-    t.equal(await closed, 1002);
+    t.equal(await closeCode, 1002);
   });
 }
 

@@ -10,11 +10,11 @@ t.test('clients that start at different times align their pings, and never ping 
     const pingTimes: number[] = [];
     const keepAlive: KeepAlive = new KeepAlive(world, {
       quietMs: () => limits.quietMs,
-      ask: () => {
+      sendPing: () => {
         pingTimes.push(world.clock.nowMs());
         world.timers.setTimeout(() => keepAlive.heard(), 3);
       },
-      broken: () => t.fail('each ping is answered'),
+      onTimeout: () => t.fail('each ping is answered'),
     });
     world.timers.setTimeout(() => keepAlive.start(), startDelayMs);
     return pingTimes;

@@ -33,17 +33,17 @@ t.test('several faults of a link are combined, each for its kinds of messages', 
 
 t.test('a link with limited bandwidth delivers bytes at its rate, in order', async (t) => {
   const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
-    await hosts.serve(a, [echoService]);
-    const client = hosts.dial(b, ['a']);
+    await hosts.serve(serverHost, [echoService]);
+    const client = hosts.dial(clientHost, ['a']);
     await client.request('quick', message(0));
-    b.links.set('a', { bandwidthBytesPerSecond: 10_000 });
-    const began = hosts.simulation.nowMs;
+    clientHost.links.set('a', { bandwidthBytesPerSecond: 10_000 });
+    const startedAtMs = hosts.simulation.nowMs;
     const completionSeconds: unknown[] = [];
     const sendRequest = async (n: number) => {
       await client.request('quick', message(n, 5_000));
-      completionSeconds.push([n, Math.round((hosts.simulation.nowMs - began) / 100) / 10]);
+      completionSeconds.push([n, Math.round((hosts.simulation.nowMs - startedAtMs) / 100) / 10]);
     };
     await Promise.all([sendRequest(1), sendRequest(2), sendRequest(3)]);
     t.strictSame(completionSeconds, [
@@ -51,7 +51,7 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
       [2, 1],
       [3, 1.5],
     ]);
-    b.links.clear();
+    clientHost.links.clear();
     const healed = hosts.simulation.nowMs;
     await client.request('quick', message(4, 5_000));
     t.ok(hosts.simulation.nowMs - healed < 50, 'no delay after the link is healed');
@@ -60,28 +60,28 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
 
 t.test('a message that a fault delays does not delay messages of other kinds', async (t) => {
   const hosts = new Hosts();
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
-    await hosts.serve(a, [echoService]);
-    const client = hosts.dial(b, ['a']);
+    await hosts.serve(serverHost, [echoService]);
+    const client = hosts.dial(clientHost, ['a']);
     await client.request('quick', message(0));
-    b.links.set('a', { delayMs: 1_000, kinds: ['slow'] });
+    clientHost.links.set('a', { delayMs: 1_000, kinds: ['slow'] });
     const order: unknown[] = [];
     const sendRequest = async (method: string) =>
       order.push((await client.request(method, message(method))).head);
     await Promise.all([sendRequest('slow'), sendRequest('quick')]);
     t.strictSame(order, ['quick', 'slow']);
-    b.links.set('a', { delayMs: 1_000 });
-    const began = hosts.simulation.nowMs;
+    clientHost.links.set('a', { delayMs: 1_000 });
+    const startedAtMs = hosts.simulation.nowMs;
     await Promise.all([sendRequest('slow'), sendRequest('quick')]);
     t.strictSame(order.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
-    t.ok(hosts.simulation.nowMs - began >= 1_000);
+    t.ok(hosts.simulation.nowMs - startedAtMs >= 1_000);
   });
 });
 
 t.test('on a lossy link, requests are late but in order; datagrams get lost', async (t) => {
   const hosts = new Hosts(7);
-  const [a, b] = [hosts.host('a'), hosts.host('b')];
+  const [serverHost, clientHost] = [hosts.host('a'), hosts.host('b')];
   const receivedHeads: unknown[] = [];
   let datagrams = 0;
   const flow: WireService['stream'] = {
@@ -95,10 +95,10 @@ t.test('on a lossy link, requests are late but in order; datagrams get lost', as
     },
   };
   await hosts.run(async () => {
-    await hosts.serve(a, [{ ...echoService, stream: flow, datagram }]);
-    const client = hosts.dial(b, ['a']);
+    await hosts.serve(serverHost, [{ ...echoService, stream: flow, datagram }]);
+    const client = hosts.dial(clientHost, ['a']);
     await client.request('quick', message(0));
-    b.links.set('a', { lossRate: 0.3 });
+    clientHost.links.set('a', { lossRate: 0.3 });
     const stream = client.openStream('flow', message('begin'));
     for (let n = 0; n < 40; n += 1) {
       stream.send(message(n));

@@ -52,12 +52,12 @@ t.test('a dead component is reported as down immediately, and responds right aft
   const { hosts, world, serve, dialTarget, timed } = setUp();
   await hosts.run(async () => {
     hosts.host('a');
-    const a = dialTarget('a');
+    const restartedTarget = dialTarget('a');
     await world.timers.sleep(60_000);
-    const { result, tookMs } = await timed(queryComponent(world, a, sendRead));
+    const { result, tookMs } = await timed(queryComponent(world, restartedTarget, sendRead));
     t.strictSame([result, tookMs <= 100], [{ name: 'a', reason: 'down' }, true]);
     await serve('a', 5);
-    t.strictSame(await queryComponent(world, a, sendRead), { name: 'a', value: 'a' });
+    t.strictSame(await queryComponent(world, restartedTarget, sendRead), { name: 'a', value: 'a' });
   });
 });
 
@@ -92,8 +92,8 @@ t.test(
     const partitionedCaller = { ...caller, world: { ...caller.world, network: { ...network, connect } } };
     await hosts.run(async () => {
       await serve('a', 5);
-      const cut = { name: 'cut', client: hosts.dial(partitionedCaller, ['cut']) };
-      const downQuery = await timed(queryComponent(world, cut, sendRead, { isDown: async () => true }));
+      const partitionedTarget = { name: 'cut', client: hosts.dial(partitionedCaller, ['cut']) };
+      const downQuery = await timed(queryComponent(world, partitionedTarget, sendRead, { isDown: async () => true }));
       t.strictSame([downQuery.result, downQuery.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
       for (let attempt = 0; attempt < 8; attempt += 1) {
         const client = hosts.dial(partitionedCaller, ['cut', 'a'], { overlapsAttempts: true });

@@ -81,16 +81,16 @@ t.test('an oversized or unencodable message fails its request, but the connectio
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   const large = new Uint8Array(limits.messageBytesMax);
-  const circular: unknown[] = [];
-  circular.push(circular);
+  const circularHead: unknown[] = [];
+  circularHead.push(circularHead);
   await hosts.run(async () => {
     const responses: WireService = {
-      unary: { large: () => message('x', large), circular: () => message(circular) },
+      unary: { large: () => message('x', large), circular: () => message(circularHead) },
     };
     await hosts.serve(a, [echo, responses]);
     const client = hosts.dial(b, ['a']);
     await t.rejects(client.request('echo', message('x', large)), { code: 'resourceExhausted' });
-    await t.rejects(client.request('echo', message(circular)), { code: 'invalidArgument' });
+    await t.rejects(client.request('echo', message(circularHead)), { code: 'invalidArgument' });
     const executedFlag = { mayHaveExecuted: true };
     await t.rejects(client.request('large', message('x')), { code: 'resourceExhausted', ...executedFlag });
     await t.rejects(client.request('circular', message('x')), { code: 'invalidArgument', ...executedFlag });
@@ -102,15 +102,15 @@ t.test('an oversized or unencodable message fails its request, but the connectio
 t.test('a request that cannot be encoded fails without affecting other queued requests', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
-  const circular: unknown[] = [];
-  circular.push(circular);
+  const circularHead: unknown[] = [];
+  circularHead.push(circularHead);
   await hosts.run(async () => {
     const client = hosts.dial(b, ['a']);
-    const bad = client.request('echo', message(circular));
+    const invalidRequest = client.request('echo', message(circularHead));
     const good = client.request('echo', message('good'));
-    bad.catch(() => undefined);
+    invalidRequest.catch(() => undefined);
     await hosts.serve(a, [echo]);
-    await t.rejects(bad, { code: 'invalidArgument' });
+    await t.rejects(invalidRequest, { code: 'invalidArgument' });
     t.equal((await good).head, 'good');
   });
 });
@@ -188,9 +188,9 @@ t.test('a blocked link delivers nothing, and the keep-alive closes the connectio
     const client = hosts.dial(b, ['a']);
     await client.request('echo', message(0));
     b.links.set('a', { blocked: true });
-    const began = hosts.simulation.nowMs;
+    const startedAtMs = hosts.simulation.nowMs;
     await t.rejects(client.request('echo', message(1), { deadlineMs: 30_000 }), { code: 'unavailable' });
-    t.ok(hosts.simulation.nowMs - began <= limits.silenceMaxMs + 2 * limits.pingIntervalMs);
+    t.ok(hosts.simulation.nowMs - startedAtMs <= limits.silenceMaxMs + 2 * limits.pingIntervalMs);
     b.links.clear();
     t.equal(
       (await client.request('echo', message(2))).head,
@@ -247,14 +247,14 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
 t.test('the client reconnects with back-off to a server that drops its connections', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
-  let accepted = 0;
+  let acceptedCount = 0;
   await hosts.run(async () => {
     await a.world.network.listen({
       address: { host: 'a', port: 1 },
       tls: { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'a', organizations: [] } },
       messageBytesMax: 1_000,
       accept: (connection) => {
-        accepted += 1;
+        acceptedCount += 1;
         connection.start({ message: () => undefined, drain: () => undefined, close: () => undefined });
         connection.close(1013, 'not now');
       },
@@ -264,7 +264,7 @@ t.test('the client reconnects with back-off to a server that drops its connectio
       code: 'unavailable',
       retryable: true,
     });
-    t.ok(accepted > 3 && accepted < 40, `${accepted} connections in 9 s`);
+    t.ok(acceptedCount > 3 && acceptedCount < 40, `${acceptedCount} connections in 9 s`);
     await client.close();
   });
 });
@@ -410,13 +410,13 @@ t.test('a connection is pinged often only while a caller waits for a response', 
   };
   const { host, clock, timers, random, disk, processes } = world;
   const network: Network = { listen: (options) => world.network.listen(options), connect };
-  const counted = { ...b, world: { host, clock, timers, random, disk, processes, network } };
+  const countingHost = { ...b, world: { host, clock, timers, random, disk, processes, network } };
   const wait = ({ signal }: WireStream) =>
     new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
   const quiet: WireService = { ...echo, stream: { wait }, datagram: { note: () => undefined } };
   await hosts.run(async () => {
     await hosts.serve(a, [quiet]);
-    const client = hosts.dial(counted, ['a']);
+    const client = hosts.dial(countingHost, ['a']);
     const sentWithin = async (ms: number) => {
       await timers.sleep(5_000);
       const countBefore = sent;

@@ -48,7 +48,7 @@ export function periodMs(text: string): number | undefined {
 
 /** Quotes text as Go's time package does in errors: control and non-ASCII characters become hex escapes. */
 function quote(text: string): string {
-  const asBytes = (characters: string) =>
+  const toHexEscapes = (characters: string) =>
     Array.from(new TextEncoder().encode(characters), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');
-  return `"${text.replace(/["\\]/g, '\\$&').replace(/[^ -\x7f]+/g, asBytes)}"`;
+  return `"${text.replace(/["\\]/g, '\\$&').replace(/[^ -\x7f]+/g, toHexEscapes)}"`;
 }

@@ -25,7 +25,7 @@ const closeReasonBytesMax = 123;
  * Cuts text to the length that the close frame of a WebSocket can hold (RFC 6455, 5.5); the ws library throws
  * if the reason is longer.
  */
-export function closeReason(text: string): string {
+export function truncateCloseReason(text: string): string {
   const { read: charactersRead } = new TextEncoder().encodeInto(text, new Uint8Array(closeReasonBytesMax));
   return text.slice(0, charactersRead);
 }

@@ -77,16 +77,16 @@ export class Heap<T extends object> {
   #siftDown(startIndex: number, item: T): void {
     let index = startIndex;
     for (;;) {
-      let childAt = 2 * index + 1;
-      let child = this.#items[childAt];
-      const right = this.#items[childAt + 1];
+      let childIndex = 2 * index + 1;
+      let child = this.#items[childIndex];
+      const right = this.#items[childIndex + 1];
       if (child !== undefined && right !== undefined && this.#isBefore(right, child)) {
         child = right;
-        childAt += 1;
+        childIndex += 1;
       }
       if (child === undefined || !this.#isBefore(child, item)) break;
       this.#put(index, child);
-      index = childAt;
+      index = childIndex;
     }
     if (index !== startIndex) this.#put(index, item);
   }

@@ -60,7 +60,7 @@ export function bytesText(bytes: number): string {
  * The TCP connect timeout for each IP address of a host name. After its default of 250 ms, Node.js abandons a
  * slow address and tries the next address, which may not work at all (nodejs/node#54359).
  */
-export const addressAttemptMs = 2_500;
+export const addressAttemptTimeoutMs = 2_500;
 
 /**
  * Returns the command that lets unprivileged users listen on port `lowest` and above, now and after each

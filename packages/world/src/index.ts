@@ -1,7 +1,7 @@
-export { aborted } from './aborted.js';
+export { waitForAbort } from './aborted.js';
 export { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from './document.js';
 export { findProgramIn } from './find-program.js';
-export { closeReason, headerValue, survivesHeader } from './header-value.js';
+export { truncateCloseReason, headerValue, survivesHeader } from './header-value.js';
 export { Heap } from './heap.js';
 export { ObservedTime, observedTimeout } from './observed-time.js';
 export { installContainerNameLookup } from './real/container-names.adapter.js';

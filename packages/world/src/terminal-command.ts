@@ -32,8 +32,8 @@ export function terminalCommand(
   const shell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoted(options.shell)}`;
   const onDescriptor = typeof options.report === 'number';
   const reportTarget = onDescriptor ? `&${options.report}` : quoted(options.report);
-  const close = onDescriptor ? `exec ${options.report}>&-; ` : '';
-  const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${close}${shell}; exec ${argv.map(quoted).join(' ')}`;
+  const closeDescriptor = onDescriptor ? `exec ${options.report}>&-; ` : '';
+  const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${closeDescriptor}${shell}; exec ${argv.map(quoted).join(' ')}`;
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.
   const { script = 'script' } = options;

@@ -105,10 +105,10 @@ function unexpectedTokenAt(text: string): number {
       return error instanceof SyntaxError && error.message.startsWith('Unexpected token');
     }
   };
-  let [good, bad] = [0, text.length];
-  while (bad - good > 1) {
-    const middle = Math.floor((good + bad) / 2);
-    if (hasUnexpectedToken(middle)) bad = middle;
+  let [good, invalidLength] = [0, text.length];
+  while (invalidLength - good > 1) {
+    const middle = Math.floor((good + invalidLength) / 2);
+    if (hasUnexpectedToken(middle)) invalidLength = middle;
     else good = middle;
   }
   return good;

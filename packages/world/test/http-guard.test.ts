@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import t from 'tap';
-import { closeReason, headerValue, requestUrl, serveHttpSafely } from '../src/index.js';
+import { truncateCloseReason, headerValue, requestUrl, serveHttpSafely } from '../src/index.js';
 
 /** Sends `lines` as a request and resolves to the whole response. */
 async function exchange(port: number, lines: readonly string[]): Promise<string> {
@@ -70,6 +70,6 @@ t.test('unusual request targets are parsed as paths', async (t) => {
 
 t.test('header values are encoded as UTF-8, and close reasons are cut between characters', async (t) => {
   t.equal(Buffer.from(headerValue('Zoë 漢'), 'latin1').toString(), 'Zoë 漢');
-  t.equal(closeReason('short'), 'short');
-  t.equal(closeReason('漢'.repeat(100)), '漢'.repeat(41));
+  t.equal(truncateCloseReason('short'), 'short');
+  t.equal(truncateCloseReason('漢'.repeat(100)), '漢'.repeat(41));
 });

@@ -44,16 +44,16 @@ const send = (connection: Connection, ...parts: string[]) =>
 
 async function connectPair(overrides: Partial<ListenOptions> = {}) {
   const network = createInProcessNetwork(timers);
-  const accepted: { connection: Connection; heard: ReceivedEvents }[] = [];
+  const acceptedConnections: { connection: Connection; heard: ReceivedEvents }[] = [];
   const listener = await network.listen({
     address,
     tls: tls('server'),
     messageBytesMax: 100,
-    accept: (connection) => accepted.push({ connection, heard: listenTo(connection) }),
+    accept: (connection) => acceptedConnections.push({ connection, heard: listenTo(connection) }),
     ...overrides,
   });
   const client = await network.connect({ ...connectOptions, address: listener.address });
-  const [server] = accepted;
+  const [server] = acceptedConnections;
   if (server === undefined) throw new Error('not accepted');
   return { network, listener, client, heard: listenTo(client), server };
 }

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, fstatSync } from 'node:fs';
 import t from 'tap';
 import { createRealWorld, createSimulation, findScript, type InteractiveProcess } from '../src/index.js';
-import { anonymousPipes } from '../src/real/pipes.adapter.js';
+import { openAnonymousPipes } from '../src/real/pipes.adapter.js';
 
 const world = createRealWorld({ host: 'test' });
 const env = { PATH: '/usr/local/bin:/usr/bin:/bin' };
@@ -53,7 +53,7 @@ t.test('output streams are pipes that can be opened by name', async (t) => {
 
 for (const shell of ['/bin/dash', '/bin/bash', '/bin/busybox'].filter(existsSync))
   t.test(`${shell} as /bin/sh creates pipes that can be opened by name`, async (t) => {
-    const pipes = await anonymousPipes(shell);
+    const pipes = await openAnonymousPipes(shell);
     t.ok(pipes.descriptors.every((descriptor) => fstatSync(descriptor).isFIFO()));
     const script = 'cat /dev/stdin >/dev/stdout; echo wrong >/dev/stderr';
     spawn('/bin/sh', ['-c', script], { stdio: [...pipes.descriptors] });
@@ -63,7 +63,7 @@ for (const shell of ['/bin/dash', '/bin/bash', '/bin/busybox'].filter(existsSync
   });
 
 t.test('a shell that creates no pipes is named in the error', async (t) => {
-  await t.rejects(anonymousPipes('/bin/false'), { message: '/bin/false cannot create pipes: it ended' });
+  await t.rejects(openAnonymousPipes('/bin/false'), { message: '/bin/false cannot create pipes: it ended' });
 });
 
 t.test('a command waits while nobody reads its output', async (t) => {

@@ -2,7 +2,7 @@ import t from 'tap';
 import { createSimulation, ObservedTime, observedTimeout, type Simulation } from '../src/index.js';
 
 /** Advances virtual time. It schedules an empty event, because a simulation without events stops. */
-const advance = (simulation: Simulation, ms: number) => {
+const advanceTime = (simulation: Simulation, ms: number) => {
   simulation.schedule(ms, () => undefined);
   return simulation.run({ untilMs: simulation.nowMs + ms });
 };
@@ -12,7 +12,7 @@ t.test('ObservedTime counts a long stall of its process as a single check interv
   const { clock } = simulation.world('observer');
   const observedTime = new ObservedTime(clock, 1_000);
   const observedAfter = async (ms: number) => {
-    await advance(simulation, ms);
+    await advanceTime(simulation, ms);
     return Math.round(observedTime.look());
   };
   t.equal(await observedAfter(300), 300);
@@ -33,20 +33,20 @@ t.test('observedTimeout does not count the time during which its process was pau
     });
   };
   startTimeout();
-  await advance(simulation, 2_000);
+  await advanceTime(simulation, 2_000);
   t.ok(expiredMs >= 1_000 && expiredMs < 1_020, `on time: after ${expiredMs} ms`);
 
   startTimeout();
-  await advance(simulation, 250);
+  await advanceTime(simulation, 250);
   simulation.pause('observer');
-  await advance(simulation, 5_000);
+  await advanceTime(simulation, 5_000);
   simulation.resume('observer');
-  await advance(simulation, 500);
+  await advanceTime(simulation, 500);
   t.equal(expiredMs, 0, 'no timeout right after the observer resumes');
-  await advance(simulation, 1_000);
+  await advanceTime(simulation, 1_000);
   t.ok(expiredMs > 5_500, `after ${expiredMs} ms`);
 
   startTimeout().cancel();
-  await advance(simulation, 5_000);
+  await advanceTime(simulation, 5_000);
   t.equal(expiredMs, 0, 'canceled');
 });

@@ -35,9 +35,9 @@ t.test('a process group can be signalled after its leader exits, but not after a
 });
 
 t.test('the `lifeline` option keeps stdin of the child open while its parent runs', async (t) => {
-  const cat = { command: '/bin/cat', args: [], env: {}, workingDirectory: '/' };
-  const withLifeline = await processes.spawn({ ...cat, lifeline: true });
-  const withoutLifeline = await processes.spawn(cat);
+  const catOptions = { command: '/bin/cat', args: [], env: {}, workingDirectory: '/' };
+  const withLifeline = await processes.spawn({ ...catOptions, lifeline: true });
+  const withoutLifeline = await processes.spawn(catOptions);
   t.strictSame(
     await withoutLifeline.exited,
     { exitCode: 0, signal: null },

@@ -30,7 +30,7 @@ async function collectCrashOutcomes<T>(prepare: (disk: Disk) => Promise<unknown>
 
 const readTestFile = async (disk: Disk) => new TextDecoder().decode(await disk.readFile('d/file'));
 
-async function createSynced(disk: Disk, content: string) {
+async function createSyncedFile(disk: Disk, content: string) {
   const file = await disk.open('d/file', { create: true });
   await file.write(0, [toBytes(content)]);
   await file.sync();
@@ -39,7 +39,7 @@ async function createSynced(disk: Disk, content: string) {
 }
 
 t.test('synced data survive a power cut', async (t) => {
-  const outcomes = await collectCrashOutcomes((disk) => createSynced(disk, 'safe'), readTestFile);
+  const outcomes = await collectCrashOutcomes((disk) => createSyncedFile(disk, 'safe'), readTestFile);
   t.strictSame(new Set(outcomes), new Set(['safe']));
 });
 
@@ -47,7 +47,7 @@ t.test('a power cut may keep, lose or tear unsynced writes, but never changes sy
   const tail = `${'x'.repeat(512)}${'y'.repeat(512)}`;
   const syncedText = 'h'.repeat(512);
   const outcomes = await collectCrashOutcomes(async (disk) => {
-    const file = await createSynced(disk, syncedText);
+    const file = await createSyncedFile(disk, syncedText);
     await file.write(512, [toBytes(tail)]);
   }, readTestFile);
   for (const content of outcomes) t.ok(content.startsWith(syncedText));
@@ -70,7 +70,7 @@ t.test('a file name that was not synced may be lost', async (t) => {
 t.test('after a crash during a rename, the file has exactly one of the names', async (t) => {
   const outcomes = await collectCrashOutcomes(
     async (disk) => {
-      await createSynced(disk, 'content');
+      await createSyncedFile(disk, 'content');
       await disk.rename('d/file', 'd/renamed');
     },
     (disk) => disk.list('d'),
@@ -95,7 +95,7 @@ t.test('after a power cut, an atomic write is there completely or not at all', a
 t.test('truncating shortens or pads with zeros, and removed bytes stay removed', async (t) => {
   const outcomes = await collectCrashOutcomes(
     async (disk) => {
-      const file = await createSynced(disk, 'abcdef');
+      const file = await createSyncedFile(disk, 'abcdef');
       await file.write(6, [toBytes('ghi')]);
       await file.truncate(3);
       await file.truncate(5);
@@ -113,7 +113,7 @@ t.test(
     const simulation = createSimulation({ seed: 1 });
     const faults = simulation.diskFaults('a');
     await drive(simulation, async (disk) => {
-      const file = await createSynced(disk, 'here');
+      const file = await createSyncedFile(disk, 'here');
       faults.full = true;
       t.equal(await disk.freeBytes('d'), 0);
       await t.rejects(file.write(4, [toBytes('more')]), { code: 'noSpace' });

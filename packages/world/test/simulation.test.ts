@@ -25,16 +25,16 @@ async function drive<T>(simulation: Simulation, body: () => Promise<T>): Promise
 interface Pair {
   readonly client: Connection;
   readonly received: string[];
-  readonly closed: string[];
+  readonly closeEvents: string[];
 }
 
 async function connectPair(simulation: Simulation): Promise<Pair> {
   const received: string[] = [];
-  const closed: string[] = [];
+  const closeEvents: string[] = [];
   const handlers = (who: string) => ({
     message: (data: Uint8Array) => void received.push(toText(data)),
     drain: () => {},
-    close: (code: number) => void closed.push(`${who} ${code}`),
+    close: (code: number) => void closeEvents.push(`${who} ${code}`),
   });
   const server = simulation.world('b');
   const listening = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
@@ -43,17 +43,17 @@ async function connectPair(simulation: Simulation): Promise<Pair> {
     return simulation.world('a').network.connect({ ...listening, tls: tls('a'), timeoutMs: 1000 });
   });
   client.start(handlers('client'));
-  return { client, received, closed };
+  return { client, received, closeEvents };
 }
 
-const advance = (simulation: Simulation, ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+const advanceTime = (simulation: Simulation, ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
 async function faultyRun(seed: number): Promise<{ hash: string; received: string[] }> {
   const simulation = createSimulation({ seed });
   const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { lossRate: 0.3, duplicateRate: 0.3, reorderRate: 0.5 });
   for (let index = 0; index < 100; index += 1) client.send([toBytes(String(index))], { datagram: true });
-  await advance(simulation, 1000);
+  await advanceTime(simulation, 1000);
   return { hash: simulation.hash(), received };
 }
 
@@ -72,7 +72,7 @@ t.test('timers fire in the order of their time, then of their creation', async (
   timers.setTimeout(note('early'), 10);
   timers.setTimeout(note('early too'), 10);
   timers.setImmediate(note('now'));
-  await advance(simulation, 100);
+  await advanceTime(simulation, 100);
   t.strictSame(fired, ['now@0', 'early@10', 'early too@10', 'late@20']);
   t.equal(simulation.nowMs <= 100, true);
 });
@@ -83,10 +83,10 @@ t.test('a cancelled timer does not fire, even if it is cancelled between two cal
   const fired: string[] = [];
   const timer = timers.setTimeout(() => void fired.push('cancelled'), 50);
   timers.setTimeout(() => void fired.push('kept'), 50);
-  await advance(simulation, 10);
+  await advanceTime(simulation, 10);
   timer.cancel();
   timer.cancel();
-  await advance(simulation, 100);
+  await advanceTime(simulation, 100);
   t.strictSame(fired, ['kept']);
 });
 
@@ -100,7 +100,7 @@ t.test('an interval repeats until it is cancelled; a tick due during a pause run
   }, 10);
   simulation.schedule(15, () => simulation.pause('a'));
   simulation.schedule(45, () => simulation.resume('a'));
-  await advance(simulation, 200);
+  await advanceTime(simulation, 200);
   t.strictSame(fired, [10, 45, 55]);
 });
 
@@ -110,7 +110,7 @@ t.test('datagrams get lost, duplicated and reordered', async (t) => {
   const send = async () => {
     received.length = 0;
     for (let index = 0; index < 50; index += 1) client.send([toBytes(String(index))], { datagram: true });
-    await advance(simulation, 1000);
+    await advanceTime(simulation, 1000);
     return received.length;
   };
   simulation.network.setFaults('a', 'b', { lossRate: 1 });
@@ -131,9 +131,9 @@ t.test('on a slow and lossy link, reliable messages arrive late but in order', a
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
   const sent = Array.from({ length: 50 }, (_, index) => String(index));
   for (const message of sent) client.send([toBytes(message)]);
-  await advance(simulation, 99);
+  await advanceTime(simulation, 99);
   t.strictSame(received, []);
-  await advance(simulation, 1000);
+  await advanceTime(simulation, 1000);
   t.strictSame(received, sent);
 });
 
@@ -141,31 +141,31 @@ t.test(
   'a link that is blocked in one direction works in the other; waiting messages arrive later',
   async (t) => {
     const simulation = createSimulation({ seed: 3 });
-    const { client, received, closed } = await connectPair(simulation);
+    const { client, received, closeEvents } = await connectPair(simulation);
     simulation.network.setFaults('b', 'a', { blocked: true });
     client.send([toBytes('passes')]);
-    await advance(simulation, 10);
+    await advanceTime(simulation, 10);
     t.strictSame(received, ['passes']);
     simulation.network.setFaults('a', 'b', { blocked: true });
     client.send([toBytes('waits')]);
     client.send([toBytes('is lost')], { datagram: true });
-    await advance(simulation, 1000);
+    await advanceTime(simulation, 1000);
     simulation.network.heal();
-    await advance(simulation, 1000);
+    await advanceTime(simulation, 1000);
     t.strictSame(received, ['passes', 'waits']);
-    t.strictSame(closed, []);
+    t.strictSame(closeEvents, []);
   },
 );
 
 t.test('a link that stays blocked breaks existing connections, and new connections time out', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, closed } = await connectPair(simulation);
+  const { client, closeEvents } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { blocked: true });
   client.send([toBytes('never')]);
-  await advance(simulation, 10_000);
-  t.strictSame(closed.toSorted(), ['client 1006', 'server 1006']);
-  const again = { address: { host: 'b', port: 1 }, tls: tls('a'), messageBytesMax: 1000, timeoutMs: 500 };
-  const connect = () => drive(simulation, () => simulation.world('a').network.connect(again));
+  await advanceTime(simulation, 10_000);
+  t.strictSame(closeEvents.toSorted(), ['client 1006', 'server 1006']);
+  const connectOptions = { address: { host: 'b', port: 1 }, tls: tls('a'), messageBytesMax: 1000, timeoutMs: 500 };
+  const connect = () => drive(simulation, () => simulation.world('a').network.connect(connectOptions));
   await t.rejects(connect(), { code: 'timeout' });
   simulation.network.heal();
   simulation.crash('b');
@@ -174,11 +174,11 @@ t.test('a link that stays blocked breaks existing connections, and new connectio
 
 t.test('both ends are informed of a close once', async (t) => {
   const simulation = createSimulation({ seed: 3 });
-  const { client, closed } = await connectPair(simulation);
+  const { client, closeEvents } = await connectPair(simulation);
   client.close(1000, 'done');
   client.close(1000, 'done');
-  await advance(simulation, 100);
-  t.strictSame(closed.toSorted(), ['client 1000', 'server 1000']);
+  await advanceTime(simulation, 100);
+  t.strictSame(closeEvents.toSorted(), ['client 1000', 'server 1000']);
 });
 
 t.test('child processes exit by signal or by themselves, and a power cut removes them', async (t) => {
@@ -217,7 +217,7 @@ t.test('a crashed server is garbage-collected even if a client references its co
   const { network } = simulation.world('a');
   const client = await drive(simulation, () => network.connect({ ...listening, timeoutMs: 1000 }));
   simulation.crash('b');
-  await advance(simulation, 1000);
+  await advanceTime(simulation, 1000);
   await new Promise(setImmediate);
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();

@@ -19,7 +19,7 @@ export interface HandlerDependencies {
   readonly context: WireContext;
   readonly tls: TlsMaterial;
   readonly apiObjects: ApiObjects;
-  readonly custom: CustomResources;
+  readonly customResources: CustomResources;
   readonly apiServices: ApiServices;
   readonly authorizer: Authorizer;
   readonly auditor: Auditor | undefined;
@@ -37,5 +37,5 @@ export interface HandlerDependencies {
   readonly usage: MetricsApi;
   readonly log: Logger;
   /** Serves /version, /statusz and /flagz. */
-  readonly about: AboutPages;
+  readonly aboutPages: AboutPages;
 }

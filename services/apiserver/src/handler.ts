@@ -11,11 +11,11 @@ import { isAvailable } from './aggregation/availability.js';
 import type { Extension } from './aggregation/extension.js';
 import { relay, unavailable } from './aggregation/relay.js';
 import { authorizeRequest } from './auth/authorize-request.js';
-import { asImpersonated } from './auth/impersonate.js';
+import { applyImpersonation } from './auth/impersonate.js';
 import { decodeBody } from './endpoints/bodies.js';
 import { listObjects } from './endpoints/list.js';
-import { componentStatuses } from './endpoints/monitoring/component-status.js';
-import { acceptedForm, checkPartialForm, jsonForm } from './endpoints/negotiate.js';
+import { serveComponentStatuses } from './endpoints/monitoring/component-status.js';
+import { negotiateForm, checkPartialForm, jsonForm } from './endpoints/negotiate.js';
 import { methodNotAllowed, notServed } from './endpoints/not-served.js';
 import {
   createObject,
@@ -27,7 +27,7 @@ import {
   updateObject,
 } from './endpoints/objects.js';
 import { review } from './endpoints/reviews.js';
-import { connectOptions } from './endpoints/subresources/connect-options.js';
+import { buildConnectOptions } from './endpoints/subresources/connect-options.js';
 import { evictPod } from './endpoints/subresources/eviction.js';
 import { serveExecOrAttach, servePortForward } from './endpoints/subresources/pod-streams.js';
 import { createBinding, podLog } from './endpoints/subresources/pods.js';
@@ -41,11 +41,11 @@ import { authorizePath, nonResource } from './non-resource-paths.js';
 import { BodyMemory } from './request/body-memory.js';
 import type { ApiCall, ApiHandler, ApiReply } from './request/contract.js';
 import type { RequestInfo } from './request/request-info.js';
-import { annotationOf } from './request/request-span.js';
+import { traceAnnotationOf } from './request/request-span.js';
 import { readTimeoutMs } from './request/request-timeout.js';
 import type { RequestScope } from './request/scope.js';
 import {
-  begin,
+  createRequestState,
   errorReply,
   finish,
   type RequestState,
@@ -70,13 +70,13 @@ const actionSubresources = ['binding', 'eviction', 'token'];
 export function createHandler(dependencies: HandlerDependencies): ApiHandler {
   const bodyMemory = new BodyMemory();
   return async (received) => {
-    const state = begin(dependencies, received);
+    const state = createRequestState(dependencies, received);
     const { info } = state;
     const share = bodyMemory.share();
     let call = received;
     try {
       // 1. Determine the user and the priority level.
-      call = asImpersonated(dependencies.context.world, dependencies.authorizer, received, info);
+      call = applyImpersonation(dependencies.context.world, dependencies.authorizer, received, info);
       state.flow = dependencies.flow.classify(call.user, info);
 
       // 2. Authorize.
@@ -137,7 +137,7 @@ async function route(
   const isBuiltIn = info.kind !== undefined && servesKind(world, info.kind);
   const kind = isBuiltIn
     ? info.kind
-    : await dependencies.custom.find(info.group, info.version, info.resourceName);
+    : await dependencies.customResources.find(info.group, info.version, info.resourceName);
   // Cluster-scoped objects are not served at paths with a namespace. Otherwise, roles of that namespace
   // could grant access to them.
   if (kind === undefined || (!kind.namespaced && info.namespace !== '')) return notServed(world, call);
@@ -150,10 +150,10 @@ async function route(
   const isClaimStatus = info.subresource === 'status' && kind.group === 'resource.k8s.io';
   const form = streamedSubresources.includes(info.subresource)
     ? jsonForm
-    : acceptedForm(call.headers.accept, kind, !isRequest && !isClaimStatus);
+    : negotiateForm(call.headers.accept, kind, !isRequest && !isClaimStatus);
   if (info.subresource === '') checkTarget(kind, info);
   if (kind === componentStatusKind)
-    return componentStatuses({ world, storage: dependencies.apiObjects.storage }, call, info, form);
+    return serveComponentStatuses({ world, storage: dependencies.apiObjects.storage }, call, info, form);
   const { namespace, name, subresource } = info;
   const scope = requestScope(dependencies, call, info, {
     warn,
@@ -190,7 +190,7 @@ async function route(
       return getObject(request);
     case 'create':
       if (kind === bindingKind) return createBinding(request);
-      dependencies.custom.assertCreatable(kind, () => decodeBody(request).metadata.name);
+      dependencies.customResources.assertCreatable(kind, () => decodeBody(request).metadata.name);
       return createObject(request);
     case 'update':
       return updateObject(request);
@@ -233,8 +233,8 @@ async function routeSubresource(
   // The proxy subresource also forwards methods that map to no verb, such as OPTIONS.
   if (!subresourceInfo.verbs.includes(verb) && subresource !== 'proxy')
     throw kind.custom === undefined ? methodNotAllowed() : statusErrors.methodNotAllowed(kind, verb);
-  const options = connectOptions(request);
-  if (options !== undefined) await dependencies.apiObjects.connect(request.scope, request, subresourceInfo, options);
+  const options = buildConnectOptions(request);
+  if (options !== undefined) await dependencies.apiObjects.admitConnect(request.scope, request, subresourceInfo, options);
   switch (subresource) {
     case 'status':
     case 'finalize':
@@ -247,7 +247,7 @@ async function routeSubresource(
           ? patchObject(request)
           : updateObject(request);
     case 'scale':
-      return scale(request, (version) => dependencies.custom.scalePaths(version));
+      return scale(request, (version) => dependencies.customResources.scalePaths(version));
     case 'token':
       return createToken(request, dependencies.tokens, dependencies.authorizer);
     case 'binding':
@@ -286,7 +286,7 @@ function requestScope(
     writes,
     trace: call.trace,
     tracer: dependencies.context.telemetry.tracer,
-    annotation: annotationOf(call),
+    traceAnnotationValue: traceAnnotationOf(call),
     fieldManager: managerOf(call),
     dryRun: dryRun.length > 0,
     sentOptions: {
@@ -301,10 +301,10 @@ function requestScope(
 }
 
 /** An apply must not create a custom object while its CRD is being deleted. */
-function withCreationCheck({ custom }: HandlerDependencies, request: ObjectCall): ObjectCall {
+function withCreationCheck({ customResources }: HandlerDependencies, request: ObjectCall): ObjectCall {
   const { kind, name, scope } = request;
   const authorizeCreate = () => {
-    custom.assertCreatable(kind, () => name);
+    customResources.assertCreatable(kind, () => name);
     scope.authorizeCreate?.();
   };
   return { ...request, scope: { ...scope, authorizeCreate } };

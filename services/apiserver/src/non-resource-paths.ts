@@ -35,7 +35,7 @@ export async function nonResource(
   call: ApiCall,
   path: string,
 ): Promise<ApiReply> {
-  const { custom, apiServices } = dependencies;
+  const { customResources, apiServices } = dependencies;
   const { world } = dependencies.context;
   // Yields to the event loop only when the time slice is used up. The OpenAPI documents are built in hundreds
   // of steps, and on a busy server, yielding after each step would add up to a minute.
@@ -48,12 +48,12 @@ export async function nonResource(
   const usage = apiServices.find('/apis/metrics.k8s.io/v1beta1') ? [] : dependencies.usage.groupVersions;
   const response =
     health(dependencies.health, call, path) ??
-    discovery(call, path, apiServices.discovered([...custom.discovered(), ...usage])) ??
-    (await openApi(call, path, turn, () => documentsWith(world, apiServices.documents(custom.documents()))));
+    discovery(call, path, apiServices.discovered([...customResources.discovered(), ...usage])) ??
+    (await openApi(call, path, turn, () => documentsWith(world, apiServices.documents(customResources.documents()))));
   if (response !== undefined) return response;
   const keysReply = tokenKeys(dependencies, path);
   if (keysReply !== undefined) return keysReply;
-  const page = dependencies.about.get(path.replace(/\/$/, ''));
+  const page = dependencies.aboutPages.get(path.replace(/\/$/, ''));
   if (page !== undefined) return page(call);
   if (path === '/metrics') {
     await dependencies.apiMetrics.measureStore(dependencies.apiObjects.storage.store);
@@ -66,11 +66,11 @@ export async function nonResource(
 }
 
 /** The paths that `kubectl get --raw /` shows. */
-function rootPaths({ health: { live, readiness }, about, context }: HandlerDependencies): string[] {
+function rootPaths({ health: { live, readiness }, aboutPages, context }: HandlerDependencies): string[] {
   const groupPaths = groupVersions(context.world).flatMap(({ group, version }) =>
     group === '' ? ['/api', `/api/${version}`] : ['/apis', `/apis/${group}`, `/apis/${group}/${version}`],
   );
-  const checks = [
+  const checkPaths = [
     ...live.flatMap(({ name }) => [`/healthz/${name}`, `/livez/${name}`]),
     ...readiness.map(({ name }) => `/readyz/${name}`),
   ];
@@ -83,9 +83,9 @@ function rootPaths({ health: { live, readiness }, about, context }: HandlerDepen
     '/openapi/v3',
     '/openid/v1/jwks',
     '/readyz',
-    ...about.keys(),
+    ...aboutPages.keys(),
   ];
-  return [...new Set([...groupPaths, ...checks, ...otherPaths])].sort();
+  return [...new Set([...groupPaths, ...checkPaths, ...otherPaths])].sort();
 }
 
 /** Serves the keys with which other programs verify tokens of service accounts (KEP-1393). */

@@ -10,11 +10,11 @@ import type { FaultyRequest } from './faults/faulty-request.js';
 import type { Flow } from './flow/flow-control.js';
 import type { Release } from './flow/priority-level.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
-import type { BodyShare } from './request/body-memory.js';
+import type { BodyReservation } from './request/body-memory.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
 import { discard } from './request/gather.js';
 import { type RequestInfo, requestInfo } from './request/request-info.js';
-import { beginRequest, endRequest } from './request/request-span.js';
+import { startRequestSpan, endRequest } from './request/request-span.js';
 import { withRequestTimeout } from './request/request-timeout.js';
 import type { AcceptedWrite } from './request/scope.js';
 import { asStatus } from './storage/storage.js';
@@ -47,11 +47,11 @@ export interface RequestState {
 const noSeats: Release = () => {};
 
 /** Parses the request's path and starts its span. */
-export function begin({ context, auditor }: HandlerDependencies, call: ApiCall): RequestState {
+export function createRequestState({ context, auditor }: HandlerDependencies, call: ApiCall): RequestState {
   const startedMs = context.world.clock.monotonicMs();
   const info = requestInfo(call.method, call.path, call.query);
   const long = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
-  const span = long ? undefined : beginRequest(context.telemetry.tracer, call, info);
+  const span = long ? undefined : startRequestSpan(context.telemetry.tracer, call, info);
   const audit = auditor?.begin(call, info, call.user);
   void audit?.write('RequestReceived');
   return {
@@ -86,7 +86,7 @@ const reviewBytesMax = 256 * 1024;
  * Reads the body after authorization and before flow control: slow senders occupy no seat, and
  * unauthorized bodies are not read.
  */
-export async function withBody(call: ApiCall, info: RequestInfo, share: BodyShare): Promise<ApiCall> {
+export async function withBody(call: ApiCall, info: RequestInfo, share: BodyReservation): Promise<ApiCall> {
   // The proxy subresource streams the body to its target instead.
   if (!info.resource || info.subresource === 'proxy') return call;
   const isReview = info.kind !== undefined && reviewKinds.includes(info.kind);
@@ -102,7 +102,7 @@ export function takeSeats(
   { info, long, flow }: RequestState,
   { user, query, signal }: ApiCall,
 ): Release | Promise<Release> {
-  if (long) dependencies.flow.assertStream();
+  if (long) dependencies.flow.assertStreamCapacity();
   // Streams other than watches need no seats, like in Kubernetes.
   if (long && info.verb !== 'watch') return noSeats;
   return dependencies.flow.takeSeats(flow, { user, info, query, signal });
@@ -189,7 +189,7 @@ export function finish(
   };
   const warning = warningHeader(warnings);
   if (warning !== undefined) headers.warning = warning;
-  const complete = { served: { call, writes: state.writes }, ...response, headers };
-  if (audit === undefined) return faulty?.beforeResponse(complete) ?? complete;
-  return audit.answered(call, complete, long).then((audited) => faulty?.beforeResponse(audited) ?? audited);
+  const fullReply = { served: { call, writes: state.writes }, ...response, headers };
+  if (audit === undefined) return faulty?.beforeResponse(fullReply) ?? fullReply;
+  return audit.recordResponse(call, fullReply, long).then((auditedReply) => faulty?.beforeResponse(auditedReply) ?? auditedReply);
 }

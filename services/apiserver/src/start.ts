@@ -16,8 +16,8 @@ import { defaultTokenConfig, type TokenConfig, Tokens } from './auth/tokens/inde
 import { AvailabilityMeter } from './availability/meter.js';
 import { slowRequests } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
-import { type ClusterDialer, clusterDialer, openTarget } from './endpoints/cluster-dialer.js';
-import { aboutPages } from './endpoints/monitoring/about.js';
+import { type ClusterDialer, createClusterDialer, openTarget } from './endpoints/cluster-dialer.js';
+import { createAboutPages } from './endpoints/monitoring/about.js';
 import { GateMetrics } from './endpoints/monitoring/gate-metrics.js';
 import { healthChecks } from './endpoints/monitoring/health.js';
 import { ApiMetrics, meteredStore, registerScrapeTimeMetrics } from './endpoints/monitoring/metrics.js';
@@ -146,7 +146,7 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
   );
   const flowMetrics = new FlowMetrics(metrics);
   const flow = new FlowControl(world, storage, flowMetrics.observer);
-  flowMetrics.collect(flow);
+  flowMetrics.registerCollector(flow);
   registerScrapeTimeMetrics(metrics, flow, storage);
   return { metrics, storage, flow };
 }
@@ -175,17 +175,17 @@ function createObjectLayer(
   const admission = new Admission(storage, options, gates.admission);
   const apiObjects = new ApiObjects(storage, admission, strategies({ services, storage }));
   const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: gates.timeRules });
-  const checks = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((make) =>
+  const controllers = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((make) =>
     make({ world, storage, log }, apiObjects, options),
   );
   const { telemetry, links, tls, unroutedCidrs: unrouted = [] } = config;
-  const dial: ClusterDialer = clusterDialer({
+  const dial: ClusterDialer = createClusterDialer({
     context: { world, telemetry, links },
     tls,
     apiObjects,
     unrouted,
   });
-  return { apiObjects, custom, checks, dial, webhooks };
+  return { apiObjects, custom, checks: controllers, dial, webhooks };
 }
 
 /** `boundAddress` returns the address of HTTPS. It is advertised if the configured port is 0. */
@@ -234,24 +234,24 @@ export async function serveApiserver(
   const { metrics, storage, flow } = createStorage(world, config, store);
   const services = new ServiceAllocator(world, storage, config.serviceCidr, config.nodePorts);
   const gates = new GateMetrics(world, metrics);
-  const authorizer = new Authorizer(storage, (by) => gates.allowed(by), config.authorizationModes);
+  const authorizer = new Authorizer(storage, (by) => gates.countAllowed(by), config.authorizationModes);
   const tokens = new Tokens(world, storage, config.tokens ?? defaultTokenConfig());
-  const { checks, ...objectLayer } = createObjectLayer(world, config, { storage, authorizer, services, gates });
-  const { apiObjects, custom } = objectLayer;
+  const { checks: controllers, ...objectLayer } = createObjectLayer(world, config, { storage, authorizer, services, gates });
+  const { apiObjects, custom: customResources } = objectLayer;
   const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objectLayer });
   const boundAddress = () => https.address;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
   let stopping = false;
   const storeResponds = () => storage.ready && apiServices.synced && bootstrap.storeResponds;
   const ready = () => storeResponds() && bootstrap.isReady && !stopping;
-  const faults = new ApiFaults(context, storage, custom);
+  const faults = new ApiFaults(context, storage, customResources);
   const auditor = config.audit && new Auditor(world, telemetry, config.audit);
   const handler = createHandler({
     auditor,
     context,
     tls,
     apiObjects,
-    custom,
+    customResources,
     apiServices,
     authorizer,
     flow,
@@ -262,17 +262,17 @@ export async function serveApiserver(
     usage: new MetricsApi(context, tls),
     externalHost: `${config.advertise.host}:${config.advertise.port}`,
     log: telemetry.log,
-    about: aboutPages(world, config.flags),
+    aboutPages: createAboutPages(world, config.flags),
     health: healthChecks({
       etcd: storeResponds,
       'poststarthook/bootstrap': () => bootstrap.isReady,
       shutdown: () => !stopping,
     }),
   });
-  const changesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
-  const changes = new WriteTraceSampler(world.clock, changesMax);
+  const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
+  const changes = new WriteTraceSampler(world.clock, tracedChangesMax);
   const transportOptions = { world, auditor, tracer: telemetry.tracer, changes };
-  const identify = (credentials: Credentials) => gates.authenticated(authenticate(tokens, credentials));
+  const identify = (credentials: Credentials) => gates.countAuthentication(authenticate(tokens, credentials));
   const https = await (config.serveSecure ?? serveHttps)({
     ...transportOptions,
     address: config.secureListen,
@@ -283,18 +283,18 @@ export async function serveApiserver(
     log: telemetry.log,
     handler,
   });
-  const api = wireService(transportOptions, delayUntilRolesExist(bootstrap, handler), identify);
-  const served = [api, config.debug, faults.service()];
+  const apiService = wireService(transportOptions, delayUntilRolesExist(bootstrap, handler), identify);
+  const served = [apiService, config.debug, faults.service()];
   const wire = await serveWire(context, { address: config.listen, tls, services: served });
   storage.start();
   void storage.loadRemainingKinds();
   if (config.isReader !== true) bootstrap.start();
-  const background = [custom, apiServices, flow, ...checks];
-  for (const task of background) task.start();
+  const backgroundTasks = [customResources, apiServices, flow, ...controllers];
+  for (const task of backgroundTasks) task.start();
   let stopped: Promise<void> | undefined;
   const stop = async () => {
     stopping = true;
-    for (const part of [faults, ...background]) part.stop();
+    for (const part of [faults, ...backgroundTasks]) part.stop();
     await bootstrap.stop();
     await Promise.all([https.close(), wire.close()]);
     objectLayer.webhooks.close();

@@ -1,6 +1,6 @@
 import { FlagError } from '@kubelab/component';
 import { connectStore, type Store } from '@kubelab/store';
-import { currentOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
+import { currentValueOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
 import { type Address, identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
 /**
@@ -34,7 +34,7 @@ export async function readStoreFlags(
   if (type !== 'kubelab' && type !== 'etcd') throw new FlagError(`--store is kubelab or etcd, not '${type}'`);
   if ((certFile === '') !== (keyFile === ''))
     throw new FlagError('--etcd-certfile and --etcd-keyfile go together: one is missing');
-  const parsedServers = parseServers(currentOf(flags.servers));
+  const parsedServers = parseServers(currentValueOf(flags.servers));
   const servers = derived(flags.servers, (texts) => parseServers(texts).map(({ address }) => address));
   const plain = parsedServers.filter(({ scheme }) => scheme === 'http').length;
   if (plain === 0) return { type, servers, tls: await readTls(world, flags, componentTls) };
@@ -51,8 +51,8 @@ function parseServers(texts: readonly string[]) {
 /** Parses `scheme://HOST:PORT` like kube-apiserver. HOST:PORT stands for https. */
 function parseServer(text: string): { readonly scheme: string; readonly address: Address } {
   const match = /^(?:(https?):\/\/)?(?:\[([^\]]+)\]|([^:/[\]]+)):(\d{1,5})\/?$/.exec(text);
-  const [, scheme = 'https', bracketed, plain, port] = match ?? [];
-  const host = bracketed ?? plain;
+  const [, scheme = 'https', ipv6Host, plain, port] = match ?? [];
+  const host = ipv6Host ?? plain;
   if (host === undefined || Number(port) > 65_535)
     throw new FlagError(`--etcd-servers must be HOST:PORT or https://HOST:PORT, not '${text}'`);
   return { scheme, address: { host, port: Number(port) } };
@@ -80,7 +80,7 @@ export async function openStore(
   // Imported on demand, because gRPC is a quarter of the code that an apiserver would load.
   const { connectEtcd } = await import('@kubelab/store/etcd');
   return connectEtcd(context, {
-    endpoints: currentOf(servers),
+    endpoints: currentValueOf(servers),
     ...('plain' in config ? { plain: true } : { tls: config.tls }),
   });
 }

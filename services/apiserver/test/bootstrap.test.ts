@@ -15,7 +15,7 @@ const world = createRealWorld({ host: 'test' });
 
 t.test('requests that arrive during startup wait until the default roles exist', async (t) => {
   const store = await openTestStore(world);
-  store.away = true;
+  store.isUnavailable = true;
   const server = await startServer(store);
   t.teardown(() => server.stop());
   const tls = server.identities.reader;
@@ -23,11 +23,11 @@ t.test('requests that arrive during startup wait until the default roles exist',
   const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
   const transport = connectApiserver(context, { addresses: [server.apiserver.address], tls });
   t.teardown(() => transport.close());
-  const codeOf = async (path: string) => (await transport.request({ method: 'GET', path })).code;
-  const codes = Promise.all(['/api', '/api/v1/secrets'].map(codeOf));
+  const fetchStatusCode = async (path: string) => (await transport.request({ method: 'GET', path })).code;
+  const pendingCodes = Promise.all(['/api', '/api/v1/secrets'].map(fetchStatusCode));
   await sleep(150);
-  store.away = false;
-  t.strictSame(await codes, [200, 403]);
+  store.isUnavailable = false;
+  t.strictSame(await pendingCodes, [200, 403]);
 });
 
 t.test('an apiserver creates the roles if the instance that initialized the store has exited', async (t) => {

@@ -10,7 +10,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t, { type Test } from 'tap';
 import { admin, eventually, pick, readyServer, type TestServer } from './harness.js';
-import { configMaps, startWatch } from './watching.js';
+import { configMapsPath, startWatch } from './watching.js';
 
 /** Longer than any test, so that only healing ends a wait. */
 const delayMs = 600_000;
@@ -25,13 +25,13 @@ function inject(t: Test, fault: Omit<ApiFault, 'kind'>) {
 }
 
 const createConfigMap = (name: string, instance = server) =>
-  instance.call('POST', configMaps, { body: { metadata: { name } } });
-const exists = async (name: string) => (await server.call('GET', `${configMaps}/${name}`)).code === 200;
+  instance.call('POST', configMapsPath, { body: { metadata: { name } } });
+const exists = async (name: string) => (await server.call('GET', `${configMapsPath}/${name}`)).code === 200;
 /**
  * Returns the current revision. This consistent list also waits until all watches have received the earlier
  * changes.
  */
-const revision = async () => String((await server.call('GET', configMaps)).at('metadata.resourceVersion'));
+const revision = async () => String((await server.call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
 function wireArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
   const tls = identities[user];
@@ -83,7 +83,7 @@ async function testRequests(t: Test): Promise<void> {
     for (const [index, selection] of cases.flat().entries()) {
       const fault = inject(t, { effect: 'fail', code: 500, ...selection });
       t.equal(
-        (await server.call('POST', configMaps, request)).code,
+        (await server.call('POST', configMapsPath, request)).code,
         index % 2 === 0 ? 500 : 201,
         JSON.stringify(selection),
       );
@@ -94,16 +94,16 @@ async function testRequests(t: Test): Promise<void> {
   await t.test('an injected 409 rejects writes before they are applied, but not reads', async (t) => {
     inject(t, { effect: 'fail', code: 409 });
     t.match((await createConfigMap('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
-    t.equal((await server.call('GET', `${configMaps}/refused`)).code, 404);
+    t.equal((await server.call('GET', `${configMapsPath}/refused`)).code, 404);
   });
 
   await t.test('a fault for all requests exempts the requests needed to heal it', async (t) => {
     inject(t, { effect: 'fail', code: 429, retryAfterSeconds: 7 });
-    t.match(await server.call('GET', configMaps), { code: 429, headers: { 'retry-after': '7' } });
+    t.match(await server.call('GET', configMapsPath), { code: 429, headers: { 'retry-after': '7' } });
     for (const path of ['/livez', '/apis']) t.equal((await server.call('GET', path)).code, 200);
     t.equal((await server.call('DELETE', '/apis/chaos.kubelab.dev/v1/faults/all')).code, 404);
     t.equal(
-      (await server.call('GET', configMaps, { user: { ...admin, name: 'kubelab:chaos-0' } })).code,
+      (await server.call('GET', configMapsPath, { user: { ...admin, name: 'kubelab:chaos-0' } })).code,
       200,
     );
   });
@@ -112,7 +112,7 @@ async function testRequests(t: Test): Promise<void> {
     const fault = inject(t, { effect: 'delay', delayMs, verbs: ['create'] });
     const late = createConfigMap('late');
     const body = { metadata: { name: 'too-late' } };
-    t.equal((await server.call('POST', configMaps, { body, query: { timeout: '10ms' } })).code, 504);
+    t.equal((await server.call('POST', configMapsPath, { body, query: { timeout: '10ms' } })).code, 504);
     t.notOk(await exists('late'));
     fault.heal();
     t.equal((await late).code, 201);
@@ -131,7 +131,7 @@ async function testRequests(t: Test): Promise<void> {
     t.teardown(stop);
     const body = { metadata: { generateName: 'seen-' } };
     const headers = { accept: 'application/vnd.kubernetes.protobuf' };
-    t.equal((await server.call('POST', configMaps, { body, user, headers })).code, 504);
+    t.equal((await server.call('POST', configMapsPath, { body, user, headers })).code, 504);
     t.ok(wasApplied);
   });
 }
@@ -145,9 +145,9 @@ async function testTransports(t: Test): Promise<void> {
     const transport = connectApiserver(context, options);
     t.teardown(() => Promise.all([session.destroy(), transport.close()]));
     const bodyOf = (name: string) => Buffer.from(JSON.stringify({ metadata: { name } }));
-    const stream = session.request({ ':method': 'POST', ':path': configMaps }).end(bodyOf('http2'));
+    const stream = session.request({ ':method': 'POST', ':path': configMapsPath }).end(bodyOf('http2'));
     await t.rejects(once(stream, 'response'), /NGHTTP2_INTERNAL_ERROR/);
-    await t.rejects(transport.request({ method: 'POST', path: configMaps, body: bodyOf('wire') }), {
+    await t.rejects(transport.request({ method: 'POST', path: configMapsPath, body: bodyOf('wire') }), {
       cause: { mayHaveExecuted: true },
     });
     t.strictSame([await exists('http2'), await exists('wire')], [true, true]);
@@ -162,7 +162,7 @@ async function testTransports(t: Test): Promise<void> {
     ];
     for (const instance of [server, secondServer]) await setFaults(instance, faults);
     // Loads the second cache, so that it keeps the following events.
-    await secondServer.call('GET', configMaps);
+    await secondServer.call('GET', configMapsPath);
     const query = { resourceVersion: await revision() };
     const codes: number[] = [];
     for (const instance of [server, secondServer, server, secondServer, server])
@@ -240,11 +240,11 @@ async function testStaleLists(t: Test): Promise<void> {
   await createConfigMap('old');
   const revisionBefore = await revision();
   const fault = inject(t, { effect: 'staleList', resource: 'configmaps' });
-  await server.call('DELETE', `${configMaps}/old`);
+  await server.call('DELETE', `${configMapsPath}/old`);
   const revisionAfter = await revision();
   const fieldSelector = 'metadata.name=old';
   const countListed = async (query: Record<string, string>) =>
-    (await server.call('GET', configMaps, { query: { ...query, fieldSelector } })).at('items.length');
+    (await server.call('GET', configMapsPath, { query: { ...query, fieldSelector } })).at('items.length');
   const resourceVersionMatch = 'NotOlderThan';
   t.equal(await countListed({ resourceVersion: '0', limit: '500' }), 1);
   t.equal(await countListed({ resourceVersion: revisionBefore, resourceVersionMatch }), 1);
@@ -259,10 +259,10 @@ async function testStaleLists(t: Test): Promise<void> {
     allowWatchBookmarks: 'true',
   };
   const stale = await startWatch(server, { ...watchList, resourceVersion: '0' });
-  const consistent = await startWatch(server, watchList);
-  await eventually('the events', () => stale.events.length === 3 && consistent.events.length > 0);
-  for (const watch of [stale, consistent]) watch.stop();
+  const consistentWatch = await startWatch(server, watchList);
+  await eventually('the events', () => stale.events.length === 3 && consistentWatch.events.length > 0);
+  for (const watch of [stale, consistentWatch]) watch.stop();
   t.strictSame(stale.summaries(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
   t.ok(Number(pick(stale.events[1]?.object, 'metadata.resourceVersion')) < Number(revisionAfter));
-  t.strictSame(consistent.summaries(), ['BOOKMARK undefined']);
+  t.strictSame(consistentWatch.summaries(), ['BOOKMARK undefined']);
 }

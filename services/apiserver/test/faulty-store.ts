@@ -24,7 +24,7 @@ export class FaultyStore implements Store {
   readonly #watches = new Set<BreakableWatch>();
   #users = 0;
   /** While true, every call fails as if no member could be reached. */
-  away = false;
+  isUnavailable = false;
   /** Delay for each response of a watch. */
   watchDelayMs = 0;
   /** Called before each transaction, to test race conditions. */
@@ -34,11 +34,11 @@ export class FaultyStore implements Store {
 
   constructor(
     store: Store,
-    options: { readonly keepsTraces: boolean; readonly closed: () => Promise<void> },
+    options: { readonly keepsTraces: boolean; readonly onClosed: () => Promise<void> },
   ) {
     this.#store = store;
     this.keepsTraces = options.keepsTraces;
-    this.#onClosed = options.closed;
+    this.#onClosed = options.onClosed;
   }
 
   /** Increments the reference count. Each call needs a matching close(). */
@@ -114,7 +114,7 @@ export class FaultyStore implements Store {
   }
 
   async #callIfAvailable<T>(operation: () => Promise<T>): Promise<T> {
-    if (this.away) throw storeError('noLeader');
+    if (this.isUnavailable) throw storeError('noLeader');
     return operation();
   }
 }

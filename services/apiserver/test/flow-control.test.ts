@@ -3,7 +3,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { holdSeatsUntilRead } from '../src/endpoints/held-streams.js';
 import { Classifier } from '../src/flow/classify.js';
-import { borrowedLimits, limitsOf } from '../src/flow/concurrency.js';
+import { rebalanceSeats, limitsOf } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
 import { seatsOf } from '../src/flow/seats.js';
 import { dealtQueues } from '../src/flow/shuffle-sharding.js';
@@ -86,11 +86,11 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
         .filter(([name]) => name !== 'exempt')
         .map(([name, limit]) => [name, { ...limit, peak: seatsByLevel[name] ?? 0, smoothed: seatsByLevel[name] ?? 0 }]),
     );
-  const busy = borrowedLimits(demands({ 'global-default': 1_000 }), 600);
-  t.ok((busy.get('global-default') ?? 0) > 300, `${busy.get('global-default')}`);
-  t.equal(busy.get('workload-low'), 24, 'the idle workload-low level lends 90 percent of its seats');
+  const limitsWithOneBusy = rebalanceSeats(demands({ 'global-default': 1_000 }), 600);
+  t.ok((limitsWithOneBusy.get('global-default') ?? 0) > 300, `${limitsWithOneBusy.get('global-default')}`);
+  t.equal(limitsWithOneBusy.get('workload-low'), 24, 'the idle workload-low level lends 90 percent of its seats');
   const everybody = Object.fromEntries([...limits.keys()].map((name) => [name, 1_000]));
-  const fair = borrowedLimits(demands(everybody), 600);
+  const fair = rebalanceSeats(demands(everybody), 600);
   for (const [name, { nominal }] of limits)
     if (name !== 'exempt') t.ok(Math.abs((fair.get(name) ?? 0) - nominal) <= 60, name);
 });
@@ -107,7 +107,7 @@ t.test('lists occupy seats by the number of their objects', async (t) => {
 });
 
 const queuing = { queues: 64, handSize: 1, queueLengthLimit: 5 };
-const config = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration => ({
+const makeLevelConfig = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration => ({
   apiVersion: 'flowcontrol.apiserver.k8s.io/v1',
   kind: 'PriorityLevelConfiguration',
   metadata: { name: 'l' },
@@ -118,40 +118,40 @@ function levelOf(type: 'Queue' | 'Reject', limit: number) {
   const simulation = createSimulation({ seed: 1 });
   const rejectionReasons: string[] = [];
   const observer = { rejected: (_schema: string, reason: string) => rejectionReasons.push(reason), waited: () => {} };
-  const level = new PriorityLevel(simulation.world('a'), config(type), observer);
+  const level = new PriorityLevel(simulation.world('a'), makeLevelConfig(type), observer);
   level.limit = limit;
-  const ask = (who: string, seats = 1, signal = new AbortController().signal) =>
+  const acquire = (who: string, seats = 1, signal = new AbortController().signal) =>
     level.acquire({ schema: 's', distinguisher: () => who, seats, signal });
-  return { simulation, level, refusals: rejectionReasons, ask };
+  return { simulation, level, refusals: rejectionReasons, acquire };
 }
 
 t.test('without queues, one request too many is rejected', async (t) => {
-  const { refusals: rejectionReasons, ask } = levelOf('Reject', 2);
-  const releaseFirst = ask('jane');
-  ask('jane');
-  t.throws(() => ask('jane'), { code: 429, status: { details: { retryAfterSeconds: 1 } } });
+  const { refusals: rejectionReasons, acquire } = levelOf('Reject', 2);
+  const releaseFirst = acquire('jane');
+  acquire('jane');
+  t.throws(() => acquire('jane'), { code: 429, status: { details: { retryAfterSeconds: 1 } } });
   t.strictSame(rejectionReasons, ['concurrency-limit']);
   if (!(releaseFirst instanceof Promise)) {
     releaseFirst();
     releaseFirst();
   }
-  ask('jane');
-  t.throws(() => ask('jane'), { code: 429 }, 'releasing twice frees a seat only once');
+  acquire('jane');
+  t.throws(() => acquire('jane'), { code: 429 }, 'releasing twice frees a seat only once');
 });
 
 t.test('a flow with many requests does not delay others', async (t) => {
-  const { level, refusals: rejectionReasons, ask } = levelOf('Queue', 1);
-  const releaseRunning = ask('elephant');
+  const { level, refusals: rejectionReasons, acquire } = levelOf('Queue', 1);
+  const releaseRunning = acquire('elephant');
   const order: string[] = [];
   const wait = (who: string) =>
-    Promise.resolve(ask(who)).then((release: Release) => {
+    Promise.resolve(acquire(who)).then((release: Release) => {
       order.push(who);
       release();
     });
   const queuedRequests = [...Array(5).fill('elephant'), 'mouse'].map(wait);
   t.equal(level.demandedSeats, 7);
   await t.rejects(
-    Promise.resolve().then(() => ask('elephant')),
+    Promise.resolve().then(() => acquire('elephant')),
     { code: 429 },
   );
   t.strictSame(rejectionReasons, ['queue-full']);
@@ -162,26 +162,26 @@ t.test('a flow with many requests does not delay others', async (t) => {
 });
 
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
-  const { simulation, level, refusals: rejectionReasons, ask } = levelOf('Queue', 4);
-  const releaseRunning = ask('a', 4);
+  const { simulation, level, refusals: rejectionReasons, acquire } = levelOf('Queue', 4);
+  const releaseRunning = acquire('a', 4);
   const disconnect = new AbortController();
-  const cancelled = Promise.resolve(ask('b', 1, disconnect.signal));
-  const timedOut = Promise.resolve(ask('c', 9));
-  const rejections = [t.rejects(cancelled, { code: 429 }), t.rejects(timedOut, { code: 429 })];
+  const cancelledRequest = Promise.resolve(acquire('b', 1, disconnect.signal));
+  const timedOut = Promise.resolve(acquire('c', 9));
+  const rejections = [t.rejects(cancelledRequest, { code: 429 }), t.rejects(timedOut, { code: 429 })];
   disconnect.abort();
-  t.throws(() => ask('b', 1, disconnect.signal), { code: 429 }, 'a client that has already disconnected');
+  t.throws(() => acquire('b', 1, disconnect.signal), { code: 429 }, 'a client that has already disconnected');
   await simulation.run({ untilMs: 16_000 });
   await Promise.all(rejections);
   t.strictSame(rejectionReasons, ['cancelled', 'cancelled', 'time-out']);
   t.equal(level.demandedSeats, 4);
   if (!(releaseRunning instanceof Promise)) releaseRunning();
-  t.notOk(ask('c', 9) instanceof Promise, 'an idle level admits an oversized request');
+  t.notOk(acquire('c', 9) instanceof Promise, 'an idle level admits an oversized request');
 });
 
 t.test('waiting requests start when their priority level becomes exempt', async (t) => {
-  const { level, ask } = levelOf('Queue', 1);
-  ask('a');
-  const queuedRequests = [ask('b'), ask('c')];
+  const { level, acquire } = levelOf('Queue', 1);
+  acquire('a');
+  const queuedRequests = [acquire('b'), acquire('c')];
   level.config = { ...level.config, spec: { type: 'Exempt' } };
   level.dispatch();
   await Promise.all(queuedRequests);

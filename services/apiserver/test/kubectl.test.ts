@@ -151,13 +151,13 @@ t.test('stock kubectl', async (t) => {
   writeFileSync(manifestPath, manifest);
   for (const [index, path] of kubectls.entries()) {
     const namespace = `test-${index}`;
-    const cache = join(server.directory, `cache-${index}`);
+    const cacheDirectory = join(server.directory, `cache-${index}`);
     const runsFullScript = index === 0 || index === kubectls.length - 1;
     for (const [command, expected] of runsFullScript
       ? script
       : script.filter(([line]) => shortScriptPattern.test(line))) {
       const args = command.split(' ').map((word) => word.replace('NS', namespace).replace('FILE', manifestPath));
-      const { stdout, stderr } = await runKubectl(path, ['--cache-dir', cache, ...args], {
+      const { stdout, stderr } = await runKubectl(path, ['--cache-dir', cacheDirectory, ...args], {
         cwd: server.directory,
         kubeconfig,
       });

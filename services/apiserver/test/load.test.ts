@@ -56,9 +56,9 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
 
 t.test('concurrent reads share a revision request, unless it is already in flight', async (t) => {
   const responses: ((revision: number) => void)[] = [];
-  const check = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
-  const firstRead = check.getCurrent();
-  const [secondRead, third] = [check.getCurrent(), check.getCurrent()];
+  const revisionCheck = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
+  const firstRead = revisionCheck.getCurrent();
+  const [secondRead, third] = [revisionCheck.getCurrent(), revisionCheck.getCurrent()];
   t.equal(responses.length, 1);
   responses[0]?.(5);
   t.equal(await firstRead, 5);

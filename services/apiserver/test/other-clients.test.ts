@@ -17,15 +17,15 @@ const server = await readyServer();
 t.teardown(() => server.stop());
 const { world, directory, apiserver } = server;
 const telemetry = silentTelemetry(world, 'test', 'test');
-const accounts = '/api/v1/namespaces/default/serviceaccounts';
-await server.call('POST', accounts, { body: { metadata: { name: 'robot' } } });
+const accountsPath = '/api/v1/namespaces/default/serviceaccounts';
+await server.call('POST', accountsPath, { body: { metadata: { name: 'robot' } } });
 const token = String(
-  (await server.call('POST', `${accounts}/robot/token`, { body: { spec: {} } })).at('status.token'),
+  (await server.call('POST', `${accountsPath}/robot/token`, { body: { spec: {} } })).at('status.token'),
 );
 const robot = 'system:serviceaccount:default:robot';
 const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
 
-const connect = async (path: string) =>
+const openTransport = async (path: string) =>
   (await connectKubeconfig({ world, log: telemetry.log }, { path, userAgent: 'test' })).transport;
 
 function kubeconfigWith(user: object, cluster: object = {}): string {
@@ -43,7 +43,7 @@ function kubeconfigWith(user: object, cluster: object = {}): string {
 /** Returns the user's name, or the HTTP status code if the request is rejected. */
 async function userOf(kubeconfig: string): Promise<unknown> {
   const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-  const { code, body } = await (await connect(kubeconfig)).request({
+  const { code, body } = await (await openTransport(kubeconfig)).request({
     method: 'POST',
     path,
     body: Buffer.from('{}'),
@@ -59,7 +59,7 @@ t.test('a kubeconfig provides certificates and tokens, inline or in adjacent fil
   );
   t.equal(await userOf(kubeconfigWith({ token })), robot);
   t.equal(await userOf(kubeconfigWith({ tokenFile: 'token' })), robot);
-  const misnamed = new Client(await connect(kubeconfigWith({ token }, { 'tls-server-name': 'other' })));
+  const misnamed = new Client(await openTransport(kubeconfigWith({ token }, { 'tls-server-name': 'other' })));
   await t.rejects(misnamed.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
   t.equal(await userOf(kubeconfigWith({ token }, { 'tls-server-name': '127.0.0.1' })), robot);
   await t.rejects(userOf(kubeconfigWith({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
@@ -77,7 +77,7 @@ t.test('a kubeconfig that cannot be used is refused, with its name and the reaso
     [{}, { 'certificate-authority-data': 'AAAA' }, /not in PEM format/],
   ];
   for (const [user, cluster, message] of cases)
-    await t.rejects(connect(kubeconfigWith(user, cluster)), message);
+    await t.rejects(openTransport(kubeconfigWith(user, cluster)), message);
 });
 
 t.test("a hosted program gets its host's identity only with the token in its kubeconfig", async (t) => {

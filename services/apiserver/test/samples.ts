@@ -1,5 +1,5 @@
 import { createAuthority } from '@kubelab/pki';
-import { commonName, createCsr } from './auth/certificate-requests.js';
+import { commonNameAttribute, createCsr } from './auth/certificate-requests.js';
 
 const { certPem } = await createAuthority('sample', {
   nowMs: Date.UTC(2026, 0),
@@ -39,8 +39,8 @@ const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' 
 const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' };
 const subjects = [{ kind: 'User', name: 'jane', apiGroup: 'rbac.authorization.k8s.io' }];
 const policyRules = [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }];
-const csr = createCsr([[commonName('jane')]]).pem;
-const condition = (type: string) => ({
+const csrPem = createCsr([[commonNameAttribute('jane')]]).pem;
+const trueCondition = (type: string) => ({
   type,
   status: 'True',
   lastTransitionTime: '2026-01-01T00:00:00Z',
@@ -81,7 +81,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   Node: {
     headers:
       'Name Status Roles Age Version | Internal-IP External-IP OS-Image Kernel-Version Container-Runtime',
-    status: { conditions: [condition('Ready')] },
+    status: { conditions: [trueCondition('Ready')] },
     cells: ['sample', 'Ready', '<none>'],
   },
   PersistentVolume: {
@@ -130,7 +130,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   Service: {
     headers: 'Name Type Cluster-IP External-IP Port(s) Age | Selector',
     spec: { ports: [{ port: 80 }] },
-    status: { conditions: [condition('Ready')] },
+    status: { conditions: [trueCondition('Ready')] },
   },
   ControllerRevision: {
     headers: 'Name Controller Revision Age',
@@ -222,7 +222,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   CertificateSigningRequest: {
     headers: 'Name Age SignerName Requestor RequestedDuration Condition',
     spec: {
-      request: Buffer.from(csr).toString('base64'),
+      request: Buffer.from(csrPem).toString('base64'),
       signerName: 'example.com/signer',
       usages: ['client auth'],
       expirationSeconds: 3600,
@@ -278,7 +278,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   ServiceCIDR: {
     headers: 'Name CIDRs Age',
     spec: { cidrs: ['10.1.0.0/16'] },
-    status: { conditions: [condition('Ready')] },
+    status: { conditions: [trueCondition('Ready')] },
     cells: ['sample', '10.1.0.0/16'],
   },
   RuntimeClass: { headers: 'Name Handler Age', handler: 'runc', cells: ['sample', 'runc'] },
@@ -414,7 +414,7 @@ export const samples: Readonly<Record<string, Sample>> = {
         },
       ],
     },
-    status: { acceptedNames: { plural: 'things', kind: 'Thing' }, conditions: [condition('Established')] },
+    status: { acceptedNames: { plural: 'things', kind: 'Thing' }, conditions: [trueCondition('Established')] },
   },
   APIService: {
     headers: 'Name Service Available Age',
@@ -427,7 +427,7 @@ export const samples: Readonly<Record<string, Sample>> = {
       service: { name: 'metrics', namespace: 'kube-system' },
       insecureSkipTLSVerify: true,
     },
-    status: { conditions: [condition('Available')] },
+    status: { conditions: [trueCondition('Available')] },
     cells: ['v1.metrics.example.com', 'kube-system/metrics', 'True'],
   },
   FlowSchema: {
@@ -450,7 +450,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   PriorityLevelConfiguration: {
     headers: 'Name Type NominalConcurrencyShares Queues HandSize QueueLengthLimit Age',
     spec: { type: 'Limited', limited: { limitResponse: { type: 'Queue', queuing: {} } } },
-    status: { conditions: [condition('Test')] },
+    status: { conditions: [trueCondition('Test')] },
     cells: ['sample', 'Limited', 30, 64, 8, 50],
   },
   ClusterTrustBundle: {
@@ -470,19 +470,19 @@ export const samples: Readonly<Record<string, Sample>> = {
       nodeUID: '3',
       stubPKCS10Request: createCsr([]).pem.split('\n')[1],
     },
-    status: { conditions: [condition('Denied')] },
+    status: { conditions: [trueCondition('Denied')] },
     cells: ['sample', 'web', 'default', 'node-1', 'example.com/pods', 'Denied'],
   },
   DeviceTaintRule: {
     headers: 'Name Key Value Effect TimeAdded Age',
     spec: { deviceSelector: { driver: 'gpu.example.com' }, taint: { key: 'broken', effect: 'NoSchedule' } },
-    status: { conditions: [condition('EvictionInProgress')] },
+    status: { conditions: [trueCondition('EvictionInProgress')] },
     cells: ['sample', 'broken', '', 'NoSchedule', /^\d+s$/],
   },
   StorageVersionMigration: {
     headers: 'Name Resource Status Age',
     spec: { resource: { group: 'apps', resource: 'deployments' } },
-    status: { conditions: [condition('Running')] },
+    status: { conditions: [trueCondition('Running')] },
     cells: ['sample', 'deployments.apps', 'Running'],
   },
 };

@@ -124,7 +124,7 @@ export class SimulatedCluster {
     const now = new Date(this.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
     const readyCondition = { type: 'Ready', status: 'True', lastTransitionTime: now, lastHeartbeatTime: now };
     const status = { conditions: [readyCondition], allocatable: { cpu: '8', memory: '16Gi', pods: '110' } };
-    await this.act(() => this.client.for<Node>(nodeKind).updateStatus({ ...createdNode, status }));
+    await this.runUntilDone(() => this.client.for<Node>(nodeKind).updateStatus({ ...createdNode, status }));
     // A new node has the taint not-ready until the node lifecycle controller has processed it.
     return this.patch<Node>(nodeKind, name, { spec: { taints: overrides.spec?.taints ?? null } });
   }
@@ -134,7 +134,7 @@ export class SimulatedCluster {
    * first virtual seconds also wait in real time. Otherwise a request could reach its time limit on a busy
    * machine.
    */
-  async act<T>(operation: () => Promise<T>): Promise<T> {
+  async runUntilDone<T>(operation: () => Promise<T>): Promise<T> {
     let settled = false;
     const promise = operation();
     const markSettled = () => {
@@ -151,11 +151,11 @@ export class SimulatedCluster {
   }
 
   create<T extends KubeObject>(kind: KindInfo, object: T): Promise<T> {
-    return this.act(() => this.client.for<T>(kind).create(object));
+    return this.runUntilDone(() => this.client.for<T>(kind).create(object));
   }
 
   get<T extends KubeObject>(kind: KindInfo, name: string, namespace = 'default'): Promise<T> {
-    return this.act(() => this.client.for<T>(kind).get(kind.namespaced ? namespace : undefined, name));
+    return this.runUntilDone(() => this.client.for<T>(kind).get(kind.namespaced ? namespace : undefined, name));
   }
 
   async find<T extends KubeObject>(kind: KindInfo, name: string): Promise<T | undefined> {
@@ -163,7 +163,7 @@ export class SimulatedCluster {
   }
 
   async list<T extends KubeObject>(kind: KindInfo): Promise<T[]> {
-    return (await this.act(() => this.client.for<T>(kind).list())).items;
+    return (await this.runUntilDone(() => this.client.for<T>(kind).list())).items;
   }
 
   patch<T extends KubeObject>(
@@ -174,7 +174,7 @@ export class SimulatedCluster {
   ): Promise<T> {
     const target = { name, ...(kind.namespaced ? { namespace: 'default' } : {}) };
     const whole = subresource === undefined ? target : { ...target, subresource };
-    return this.act(() => this.client.for<T>(kind).patch(whole, 'merge', patch));
+    return this.runUntilDone(() => this.client.for<T>(kind).patch(whole, 'merge', patch));
   }
 
   delete(
@@ -183,7 +183,7 @@ export class SimulatedCluster {
     options: { propagationPolicy?: string; gracePeriodSeconds?: number } = {},
   ) {
     const target = { name, ...(kind.namespaced ? { namespace: 'default' } : {}) };
-    return this.act(() => this.client.for(kind).delete(target, options));
+    return this.runUntilDone(() => this.client.for(kind).delete(target, options));
   }
 
   /** Returns `Reason: message` of every Event, in the order of their first appearance. */

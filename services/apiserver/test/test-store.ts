@@ -18,9 +18,9 @@ export function openMemoryStore(world: World): Store {
 
 export async function openTestStore(world: World): Promise<FaultyStore> {
   if (storeType === 'memory')
-    return new FaultyStore(openMemoryStore(world), { keepsTraces: true, closed: () => Promise.resolve() });
+    return new FaultyStore(openMemoryStore(world), { keepsTraces: true, onClosed: () => Promise.resolve() });
   if (storeType !== 'etcd') throw new Error(`KUBELAB_TEST_STORE is memory or etcd, not ${storeType}`);
   const etcd = await startEtcd();
   const store = connectEtcd({ world }, { endpoints: etcd.endpoints, plain: true });
-  return new FaultyStore(store, { keepsTraces: false, closed: () => etcd.stop() });
+  return new FaultyStore(store, { keepsTraces: false, onClosed: () => etcd.stop() });
 }

@@ -1,7 +1,7 @@
 import { createInProcessTransport } from '../src/index.js';
 import { admin, pick, type TestServer } from './harness.js';
 
-export const configMaps = '/api/v1/namespaces/default/configmaps';
+export const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
 interface ReceivedEvent {
   readonly type: string;
@@ -22,7 +22,7 @@ export async function startWatch(
   const stop = new AbortController();
   const stream = await transport.stream({
     method: 'GET',
-    path: configMaps,
+    path: configMapsPath,
     query: { watch: 'True', ...query },
     headers: { accept },
     signal: stop.signal,

@@ -16,7 +16,7 @@ const flagsMax = 64;
  * The RPC service that injects, heals, lists and streams faults (`chaosMethods` in packages/chaos). Only
  * members of the group kubelab:operators may call it.
  */
-export function chaosService(engine: ChaosEngine): WireService {
+export function createChaosService(engine: ChaosEngine): WireService {
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   return {
     authorize: requireOperator,

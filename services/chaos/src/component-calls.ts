@@ -1,6 +1,6 @@
 import type { ComponentFaults } from '@kubelab/component';
 import {
-  currentOf,
+  currentValueOf,
   dialWire,
   type MayChange,
   noBytes,
@@ -25,7 +25,7 @@ export interface ComponentState {
 /** Wire addresses by the names of components. */
 export type Addresses = MayChange<Readonly<Record<string, Address>>>;
 
-interface Component {
+interface LazyConnection {
   /** Connects at the first call. */
   client(): WireClient;
   end(): Promise<void>;
@@ -37,11 +37,11 @@ interface Component {
  */
 export class ComponentCalls {
   readonly addresses: Addresses;
-  readonly #components: PerEntry<Address, Component>;
+  readonly #connections: PerEntry<Address, LazyConnection>;
 
   constructor(context: WireContext, tls: TlsMaterial, addresses: Addresses) {
     this.addresses = addresses;
-    this.#components = new PerEntry(addresses, (name, address) => {
+    this.#connections = new PerEntry(addresses, (name, address) => {
       let client: WireClient | undefined;
       return {
         client: () => {
@@ -54,16 +54,16 @@ export class ComponentCalls {
   }
 
   get componentNames(): readonly string[] {
-    return Object.keys(currentOf(this.addresses));
+    return Object.keys(currentValueOf(this.addresses));
   }
 
-  address(name: string): Address | undefined {
-    return currentOf(this.addresses)[name];
+  addressOf(name: string): Address | undefined {
+    return currentValueOf(this.addresses)[name];
   }
 
   async call(name: string, method: string, head: object, withinMs = deadlineMs): Promise<unknown> {
     const options = { deadlineMs: withinMs };
-    return (await this.#client(name).request(method, { head, payload: noBytes }, options)).head;
+    return (await this.#getClient(name).request(method, { head, payload: noBytes }, options)).head;
   }
 
   async fetchState(name: string): Promise<ComponentState> {
@@ -80,15 +80,15 @@ export class ComponentCalls {
     throw new WireError('internal', `${name} sent an invalid response to debug.faults`);
   }
 
-  #client(name: string): WireClient {
-    const component = this.#components.get(name);
-    if (component === undefined) throw new WireError('notFound', `there is no component ${name}`);
-    return component.client();
+  #getClient(name: string): WireClient {
+    const connection = this.#connections.get(name);
+    if (connection === undefined) throw new WireError('notFound', `there is no component ${name}`);
+    return connection.client();
   }
 
   async close(): Promise<void> {
-    this.#components.stop();
-    await Promise.all(this.#components.values().map((component) => component.end()));
+    this.#connections.stop();
+    await Promise.all(this.#connections.values().map((connection) => connection.end()));
   }
 }
 

@@ -41,15 +41,15 @@ export type ApplyFault = (
  */
 export class EmbeddedEngine implements FaultEngine {
   readonly #world: World;
-  readonly #apply: ApplyFault;
+  readonly #applyFault: ApplyFault;
   readonly #records = new Map<string, FaultRecord>();
-  readonly #activeFaults = new Map<string, { readonly applied: AppliedFault; readonly timers: readonly Timer[] }>();
+  readonly #activeFaults = new Map<string, { readonly appliedFault: AppliedFault; readonly timers: readonly Timer[] }>();
   readonly #listeners = new Set<(record: FaultRecord) => void>();
   #injections = 0;
 
-  constructor(world: World, apply: ApplyFault) {
+  constructor(world: World, applyFault: ApplyFault) {
     this.#world = world;
-    this.#apply = apply;
+    this.#applyFault = applyFault;
   }
 
   list(): FaultRecord[] {
@@ -70,7 +70,7 @@ export class EmbeddedEngine implements FaultEngine {
       );
     const { clock, timers } = this.#world;
     const { durationMs, ...withoutDuration } = fault;
-    const applied = await this.#apply(withoutDuration);
+    const appliedFault = await this.#applyFault(withoutDuration);
     this.#injections += 1;
     const id = `f${this.#injections}`;
     const record: FaultRecord = {
@@ -81,13 +81,13 @@ export class EmbeddedEngine implements FaultEngine {
       state: 'active',
       targets: [],
       injectedAtMs: clock.nowMs(),
-      hits: applied.hits,
-      warnings: applied.warnings,
+      hits: appliedFault.hits,
+      warnings: appliedFault.warnings,
     };
-    const faultTimers = [timers.setInterval(() => this.#update(id, applied), pollMs)];
+    const faultTimers = [timers.setInterval(() => this.#update(id, appliedFault), pollMs)];
     if (durationMs !== undefined) faultTimers.push(timers.setTimeout(() => void this.heal(id), durationMs));
     this.#records.set(id, record);
-    this.#activeFaults.set(id, { applied, timers: faultTimers });
+    this.#activeFaults.set(id, { appliedFault, timers: faultTimers });
     const finished = this.list().filter(({ state }) => state === 'healed');
     for (const old of finished.slice(0, -finishedMax)) this.#records.delete(old.id);
     return record;
@@ -95,11 +95,11 @@ export class EmbeddedEngine implements FaultEngine {
 
   async heal(only?: string): Promise<HealResponse> {
     const faultsToHeal = [...this.#activeFaults].filter(([id]) => only === undefined || id === only);
-    for (const [id, { applied, timers }] of faultsToHeal) {
+    for (const [id, { appliedFault, timers }] of faultsToHeal) {
       for (const timer of timers) timer.cancel();
-      await applied.heal();
+      await appliedFault.heal();
       if (this.#activeFaults.delete(id))
-        this.#update(id, applied, { state: 'healed', healedAtMs: this.#world.clock.nowMs() });
+        this.#update(id, appliedFault, { state: 'healed', healedAtMs: this.#world.clock.nowMs() });
     }
     return { healed: faultsToHeal.map(([id]) => id), notHealed: [] };
   }

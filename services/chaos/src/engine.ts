@@ -62,7 +62,7 @@ export class ChaosEngine {
   readonly #store: FaultStore;
   readonly #timers = new Map<string, Timer>();
   readonly #listeners = new Set<(record: FaultRecord) => void>();
-  #beforeFault: () => Promise<void> = () => Promise.resolve();
+  #beforeFaultHook: () => Promise<void> = () => Promise.resolve();
   #checkTimer: Timer | undefined;
   #stopped = false;
   readonly #stopFollowing: () => void;
@@ -80,7 +80,7 @@ export class ChaosEngine {
     });
     this.#reconfigure();
     this.#stopFollowing = onChange(calls.addresses, () => {
-      if (this.#reconfigure()) this.#checkSoon();
+      if (this.#reconfigure()) this.#scheduleCheck();
     });
   }
 
@@ -88,7 +88,7 @@ export class ChaosEngine {
   static async start(dependencies: EngineDependencies): Promise<ChaosEngine> {
     const engine = new ChaosEngine(dependencies, await dependencies.stateFile.read());
     await engine.#resume();
-    engine.#checkSoon();
+    engine.#scheduleCheck();
     return engine;
   }
 
@@ -115,12 +115,12 @@ export class ChaosEngine {
   }
 
   /** Registers a hook that is awaited before each fault, so that it can observe the undisturbed cluster. */
-  beforeFaults(hook: () => Promise<void>): void {
-    this.#beforeFault = hook;
+  setBeforeFaultHook(hook: () => Promise<void>): void {
+    this.#beforeFaultHook = hook;
   }
 
   /** Adds the report of a fault's measured effects. */
-  async annotate(id: string, report: FaultRecord['report']): Promise<void> {
+  async attachReport(id: string, report: FaultRecord['report']): Promise<void> {
     if (report !== undefined) await this.#updateRecord(id, { report });
   }
 
@@ -134,7 +134,7 @@ export class ChaosEngine {
     const { effects, selected, ...resolved } = await resolveFault(this.#dependencies, fault);
     const ignored = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
     const warnings = [...ignored, ...resolved.warnings];
-    await this.#beforeFault();
+    await this.#beforeFaultHook();
     const newRecord: Omit<FaultRecord, 'id'> = {
       fault,
       text: describeFault(fault),
@@ -149,7 +149,7 @@ export class ChaosEngine {
     const entry = await this.#store.add(newRecord, { effects, warnings }).catch(async (error: unknown) => {
       // The write may have failed after it replaced the file.
       await this.#store.trySave();
-      this.#checkSoon();
+      this.#scheduleCheck();
       throw error;
     });
     const { record } = entry;
@@ -241,7 +241,7 @@ export class ChaosEngine {
       await Promise.race([Promise.all(undone), timers.sleep(undoTimeoutMs)]);
       throw error;
     } finally {
-      this.#checkSoon();
+      this.#scheduleCheck();
     }
   }
 
@@ -303,22 +303,22 @@ export class ChaosEngine {
    */
   #reconfigure(): boolean {
     const { calls, log } = this.#dependencies;
-    const changed = this.#store.unfinished.flatMap((entry) => reconfigured(entry, calls.componentNames) ?? []);
-    for (const entry of changed) {
+    const changedEntries = this.#store.unfinished.flatMap((entry) => reconfigured(entry, calls.componentNames) ?? []);
+    for (const entry of changedEntries) {
       const { id, text } = entry.record;
       log.info({ id, fault: text }, 'components affected by the fault were added or removed');
       this.#store.update(id, entry);
     }
-    return changed.length > 0;
+    return changedEntries.length > 0;
   }
 
   async #recordActivities(name: string, activities: readonly FaultActivity[]): Promise<void> {
-    const counted = this.#store.unfinished.flatMap((entry) => withActivity(entry, name, activities) ?? []);
-    for (const entry of counted) this.#store.update(entry.record.id, entry);
-    for (const { record } of counted) await this.#updateRecord(record.id, {});
+    const updatedEntries = this.#store.unfinished.flatMap((entry) => withActivity(entry, name, activities) ?? []);
+    for (const entry of updatedEntries) this.#store.update(entry.record.id, entry);
+    for (const { record } of updatedEntries) await this.#updateRecord(record.id, {});
   }
 
-  #checkSoon(): void {
+  #scheduleCheck(): void {
     if (this.#stopped || this.#checkTimer !== undefined) return;
     const { world, log } = this.#dependencies;
     const logError = (error: unknown) =>
@@ -336,7 +336,7 @@ export class ChaosEngine {
           this.#checkTimer?.cancel();
           this.#checkTimer = undefined;
           const { unfinished, needsSave } = this.#store;
-          if (this.#reconciler.concerned.size > 0 || unfinished.length > 0 || needsSave) this.#checkSoon();
+          if (this.#reconciler.affectedComponents.size > 0 || unfinished.length > 0 || needsSave) this.#scheduleCheck();
         });
     }, checkIntervalMs);
   }
@@ -351,7 +351,7 @@ export class ChaosEngine {
       const problem = await this.#reconciler.keep(name);
       if (problem !== undefined) problems.set(name, problem);
     };
-    await Promise.all([...this.#reconciler.concerned].map(reconcile));
+    await Promise.all([...this.#reconciler.affectedComponents].map(reconcile));
     await Promise.all(entries.map((entry) => this.#checkHealed(entry, problems)));
   }
 
@@ -400,7 +400,7 @@ export class ChaosEngine {
     // keeps down.
     if (effect.kind === 'traffic' && (await processes.getState(effect.at).catch(ignoreWireError)) === 'down')
       return true;
-    if (effect.kind === 'certificate' && (await this.#awaitsRenewal(effect.at, ending))) return false;
+    if (effect.kind === 'certificate' && (await this.#checkExpiredAndRenew(effect.at, ending))) return false;
     const otherFaults = this.#store.activeEntries.filter(({ record }) => record.id !== id);
     if (blockingFaultOf(effect.at, otherFaults) !== undefined) {
       const isInKernel =
@@ -420,7 +420,7 @@ export class ChaosEngine {
    * Returns whether the component's certificate is still expired. If the fault is being healed, also renews
    * the certificate, unless another fault keeps it expired.
    */
-  async #awaitsRenewal(name: string, ending: boolean): Promise<boolean> {
+  async #checkExpiredAndRenew(name: string, ending: boolean): Promise<boolean> {
     const { processes } = this.#dependencies;
     const effects = this.#store.activeEntries.flatMap((entry) => entry.effects);
     if (ending && effects.some(({ kind, at }) => kind === 'certificate' && at === name)) return false;
@@ -447,7 +447,7 @@ export class ChaosEngine {
     const { error, ...recordWithoutError } = { ...entry.record, ...change, ...(hasWarnings ? { warnings } : {}) };
     const record = error === undefined ? recordWithoutError : { ...recordWithoutError, error };
     this.#store.update(id, { record });
-    if (!(await this.#store.trySave())) this.#checkSoon();
+    if (!(await this.#store.trySave())) this.#scheduleCheck();
     this.#notifyListeners(record);
   }
 

@@ -140,7 +140,7 @@ export class FaultController {
       try {
         const existingCrd = await definitions.get(undefined, desiredCrd.metadata.name).catch(ignoreNotFound);
         if (existingCrd === undefined) await definitions.create(desiredCrd);
-        else if (!covers(existingCrd.spec, desiredCrd.spec)) await definitions.update({ ...existingCrd, spec: desiredCrd.spec });
+        else if (!containsFields(existingCrd.spec, desiredCrd.spec)) await definitions.update({ ...existingCrd, spec: desiredCrd.spec });
         return true;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -317,14 +317,14 @@ function isCrd(value: unknown): value is CustomResourceDefinition {
  * Returns whether the actual value contains all expected fields. Extra fields are allowed, because the
  * apiserver adds defaults.
  */
-function covers(actualValue: unknown, expectedValue: unknown): boolean {
+function containsFields(actualValue: unknown, expectedValue: unknown): boolean {
   if (Array.isArray(expectedValue))
     return (
       Array.isArray(actualValue) &&
       actualValue.length === expectedValue.length &&
-      expectedValue.every((item, index) => covers(actualValue[index], item))
+      expectedValue.every((item, index) => containsFields(actualValue[index], item))
     );
   if (typeof expectedValue !== 'object' || expectedValue === null) return actualValue === expectedValue;
   if (typeof actualValue !== 'object' || actualValue === null) return false;
-  return Object.entries(expectedValue).every(([field, value]) => covers(propertiesOf(actualValue)[field], value));
+  return Object.entries(expectedValue).every(([field, value]) => containsFields(propertiesOf(actualValue)[field], value));
 }

@@ -14,7 +14,7 @@ import {
 /** The number of past faults that are retained. */
 const finishedMax = 200;
 /** Limit of concurrent faults. Further ones are rejected. */
-const activeMax = 100;
+const activeFaultsMax = 100;
 
 /**
  * Holds the chaos engine's faults and persists them to disk. A new fault becomes visible only when it is on
@@ -73,10 +73,10 @@ export class FaultStore {
   /** Assigns an ID and stores the fault. If this rejects, the fault does not exist. */
   add(record: Omit<FaultRecord, 'id'>, entryFields: Pick<FaultEntry, 'effects' | 'warnings'>): Promise<FaultEntry> {
     return this.#runSerially(async () => {
-      if (this.activeEntries.length >= activeMax)
+      if (this.activeEntries.length >= activeFaultsMax)
         throw new WireError(
           'resourceExhausted',
-          `${activeMax} faults are active, which is the limit; heal some first`,
+          `${activeFaultsMax} faults are active, which is the limit; heal some first`,
         );
       const finished = this.allEntries.filter((entry) => !isUnfinished(entry));
       for (const old of finished.slice(0, -finishedMax)) this.#entries.delete(old.record.id);
@@ -101,10 +101,10 @@ export class FaultStore {
     );
   }
 
-  async #write(added: readonly FaultEntry[]): Promise<void> {
+  async #write(newEntries: readonly FaultEntry[]): Promise<void> {
     const owned = Object.fromEntries(this.owned);
     try {
-      await this.#stateFile.write({ next: this.#nextId + added.length, entries: [...this.allEntries, ...added], owned });
+      await this.#stateFile.write({ next: this.#nextId + newEntries.length, entries: [...this.allEntries, ...newEntries], owned });
       this.#needsSave = false;
     } catch (error) {
       if (!this.#needsSave) this.#log.error({ error }, 'the faults could not be saved; retrying');

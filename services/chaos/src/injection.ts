@@ -29,11 +29,11 @@ export interface Injection {
 /** Rejects if the fault has failed. The caller then has to undo its lasting effects. */
 export function applyFault(dependencies: InjectionDependencies, entry: FaultEntry): Promise<Injection> {
   return entry.effects.some(isLasting)
-    ? applyLasting(dependencies.reconciler, entry)
-    : applyOnce(dependencies, entry);
+    ? applyLastingEffects(dependencies.reconciler, entry)
+    : applyOneTimeEffects(dependencies, entry);
 }
 
-async function applyLasting(reconciler: Reconciler, { record, effects }: FaultEntry): Promise<Injection> {
+async function applyLastingEffects(reconciler: Reconciler, { record, effects }: FaultEntry): Promise<Injection> {
   const reconcileAll = (instanceNames: readonly string[]) => Promise.all(instanceNames.map((name) => reconciler.keep(name)));
   const targetNames = instancesOf(effects.filter((effect) => !isHelper(record.fault, effect)));
   // First update the components that only help to enforce the fault (see `isHelper`). Otherwise a kube-proxy
@@ -55,14 +55,14 @@ async function applyLasting(reconciler: Reconciler, { record, effects }: FaultEn
   return { effects, targets: record.targets, problems };
 }
 
-async function applyOnce(
+async function applyOneTimeEffects(
   { calls, reconciler, killPods }: InjectionDependencies,
   { record, effects }: FaultEntry,
 ): Promise<Injection> {
   let { targets } = record;
   const problems: string[] = [];
   const errors = new Map<Effect, WireError>();
-  const apply = async (effect: Effect): Promise<void> => {
+  const applyEffect = async (effect: Effect): Promise<void> => {
     const { kind, at } = effect;
     try {
       if (kind === 'crash')
@@ -76,8 +76,8 @@ async function applyOnce(
       problems.push(`${at}: ${error.message}`);
     }
   };
-  await Promise.all(effects.filter(({ kind }) => kind === 'crash').map(apply));
-  for (const effect of effects.filter(({ kind }) => kind !== 'crash')) await apply(effect);
+  await Promise.all(effects.filter(({ kind }) => kind === 'crash').map(applyEffect));
+  for (const effect of effects.filter(({ kind }) => kind !== 'crash')) await applyEffect(effect);
   const [error] = errors.values();
   if (error !== undefined && errors.size === effects.length) throw error;
   return { effects: effects.filter((effect) => !errors.has(effect)), targets, problems };

@@ -31,7 +31,7 @@ export interface LiveDependencies {
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
   readonly httpFailure: typeof probeHttp;
-  readonly certify: ScenarioDependencies['certify'];
+  readonly certify: ScenarioDependencies['issueCertificate'];
   readonly operationsPerSecond: number | undefined;
   readonly dataDirectory: string;
 }
@@ -57,7 +57,7 @@ export function startLive(dependencies: LiveDependencies): {
   const verdictService: WireService = {
     authorize: requireOperator,
     unary: {
-      [liveMethods.start]: ({ head }) => toResponse(verdict.start(clientCountOf(head))),
+      [liveMethods.start]: ({ head }) => toResponse(verdict.start(parseClientCount(head))),
       [liveMethods.stop]: async () => toResponse(await verdict.stop()),
       [liveMethods.observe]: ({ head }) => {
         for (const observation of parseObservations(head))
@@ -89,28 +89,28 @@ function reportFaults({ engine, context }: LiveDependencies, verdict: LiveVerdic
     engine.list().flatMap(({ id, healedAtMs }) => (healedAtMs === undefined ? [] : [id])),
   );
   for (const record of engine.list()) verdict.faultChanged(record);
-  engine.beforeFaults(() => verdict.beforeFault());
+  engine.setBeforeFaultHook(() => verdict.beforeFault());
   return engine.follow((record) => {
     verdict.faultChanged(record);
     if (record.state !== 'healed' || record.report !== undefined || reported.has(record.id)) return;
     reported.add(record.id);
     verdict
       .report(record)
-      .then((report) => engine.annotate(record.id, report))
+      .then((report) => engine.attachReport(record.id, report))
       .catch((error: unknown) => context.telemetry.log.error({ id: record.id, error }, 'no report'));
   });
 }
 
 /** Gives a scenario access to the cluster. */
 function openScenarioDependencies(
-  { context, tls, client, engine, calls, httpFailure, certify }: LiveDependencies,
+  { context, tls, client, engine, calls, httpFailure, certify: issueCertificate }: LiveDependencies,
   verdict: LiveVerdict,
 ): { readonly dependencies: ScenarioDependencies; close(): Promise<void> } {
   const { world } = context;
   const { tracer } = context.telemetry;
   const stores = new Map<string, Store>();
   const writeThrough = (member: string) => {
-    const address = kindOf(member) === 'etcd-raft' ? calls.address(member) : undefined;
+    const address = kindOf(member) === 'etcd-raft' ? calls.addressOf(member) : undefined;
     if (address === undefined) return Promise.resolve(`there is no etcd member ${member}`);
     const store = stores.get(member) ?? connectStore(context, { addresses: [address], tls });
     stores.set(member, store);
@@ -135,7 +135,7 @@ function openScenarioDependencies(
       get,
       silence,
       calls,
-      certify,
+      issueCertificate,
       tracer,
     },
     close: async () => void (await Promise.all([...stores.values()].map((store) => store.close()))),
@@ -168,7 +168,7 @@ async function probeWrite(store: Store, value: string): Promise<string | undefin
   }
 }
 
-function clientCountOf(head: unknown): number | undefined {
+function parseClientCount(head: unknown): number | undefined {
   const clients = isRecord(head) ? (head.clients ?? undefined) : undefined;
   if (clients === undefined) return undefined;
   if (typeof clients === 'number' && Number.isInteger(clients) && clients >= 1 && clients <= clientsMax)

@@ -12,25 +12,25 @@ export function blockingFaultOf(name: string, activeFaults: readonly FaultEntry[
 /** Returns the warnings from the injection, from the components, and about contradicting faults. */
 export function currentWarnings(entry: FaultEntry, activeFaults: readonly FaultEntry[]): string[] {
   const reported = entry.effects.flatMap(({ at }) => entry.activities?.[at]?.warnings ?? []).sort();
-  const conflicts = activeFaults.flatMap((other) => conflictOf(entry, other) ?? conflictOf(other, entry) ?? []);
+  const conflicts = activeFaults.flatMap((other) => describeConflict(entry, other) ?? describeConflict(other, entry) ?? []);
   return [...new Set([...(entry.warnings ?? []), ...reported, ...conflicts])];
 }
 
-function conflictOf(affected: FaultEntry, cause: FaultEntry): string | undefined {
-  const { id } = affected.record;
-  for (const effect of affected.effects) {
+function describeConflict(affectedFault: FaultEntry, otherFault: FaultEntry): string | undefined {
+  const { id } = affectedFault.record;
+  for (const effect of affectedFault.effects) {
     const { kind, at } = effect;
     if (kind === 'clock') {
       const isOpposite = (otherEffect: Effect) =>
         otherEffect.kind === 'clock' && otherEffect.at === at && otherEffect.skewMs * effect.skewMs < 0;
-      if (cause.effects.some(isOpposite))
-        return `${cause.record.id} shifts the clock of ${at} in the opposite direction, and the offsets add up`;
+      if (otherFault.effects.some(isOpposite))
+        return `${otherFault.record.id} shifts the clock of ${at} in the opposite direction, and the offsets add up`;
     }
     // A traffic fault may have no effect while its kube-proxy is stopped. That needs no warning if the whole
     // node is down or frozen, because its pods then send no traffic.
-    if (kind !== 'traffic' || kindOf(at) !== 'kube-proxy' || cause.record.nodes !== undefined) continue;
-    if (blockingFaultOf(at, [cause]) !== undefined)
-      return `${id} may not affect pods on the node of ${at} until ${cause.record.id} is healed, because ${at} applies it`;
+    if (kind !== 'traffic' || kindOf(at) !== 'kube-proxy' || otherFault.record.nodes !== undefined) continue;
+    if (blockingFaultOf(at, [otherFault]) !== undefined)
+      return `${id} may not affect pods on the node of ${at} until ${otherFault.record.id} is healed, because ${at} applies it`;
   }
   return undefined;
 }

@@ -30,7 +30,7 @@ export interface ProcessControl {
    */
   down(request: ProcessRequest & { readonly killed: boolean }): Promise<void>;
   /** Pauses the process. If it is down, its replacement is paused before it does any work. */
-  asleep(request: ProcessRequest): Promise<void>;
+  pause(request: ProcessRequest): Promise<void>;
   /**
    * Freezes or resumes the pods of a kubelet that is stopped or paused. The state of the kubelet itself does
    * not change.
@@ -77,7 +77,7 @@ export function supervisorControl(
       pending = undefined;
     }
   };
-  const control = async (...request: Parameters<typeof sendAction>): Promise<void> =>
+  const runAction = async (...request: Parameters<typeof sendAction>): Promise<void> =>
     void (await sendAction(...request));
   /** Concurrent calls for one component share a restart. */
   const renewals = new Map<string, Promise<void>>();
@@ -95,35 +95,35 @@ export function supervisorControl(
       if (componentStatus.state === 'stopped') return 'down';
       return componentStatus.state === 'paused' ? 'asleep' : 'running';
     },
-    kill: (name) => control('kill', { name, wholeNode: false }),
-    restart: (name) => control('restart', { name, wholeNode: false }),
+    kill: (name) => runAction('kill', { name, wholeNode: false }),
+    restart: (name) => runAction('restart', { name, wholeNode: false }),
     down: async ({ killed, ...request }) => {
-      if (killed && request.wholeNode) return control('kill', request);
+      if (killed && request.wholeNode) return runAction('kill', request);
       // Kill the process first, because a stop would resume a paused process for its graceful shutdown.
-      if (killed && request.from === 'asleep') await control('kill', request);
-      await control('stop', request);
+      if (killed && request.from === 'asleep') await runAction('kill', request);
+      await runAction('stop', request);
     },
-    asleep: async (request) => {
+    pause: async (request) => {
       const previousState = request.from === 'down' ? 'stopped' : await sendAction('pause', request);
       // A stopped or restarting component has no process to pause, so it must be started and then paused.
       if (previousState !== 'stopped' && previousState !== 'restarting') return;
-      await control('start', { name: request.name, wholeNode: false });
-      await control('pause', request);
+      await runAction('start', { name: request.name, wholeNode: false });
+      await runAction('pause', request);
     },
     setPods: (name, state) =>
       state === 'frozen'
-        ? control('pause', { name, wholeNode: true })
-        : control('resume', { name, wholeNode: true, podsOnly: true }),
+        ? runAction('pause', { name, wholeNode: true })
+        : runAction('resume', { name, wholeNode: true, podsOnly: true }),
     ensureRunning: async (request) => {
-      await control('resume', request);
-      await control('start', request);
+      await runAction('resume', request);
+      await runAction('start', request);
     },
-    expire: (name) => control('expire', { name, wholeNode: false }),
+    expire: (name) => runAction('expire', { name, wholeNode: false }),
     isExpired: async (name) => typeof (await statusOf(name)).certificateExpired === 'string',
     renew: (name) => {
       const renewal =
         renewals.get(name) ??
-        control('renew', { name, wholeNode: false }).finally(() => renewals.delete(name));
+        runAction('renew', { name, wholeNode: false }).finally(() => renewals.delete(name));
       renewals.set(name, renewal);
       return renewal;
     },

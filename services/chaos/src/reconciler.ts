@@ -53,7 +53,7 @@ export class Reconciler {
   }
 
   /** The components that have faults or still have to be healed. */
-  get concerned(): ReadonlySet<string> {
+  get affectedComponents(): ReadonlySet<string> {
     const held = this.#effects().filter(isLasting);
     return new Set([...this.#owned.keys(), ...held.map(({ at }) => at)]);
   }
@@ -68,7 +68,7 @@ export class Reconciler {
 
   /** Updates the components that have no call in progress. */
   async updateIdle(): Promise<void> {
-    const idle = [...this.concerned].filter((name) => !this.#queues.has(name));
+    const idle = [...this.affectedComponents].filter((name) => !this.#queues.has(name));
     await Promise.all(idle.map((name) => this.keep(name)));
   }
 
@@ -86,7 +86,7 @@ export class Reconciler {
       if (process !== 'asleep') return;
       if (!isCertificate)
         await processes.down({ name, wholeNode: false, killed: action === 'kill', from: 'asleep' });
-      await processes.asleep({
+      await processes.pause({
         name,
         wholeNode: pods === 'frozen',
         from: isCertificate ? 'running' : 'down',
@@ -137,7 +137,7 @@ export class Reconciler {
   }
 
   async #reconcile(name: string): Promise<string | undefined> {
-    if (this.#dependencies.calls.address(name) === undefined) {
+    if (this.#dependencies.calls.addressOf(name) === undefined) {
       // A removed component has no faults left to heal.
       if (this.#owned.delete(name)) await this.#dependencies.store.trySave();
       return undefined;
@@ -219,7 +219,7 @@ export class Reconciler {
       return processes.down({ name, from, killed, wholeNode: true, sparesProxy: silencedBy === name });
     }
     if (process === 'asleep' && from !== 'asleep') {
-      return processes.asleep({ name, from, wholeNode: pods === 'frozen' });
+      return processes.pause({ name, from, wholeNode: pods === 'frozen' });
     }
     if (from !== process) await processes.down({ name, from, killed, wholeNode: false });
     if (pods === 'frozen') await processes.setPods(name, 'frozen');

@@ -56,7 +56,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     head: object,
     deadlineMs?: number,
   ): Promise<unknown> => {
-    const address = calls.address(name);
+    const address = calls.addressOf(name);
     if (address === undefined) throw new WireError('notFound', `there is no component ${name}`);
     return callHeldComponent(context, { name, address, tls }, method, head, deadlineMs);
   };
@@ -119,7 +119,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     kill: (name) => requestIfRunning(name, 'kill'),
     restart: (name) => requestIfRunning(name, 'restart'),
     down: (request) => hold(request, 'stop'),
-    asleep: (request) => hold(request, 'pause'),
+    pause: (request) => hold(request, 'pause'),
     setPods: (name, pods) =>
       hold({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
     ensureRunning: async ({ name }) => {

@@ -7,7 +7,7 @@ import {
 } from '@kubelab/component';
 import { derived, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
-import { chaosService } from './chaos-service.js';
+import { createChaosService } from './chaos-service.js';
 import { type Addresses, ComponentCalls } from './component-calls.js';
 import { ChaosEngine } from './engine.js';
 import { FaultController } from './fault-controller.js';
@@ -16,7 +16,7 @@ import { killPods } from './kill-pods.js';
 import { startLive } from './live.js';
 import { lookUp } from './look-up.js';
 import { supervisorControl } from './process-control.js';
-import { certify } from './scenario/certificates.js';
+import { createServerCertificate } from './scenario/certificates.js';
 import type { ScenarioDependencies } from './scenario/dependencies.js';
 import { selfControl } from './self-control.js';
 import { StateFile } from './state-file.js';
@@ -40,7 +40,7 @@ export interface ChaosConfig extends ComponentConfig {
    */
   readonly httpFailure?: typeof probeHttp;
   /** Issues certificates for the webhooks of scenarios. Simulations pass a replacement. */
-  readonly certify?: ScenarioDependencies['certify'];
+  readonly certify?: ScenarioDependencies['issueCertificate'];
   /**
    * The rate of test operations that the live verdict (the continuous consistency check) sends to etcd.
    * Default 50.
@@ -91,22 +91,22 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
     labsDirectory,
     dataDirectory,
     httpFailure: config.httpFailure ?? probeHttp,
-    certify: config.certify ?? ((host) => certify(world, host)),
+    certify: config.certify ?? ((host) => createServerCertificate(world, host)),
     operationsPerSecond: config.verdictOperationsPerSecond,
   });
-  const controller = new FaultController({ world, telemetry, client, engine });
+  const faultController = new FaultController({ world, telemetry, client, engine });
   const server = await serveWire(context, {
     address: config.listen,
     tls,
-    services: [config.debug, chaosService(engine), ...live.services],
+    services: [config.debug, createChaosService(engine), ...live.services],
   });
-  controller.start();
+  faultController.start();
   return {
     address: server.address,
     role: () => 'serving',
-    ready: () => controller.synced,
+    ready: () => faultController.synced,
     stop: async () => {
-      controller.stop();
+      faultController.stop();
       engine.stop();
       await Promise.all([live.stop(), server.close()]);
       await Promise.all([transport.close(), processes.close(), calls.close()]);

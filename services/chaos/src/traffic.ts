@@ -85,7 +85,7 @@ export function withActivity(
 ): FaultEntry | undefined {
   const { record } = entry;
   const { [name]: previousActivity, ...otherActivities } = entry.activities ?? {};
-  const currentActivity = activityOf(record.id, reported);
+  const currentActivity = sumActivity(record.id, reported);
   if (JSON.stringify(currentActivity) === JSON.stringify(previousActivity)) return undefined;
   if (currentActivity === undefined) return { ...entry, activities: otherActivities };
   const activities = { ...entry.activities, [name]: currentActivity };
@@ -100,7 +100,7 @@ export function withActivity(
  * Sums a fault's activity, including its derived kube-proxy faults (`ID_N`), which block connections before
  * the packets reach a kubelet.
  */
-function activityOf(faultId: string, reported: readonly FaultActivity[]): FaultActivity | undefined {
+function sumActivity(faultId: string, reported: readonly FaultActivity[]): FaultActivity | undefined {
   const matchingActivities = reported.filter(({ id }) => id === faultId || id.startsWith(`${faultId}_`));
   if (matchingActivities.length === 0) return undefined;
   return {

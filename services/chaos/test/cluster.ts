@@ -2,7 +2,7 @@ import { apiFaultMethods, nodeFaultMethods, podFaultMethods } from '@kubelab/cha
 import { debugService, faultyWorld, type WorldFaults } from '@kubelab/component';
 import { silentTelemetry } from '@kubelab/telemetry';
 import {
-  Changing,
+  LiveValue,
   createLinks,
   type Links,
   noBytes,
@@ -92,7 +92,7 @@ export class SimulatedCluster {
   /** The number of writes after which the engine's disk is full. */
   savesLeft = Number.POSITIVE_INFINITY;
   #componentNames: readonly string[] = [];
-  #addresses: Changing<Record<string, Address>> | undefined;
+  #addresses: LiveValue<Record<string, Address>> | undefined;
   #engine: ChaosEngine | undefined;
   #calls: ComponentCalls | undefined;
 
@@ -158,7 +158,7 @@ export class SimulatedCluster {
     const { world, faults } = faultyWorld(this.simulation.world('chaos-0'));
     this.engineFaults = faults;
     const telemetry = silentTelemetry(world, 'chaos', 'chaos-0');
-    this.#addresses = new Changing(addressesOf(this.#componentNames));
+    this.#addresses = new LiveValue(addressesOf(this.#componentNames));
     const context = { world, telemetry, links: createLinks() };
     const calls = new ComponentCalls(context, tls, this.#addresses);
     const writeFileAtomic: World['disk']['writeFileAtomic'] = async (path, data) => {

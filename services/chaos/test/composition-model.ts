@@ -25,7 +25,7 @@ const wholeNode = (level: number): Facts => ({
   'kube-proxy-1 process': level,
 });
 const link = { kind: 'link', from: 'apiserver-0', to: 'node-1' };
-const cut = { 'apiserver-0 blocks node-1': 1, 'node-1 blocks apiserver-0': 1 };
+const partitionFacts = { 'apiserver-0 blocks node-1': 1, 'node-1 blocks apiserver-0': 1 };
 const podSelectors = { from: 'db-0', to: 'app=web' };
 
 export const samples: readonly Sample[] = [
@@ -42,7 +42,7 @@ export const samples: readonly Sample[] = [
   { fault: { kind: 'pause', target: 'apiserver-0' }, facts: { 'apiserver-0 process': paused } },
   { fault: { kind: 'pause', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1 } },
   { fault: { kind: 'isolate', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1, 'kube-proxy-1 has ID': 1 } },
-  { fault: { kind: 'partition', groups: [['node-1'], ['apiserver']] }, facts: cut },
+  { fault: { kind: 'partition', groups: [['node-1'], ['apiserver']] }, facts: partitionFacts },
   { fault: { ...link, delayMs: 30 }, facts: { 'apiserver-0 delays node-1': 30 } },
   { fault: { ...link, bandwidth: '1KB/s' }, facts: { 'apiserver-0 msPerByte node-1': 1 } },
   { fault: { kind: 'disk', target: 'node-1', full: true }, facts: { 'node-1 full': 1 } },

@@ -30,7 +30,7 @@ const fromCommand = { origin: 'command' } as const;
 /** Drives the engine, and tracks the faults that a user would believe to be active. */
 class ModelRun {
   readonly cluster: SimulatedCluster;
-  readonly accepted = new Map<string, Sample>();
+  readonly acceptedFaults = new Map<string, Sample>();
   readonly stepLog: string[] = [];
   #werePodsKilled = false;
 
@@ -43,7 +43,7 @@ class ModelRun {
     const fault = { ...sample.fault, ...extraFields };
     try {
       const { id } = await this.#assertFaultsPersist(this.cluster.engine.inject(fault, fromCommand));
-      this.accepted.set(id, sample);
+      this.acceptedFaults.set(id, sample);
       // In the model, the value 2 means killed.
       this.#werePodsKilled ||= sample.facts['node-1 pods'] === 2;
       this.stepLog.push(`${id}: ${JSON.stringify(fault)}`);
@@ -57,12 +57,12 @@ class ModelRun {
 
   async heal(id: string): Promise<void> {
     this.stepLog.push(`heal ${id}`);
-    const usesKernel = /powerOff|pod/.test(JSON.stringify(this.accepted.get(id)?.fault));
-    this.accepted.delete(id);
+    const usesKernel = /powerOff|pod/.test(JSON.stringify(this.acceptedFaults.get(id)?.fault));
+    this.acceptedFaults.delete(id);
     const { notHealed } = await this.#assertFaultsPersist(this.cluster.engine.heal(id));
     // Healing a power-off or a pod fault may have to wait for another active fault, which the reason names.
     const mayWait = (why: string): boolean =>
-      usesKernel && this.accepted.has(/until (f\d+)/.exec(why)?.[1] ?? '');
+      usesKernel && this.acceptedFaults.has(/until (f\d+)/.exec(why)?.[1] ?? '');
     assert.deepEqual(
       notHealed.filter(({ why }) => !mayWait(why)),
       [],
@@ -76,9 +76,9 @@ class ModelRun {
   }
 
   /** Waits until the cluster has exactly the effects of the accepted faults. */
-  async check(): Promise<void> {
+  async assertEffects(): Promise<void> {
     const { cluster } = this;
-    const facts = expectedFacts(this.accepted);
+    const facts = expectedFacts(this.acceptedFaults);
     // Only a working kubelet brings killed pods back.
     this.#werePodsKilled &&= isHeld(facts, 'node-1');
     const expected = this.#werePodsKilled ? { ...facts, 'node-1 pods': 2 } : facts;
@@ -87,7 +87,7 @@ class ModelRun {
       if (isDeepStrictEqual(observedFacts(cluster), expected)) break;
     }
     assert.deepEqual(observedFacts(cluster), expected);
-    for (const [id, sample] of this.accepted) {
+    for (const [id, sample] of this.acceptedFaults) {
       if (Object.keys(sample.facts).length > 0)
         assert.equal(cluster.engine.find(id)?.state, 'active', `${id} is listed`);
     }
@@ -95,7 +95,7 @@ class ModelRun {
 
   /** Fails if a stopped or paused process, or its pods, run during `work`, or right after it. */
   async #assertFaultsPersist<T>(work: Promise<T>): Promise<T> {
-    const held = Object.keys(expectedFacts(this.accepted)).filter(isExternal);
+    const held = Object.keys(expectedFacts(this.acceptedFaults)).filter(isExternal);
     let isOver = false;
     void Promise.allSettled([work]).then(async () => {
       await this.cluster.wait(2 * startupMs);
@@ -119,12 +119,12 @@ async function violationOf(seed: number, body: (run: ModelRun) => Promise<void>)
     await cluster.run(async () => {
       await cluster.startAll();
       await body(run);
-      for (const id of [...run.accepted.keys()].reverse()) {
+      for (const id of [...run.acceptedFaults.keys()].reverse()) {
         await run.heal(id);
-        await run.check();
+        await run.assertEffects();
       }
       await cluster.waitUntil(() => cluster.engine.list().every(({ healedAtMs }) => healedAtMs !== undefined));
-      await run.check();
+      await run.assertEffects();
     });
     return undefined;
   } catch (error) {
@@ -135,15 +135,15 @@ async function violationOf(seed: number, body: (run: ModelRun) => Promise<void>)
 }
 
 async function randomStep(run: ModelRun, random: Random): Promise<void> {
-  const { cluster, accepted, stepLog } = run;
+  const { cluster, acceptedFaults, stepLog } = run;
   const pick = <T>(items: readonly T[]): T =>
     items[random.int(items.length)] ?? assert.fail('nothing to pick');
   const action = pick(['inject', 'inject', 'inject', 'heal', 'heal', 'expire', 'engine', 'target']);
   if (action === 'engine') return run.restartEngine();
-  if (action === 'heal' && accepted.size > 0) return run.heal(pick([...accepted.keys()]));
+  if (action === 'heal' && acceptedFaults.size > 0) return run.heal(pick([...acceptedFaults.keys()]));
   if (action === 'target') {
     const name = pick(componentNames);
-    if (isHeld(expectedFacts(accepted), name)) return;
+    if (isHeld(expectedFacts(acceptedFaults), name)) return;
     stepLog.push(`restart ${name}`);
     cluster.crash(name);
     return cluster.startComponent(name);
@@ -156,9 +156,9 @@ async function randomStep(run: ModelRun, random: Random): Promise<void> {
   const id = await run.inject(pick(samples), action === 'expire' ? { durationMs: 1_000 } : {});
   if (isDiskFull && random.int(2) === 0) await run.restartEngine();
   if (action === 'expire' && id !== undefined) {
-    accepted.delete(id);
+    acceptedFaults.delete(id);
     await cluster.wait(1_000);
-    await run.check();
+    await run.assertEffects();
   }
   cluster.savesLeft = Number.POSITIVE_INFINITY;
 }
@@ -169,7 +169,7 @@ t.test('after any sequence of steps, the effect equals that of the accepted faul
       const { random } = run.cluster.simulation.world('test');
       for (let step = 0; step < stepsPerSeed; step += 1) {
         await randomStep(run, random);
-        await run.check();
+        await run.assertEffects();
       }
     });
     t.equal(violation, undefined, `seed ${seed}`);
@@ -183,11 +183,11 @@ t.test('every pair of process faults combines, and healing one leaves the other 
       for (const second of processSamples) {
         for (const sample of [first, second]) {
           await run.inject(sample);
-          await run.check();
+          await run.assertEffects();
         }
-        for (const id of [...run.accepted.keys()]) {
+        for (const id of [...run.acceptedFaults.keys()]) {
           await run.heal(id);
-          await run.check();
+          await run.assertEffects();
         }
       }
     });
@@ -255,9 +255,9 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
   },
   'contradicting faults have warnings while they overlap': async (cluster) => {
     const { engine } = cluster;
-    const clock = { kind: 'clock', target: 'node-1' };
+    const clockFault = { kind: 'clock', target: 'node-1' };
     for (const [first, second, warningPattern] of [
-      [{ ...clock, skew: '5s' }, { ...clock, skew: '-5s' }, /opposite direction/],
+      [{ ...clockFault, skew: '5s' }, { ...clockFault, skew: '-5s' }, /opposite direction/],
       [
         { kind: 'podPartition', from: 'a', to: 'b' },
         { kind: 'stop', target: 'kube-proxy-1' },
@@ -276,7 +276,7 @@ const examples: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
   'the hits of an isolation include the connections that kube-proxy blocks': async (cluster) => {
     const { id } = await cluster.engine.inject({ kind: 'isolate', target: 'pod/db-0' }, fromCommand);
     const { hits } = cluster.component('kube-proxy-1');
-    for (const cut of hits.keys()) hits.set(cut, 16);
+    for (const proxyFaultId of hits.keys()) hits.set(proxyFaultId, 16);
     cluster.component('node-1').hits.set(id, 2);
     await cluster.engine.heal(id);
     assert.equal(cluster.engine.find(id)?.hits, 18);

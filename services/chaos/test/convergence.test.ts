@@ -10,12 +10,12 @@ const deployment = (status: Deployment['status']): Deployment => ({
   spec: { replicas: 1, selector: {}, template: {} },
   ...(status === undefined ? {} : { status }),
 });
-const replicaSet = (available: number): ReplicaSet => ({
+const replicaSet = (availableCount: number): ReplicaSet => ({
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',
   metadata: { name: 'web-1', uid: 'rs', ...commonMetadata },
   spec: { replicas: 1, selector: {} },
-  status: { replicas: 1, availableReplicas: available, observedGeneration: 2 },
+  status: { replicas: 1, availableReplicas: availableCount, observedGeneration: 2 },
 });
 const makePod = (isReady: boolean): Pod => ({
   apiVersion: 'v1',
@@ -56,7 +56,7 @@ const service = {
 const withFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...service.spec, ipFamilies } });
 const dualStackStatus = { ...makePod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
 const settledStatus = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
-const converged: ClusterObjects = {
+const convergedCluster: ClusterObjects = {
   deployments: [deployment(settledStatus)],
   replicaSets: [replicaSet(1)],
   statefulSets: [],
@@ -117,7 +117,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
 
 for (const [name, overrides, expectedProblems] of cases)
   t.test(`convergence: ${name}`, (t) => {
-    const problems = describeUnconverged({ ...converged, ...overrides });
+    const problems = describeUnconverged({ ...convergedCluster, ...overrides });
     t.equal(problems.length, expectedProblems.length, problems.join('; '));
     for (const [index, pattern] of expectedProblems.entries()) t.match(problems[index], pattern);
     t.end();

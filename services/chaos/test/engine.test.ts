@@ -141,7 +141,7 @@ t.test('a restarted component gets its faults again', async (t) => {
 t.test('a disk fault is active even if the component crashes before confirming it', async (t) => {
   await inCluster(async (cluster) => {
     const isFull = () => cluster.component('etcd-raft-0').faults.disk?.full === true;
-    const crashed = (async () => {
+    const crashTask = (async () => {
       while (!isFull()) await cluster.wait(0.1);
       cluster.crash('etcd-raft-0');
     })();
@@ -149,7 +149,7 @@ t.test('a disk fault is active even if the component crashes before confirming i
       { kind: 'disk', target: 'etcd-raft-0', full: true },
       fromCommand,
     );
-    await crashed;
+    await crashTask;
     t.equal(state, 'active');
     t.notOk(cluster.components.has('etcd-raft-0'));
     await cluster.startComponent('etcd-raft-0');
@@ -214,9 +214,9 @@ t.test('heal() also removes untracked faults, and heal(id) reports an unreachabl
     t.strictSame(await cluster.engine.heal(), { healed: [], notHealed: [] });
     const { id } = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
     cluster.crash('node-1');
-    const attempt = await cluster.engine.heal(id);
-    t.strictSame(attempt.healed, []);
-    t.match(attempt.notHealed, [{ id, why: /node-1/ }]);
+    const healResult = await cluster.engine.heal(id);
+    t.strictSame(healResult.healed, []);
+    t.match(healResult.notHealed, [{ id, why: /node-1/ }]);
     t.equal(cluster.engine.find(id)?.state, 'active', 'the fault stays active');
     await cluster.startComponent('node-1');
     await cluster.waitUntil(() => cluster.engine.find(id)?.state === 'healed');
@@ -225,16 +225,16 @@ t.test('heal() also removes untracked faults, and heal(id) reports an unreachabl
 
 t.test('the chaos engine continues when it can save its state again', async (t) => {
   await inCluster(async (cluster) => {
-    const clock = { kind: 'clock', target: 'node-1', skew: '1s' };
-    await cluster.engine.inject(clock, fromCommand);
+    const clockFault = { kind: 'clock', target: 'node-1', skew: '1s' };
+    await cluster.engine.inject(clockFault, fromCommand);
     cluster.engineFaults.disk = { full: true };
     await t.rejects(cluster.engine.heal(), { code: 'noSpace' });
     await cluster.wait(2_000);
     cluster.engineFaults.disk = undefined;
     t.strictSame((await cluster.engine.heal()).notHealed, []);
     t.ok(isHealthy(cluster));
-    const again = await cluster.engine.inject(clock, fromCommand);
-    t.equal(stateOf(cluster, again), 'active');
+    const secondRecord = await cluster.engine.inject(clockFault, fromCommand);
+    t.equal(stateOf(cluster, secondRecord), 'active');
     t.equal(cluster.component('node-1').faults.skewMs, 1_000);
   });
 });
@@ -290,12 +290,12 @@ t.test('a certificate fault ends when the certificate is renewed outside the eng
   });
 });
 
-const conflicts = { kind: 'api', effect: 'fail', code: 409, user: 'ann' };
+const apiConflictFault = { kind: 'api', effect: 'fail', code: 409, user: 'ann' };
 const podPartition = { kind: 'podPartition', from: 'db-0', to: 'app=db' };
 
 t.test('a fault of the API survives restarts, reaches a new apiserver, and adds up its hits', async (t) => {
   await inCluster(async (cluster) => {
-    const record = await cluster.engine.inject({ ...conflicts, duration: '1m' }, fromCommand);
+    const record = await cluster.engine.inject({ ...apiConflictFault, duration: '1m' }, fromCommand);
     t.match(record, { state: 'active', hits: 0, targets: ['apiserver-0'] });
     const setHitsAndReadTotal = async (name: string, hits: number) => {
       await cluster.waitUntil(() => cluster.component(name).hits.has(record.id));

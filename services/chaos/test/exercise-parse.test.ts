@@ -22,11 +22,11 @@ function exerciseWith(overrides: Readonly<Record<string, string>>): string {
     .join('');
 }
 
-const applyStep = (kind: string, metadata: string) =>
+const makeApplyStep = (kind: string, metadata: string) =>
   `[{ apply: { apiVersion: v1, kind: ${kind}, metadata: ${metadata} } }]`;
 
 t.test('an exercise lists its namespaces; conditions default to the exercise namespace', async (t) => {
-  t.match(parseExercise(exerciseWith({ steps: applyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
+  t.match(parseExercise(exerciseWith({ steps: makeApplyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
     summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
     namespaces: ['exercise', 'exercise-b'],
     goals: [{ expectation: { condition: { is: 'deployment', namespace: 'exercise', count: 2 } } }],
@@ -64,8 +64,8 @@ t.test('an error is reported with its line', async (t) => {
     [{ steps: '[{ stop: chaos }]' }, /line 3: an exercise cannot stop chaos/],
     [{ steps: '[{ stop: leader }]' }, /line 3: stop needs an instance/],
     [{ steps: '[{ patchNodes: all }]' }, /line 3: patchNodes must be a map/],
-    [{ steps: applyStep('Secret', '{ name: a, namespace: kube-system }') }, /line 3: Secret a: .* only/],
-    [{ steps: applyStep('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
+    [{ steps: makeApplyStep('Secret', '{ name: a, namespace: kube-system }') }, /line 3: Secret a: .* only/],
+    [{ steps: makeApplyStep('Node', '{ name: a, namespace: exercise }') }, /line 3: Node a: .* only/],
     [{ cleanUp: '[{ sleep: 1s }]' }, /line 8: a cleanUp step/],
   ];
   for (const [overrides, message] of mistakes) t.throws(() => parseExercise(exerciseWith(overrides)), message);

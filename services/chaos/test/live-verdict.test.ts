@@ -7,7 +7,7 @@ import t from 'tap';
 import { LiveVerdict } from '../src/verdict/live-verdict.js';
 
 const memberName = 'etcd-raft-0';
-const address = { host: memberName, port: 2_380 };
+const memberAddress = { host: memberName, port: 2_380 };
 const tls: TlsMaterial = {
   caPem: '',
   certPem: '',
@@ -39,9 +39,9 @@ async function startMember(simulation: Simulation): Promise<void> {
     links,
     debug,
     tls,
-    listen: address,
+    listen: memberAddress,
     dataDirectory: '/data',
-    initialCluster: { [memberName]: address },
+    initialCluster: { [memberName]: memberAddress },
   });
 }
 
@@ -61,7 +61,7 @@ async function withEtcdMember(
     const verdict = new LiveVerdict({
       context,
       tls: chaosTls,
-      components: { [memberName]: address },
+      components: { [memberName]: memberAddress },
       apiservers: [{ host: 'apiserver-0', port: 1 }],
     });
     await body(verdict, simulation, telemetry);

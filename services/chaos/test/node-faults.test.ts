@@ -63,8 +63,8 @@ t.test(
 );
 
 t.test('a power-off disconnects the node before it kills, even if the engine crashes', async (t) => {
-  for (let crashAtMs = 0; crashAtMs <= 60; crashAtMs += 3) {
-    const cluster = new SimulatedCluster(crashAtMs + 1, instanceNames);
+  for (let crashAfterMs = 0; crashAfterMs <= 60; crashAfterMs += 3) {
+    const cluster = new SimulatedCluster(crashAfterMs + 1, instanceNames);
     await cluster.run(async () => {
       await cluster.startAll();
       const { hits: onNode } = cluster.component('node-1');
@@ -73,11 +73,11 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
       cluster.beforeDown = (name) => deaths.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
       void cluster.engine.inject(powerOff, fromCommand);
       await cluster.waitUntil(() => cluster.engine.list().length > 0, 1);
-      await cluster.wait(crashAtMs);
+      await cluster.wait(crashAfterMs);
       cluster.crashEngine();
       await cluster.startEngine();
       if (cluster.engine.list().length === 0) await cluster.engine.inject(powerOff, fromCommand);
-      t.strictSame(deaths, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAtMs} ms`);
+      t.strictSame(deaths, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAfterMs} ms`);
       t.strictSame(await cluster.engine.heal('f1'), { healed: ['f1'], notHealed: [] });
       t.strictSame(
         instanceNames.flatMap((name) => [...cluster.component(name).hits.keys()]),

@@ -4,7 +4,7 @@
 import { debugService } from '@kubelab/component';
 import { startEtcdRaft } from '@kubelab/etcd-raft';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { Changing, createLinks, WireError } from '@kubelab/wire';
+import { LiveValue, createLinks, WireError } from '@kubelab/wire';
 import type { Address, Simulation, TlsMaterial } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
@@ -91,7 +91,7 @@ t.test('the linearizability check continues while all etcd members are replaced'
   const context = { world, telemetry: silentTelemetry(world, 'chaos', 'chaos-0'), links: createLinks() };
   const tls = tlsOf('kubelab:chaos-0', 'kubelab:operators');
   let memberNames = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-  const components = new Changing(addressesOf(memberNames));
+  const components = new LiveValue(addressesOf(memberNames));
   const calls = new ComponentCalls(context, tlsOf('kubernetes-admin', 'kubelab:operators'), components);
   const verdict = new LiveVerdict({ context, tls, components, apiservers: [] });
   const ids = new Map<string, string>();
@@ -149,7 +149,7 @@ t.test('the watch of a removed apiserver is checked for gaps up to its last even
   const ledger = new WatchLedger();
   const event = (resourceVersion: number) =>
     ({ type: 'MODIFIED', name: 'a', content: '', resourceVersion }) as const;
-  for (const watch of ['complete', 'skipping']) ledger.begin(watch, 0);
+  for (const watch of ['complete', 'skipping']) ledger.addWatch(watch, 0);
   for (const version of [1, 2, 3]) ledger.wrote(event(version));
   ledger.event('complete', event(1));
   ledger.event('skipping', event(2));

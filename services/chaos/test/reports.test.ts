@@ -44,12 +44,12 @@ const killOfLeader: Incident = {
 };
 
 t.test('the leader is the member that a majority follows, not one that claims to lead', (t) => {
-  const cutOff = [
+  const partitionedLeader = [
     member('a', 'leader', 4, 'a'),
     member('b', 'follower', 4, ''),
     member('c', 'follower', 4, ''),
   ];
-  t.equal(leaderOf(cutOff, 3), undefined, 'no follower recognizes the leader');
+  t.equal(leaderOf(partitionedLeader, 3), undefined, 'no follower recognizes the leader');
   const two = [member('a', 'leader', 4, 'a'), member('b', 'leader', 5, 'b'), member('c', 'follower', 5, 'b')];
   t.equal(leaderOf(two, 3), 'b');
   t.equal(leaderOf(two.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
@@ -90,8 +90,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   raft.add(1_150, viewsWithLeader('', 2), 3);
   raft.add(1_400, viewsWithLeader('b', 2), 3);
   raft.add(2_000, viewsWithLeader('b', 2), 3);
-  watches.begin('watch of apiserver-0', 1_080);
-  watches.begin('watch of apiserver-0', 1_300);
+  watches.beginGap('watch of apiserver-0', 1_080);
+  watches.beginGap('watch of apiserver-0', 1_300);
   watches.endGap('watch of apiserver-0', 1_580);
   readiness.recordCounts(
     500,
@@ -162,7 +162,7 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
   t.ok(meets('reschedule'));
   none.readiness.recordCounts(0, desiredReplicas);
   none.readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
-  none.watches.begin('watch of all apiservers', 20);
+  none.watches.beginGap('watch of all apiservers', 20);
   t.match(buildReport(), { rescheduleMs: null, watchResumeGapMs: null });
   t.notOk(meets('reschedule'), 'the pods never came back');
   t.notOk(meets('watchResumeGap'));

@@ -94,7 +94,7 @@ for (const [title, text, error] of errors)
     t.end();
   });
 
-const conditions: readonly (readonly [string, unknown])[] = [
+const conditionCases: readonly (readonly [string, unknown])[] = [
   ['ready', { condition: { is: 'ready' } }],
   [
     'service prod/web answers for 5s',
@@ -119,7 +119,7 @@ const conditions: readonly (readonly [string, unknown])[] = [
   ['failedRequests == 0', { condition: { metric: 'failedRequests', comparison: '==', value: 0 } }],
 ];
 
-for (const [text, expectation] of conditions)
+for (const [text, expectation] of conditionCases)
   t.test(`a condition is read: ${text}`, (t) => {
     t.match(parseCondition(text), expectation);
     t.end();
@@ -247,16 +247,16 @@ steps:
 t.test('a scenario and its files are read in UTF-16, and errors name the file and the line', async (t) => {
   const utf16 = (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le');
   const map = 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndata: { dessert: crème }\n';
-  const applying = (name: string) => `title: crème\nsteps:\n  - apply: ${name}\n`;
+  const scenarioThatApplies = (name: string) => `title: crème\nsteps:\n  - apply: ${name}\n`;
   const folder = t.testdir({
-    'good.yaml': utf16(applying('map.YAML')),
+    'good.yaml': utf16(scenarioThatApplies('map.YAML')),
     'map.YAML': utf16(map),
-    'latin.yaml': Buffer.from(applying('map.YAML'), 'latin1'),
-    'applies-latin.yaml': applying('latin-map.yaml'),
+    'latin.yaml': Buffer.from(scenarioThatApplies('map.YAML'), 'latin1'),
+    'applies-latin.yaml': scenarioThatApplies('latin-map.yaml'),
     'latin-map.yaml': Buffer.from(map, 'latin1'),
-    'applies-wrong.yaml': applying('wrong-map.yaml'),
+    'applies-wrong.yaml': scenarioThatApplies('wrong-map.yaml'),
     'wrong-map.yaml': `${map}---\nkind: Pod\n`,
-    'applies-nothing.yaml': applying('absent.yaml'),
+    'applies-nothing.yaml': scenarioThatApplies('absent.yaml'),
   });
   const { disk } = createRealWorld({ host: 'test' });
   const readScenario = (name: string) => readScenarioFile(disk, join(folder, name));

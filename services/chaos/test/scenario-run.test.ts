@@ -78,7 +78,7 @@ async function runScenario(scenarioYaml: string, during: VerdictState, finalStat
       get: async () => undefined,
       silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
       calls: { componentNames: [], call: unused },
-      certify: unused,
+      issueCertificate: unused,
       tracer: { nowMs: () => 0, recordStep: () => undefined },
       engine: {
         list: () => [],

@@ -27,7 +27,7 @@ export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
         const states = names.map(stateOf);
         const staysDown = wholeNode === true && (action === 'kill' || action === 'stop');
         for (const target of podsOnly ? [] : names)
-          await control(cluster, target, staysDown ? 'stop' : action);
+          await applyAction(cluster, target, staysDown ? 'stop' : action);
         if (staysDown) cluster.podStates.set(name, 'killed');
         if (wholeNode && action === 'pause' && !cluster.podStates.has(name)) cluster.podStates.set(name, 'frozen');
         if (action === 'resume' && cluster.podStates.get(name) === 'frozen') cluster.podStates.delete(name);
@@ -37,7 +37,7 @@ export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
   };
 }
 
-async function control(cluster: SimulatedCluster, name: string, action: unknown): Promise<void> {
+async function applyAction(cluster: SimulatedCluster, name: string, action: unknown): Promise<void> {
   const { simulation, processStates, expired } = cluster;
   const state = processStates.get(name);
   const startComponent = async (): Promise<void> => {

@@ -37,7 +37,7 @@ const cases: readonly {
     name: 'the last events are missing, and a bookmark passes them',
     feedWatchB: (ledger) => {
       for (const version of [11, 12, 13]) ledger.event('b', event(version));
-      ledger.bookmark('b', 20);
+      ledger.recordBookmark('b', 20);
     },
     counts: [2, 0, 0],
   },
@@ -76,7 +76,7 @@ const cases: readonly {
     name: 'a bookmark that goes back',
     feedWatchB: (ledger) => {
       for (const version of [11, 12, 13, 14, 15]) ledger.event('b', event(version));
-      ledger.bookmark('b', 12);
+      ledger.recordBookmark('b', 12);
     },
     counts: [0, 0, 1],
   },
@@ -85,8 +85,8 @@ const cases: readonly {
 for (const { name, feedWatchB, counts, example } of cases)
   t.test(`a watch is checked against another watch: ${name}`, (t) => {
     const ledger = new WatchLedger();
-    ledger.begin('a', 10);
-    ledger.begin('b', 10);
+    ledger.addWatch('a', 10);
+    ledger.addWatch('b', 10);
     for (const version of [11, 12, 13, 14, 15]) ledger.event('a', event(version));
     feedWatchB(ledger);
     ledger.finish();
@@ -98,8 +98,8 @@ for (const { name, feedWatchB, counts, example } of cases)
 
 t.test('an acknowledged write that no watch reported is a gap in each of them', (t) => {
   const ledger = new WatchLedger();
-  ledger.begin('a', 10);
-  ledger.begin('b', 10);
+  ledger.addWatch('a', 10);
+  ledger.addWatch('b', 10);
   ledger.wrote(event(12));
   for (const watch of ['a', 'b']) ledger.event(watch, event(13));
   ledger.finish();
@@ -110,9 +110,9 @@ t.test('an acknowledged write that no watch reported is a gap in each of them', 
 
 t.test('a watch need not report events from before its start', (t) => {
   const ledger = new WatchLedger();
-  ledger.begin('a', 10);
+  ledger.addWatch('a', 10);
   for (const version of [11, 12, 13]) ledger.event('a', event(version));
-  ledger.begin('b', 12);
+  ledger.addWatch('b', 12);
   ledger.event('b', event(13));
   ledger.finish();
   t.equal(ledger.counts().gaps, 0);
@@ -121,8 +121,8 @@ t.test('a watch need not report events from before its start', (t) => {
 
 t.test('memory is bounded: a watch that lags far behind is checked only against recent events', (t) => {
   const ledger = new WatchLedger();
-  ledger.begin('a', 0);
-  ledger.begin('b', 0);
+  ledger.addWatch('a', 0);
+  ledger.addWatch('b', 0);
   for (let version = 1; version <= 30_000; version += 1) ledger.event('a', event(version));
   t.ok(ledger.counts().forgotten > 0, 'the lagging watch is counted as incompletely checked');
   for (let version = 1; version <= 30_000; version += 1) if (version !== 29_000) ledger.event('b', event(version));

@@ -1,6 +1,6 @@
 import { statusErrors } from '@kubelab/api';
 import type { ApiTransport } from '@kubelab/client';
-import { Changing } from '@kubelab/wire';
+import { LiveValue } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
 import t from 'tap';
 import { GapLog } from '../src/report/gap-log.js';
@@ -8,7 +8,7 @@ import { WatchVerdict } from '../src/verdict/watch-verdict.js';
 
 const encode = (value: unknown) => new TextEncoder().encode(`${JSON.stringify(value)}\n`);
 const emptyListBody = encode({ kind: 'ConfigMapList', metadata: { resourceVersion: '1' }, items: [] });
-const bookmark = encode({
+const bookmarkBytes = encode({
   type: 'BOOKMARK',
   object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { resourceVersion: '1' } },
 });
@@ -17,9 +17,9 @@ const bookmark = encode({
 function fakeApiserver(simulation: Simulation, isUp: () => boolean): ApiTransport {
   const { timers } = simulation.world('chaos-0');
   const unavailableError = () => statusErrors.serviceUnavailable('it is away');
-  async function* bookmarks(signal: AbortSignal | undefined) {
+  async function* streamBookmarks(signal: AbortSignal | undefined) {
     while (isUp() && signal?.aborted !== true) {
-      yield { bytes: bookmark, trace: undefined };
+      yield { bytes: bookmarkBytes, trace: undefined };
       await timers.sleep(100);
     }
   }
@@ -30,7 +30,7 @@ function fakeApiserver(simulation: Simulation, isUp: () => boolean): ApiTranspor
     },
     stream: async ({ signal }) => {
       if (!isUp()) throw unavailableError();
-      const events = bookmarks(signal);
+      const events = streamBookmarks(signal);
       return { code: 200, headers: {}, cancel: () => undefined, [Symbol.asyncIterator]: () => events };
     },
     close: async () => undefined,
@@ -41,16 +41,16 @@ t.test(
   'a watch gap lasts as long as clients get no events, not as long as one apiserver is down',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
-    const between = (fromMs: number, toMs: number) => simulation.nowMs >= fromMs && simulation.nowMs < toMs;
+    const isTimeBetween = (fromMs: number, toMs: number) => simulation.nowMs >= fromMs && simulation.nowMs < toMs;
     const gaps = new GapLog();
     const verdict = new WatchVerdict({
       world: simulation.world('chaos-0'),
       namespace: 'verdict',
       gaps,
       // apiserver-0 is down for 7 s, but the shared transport fails over after half a second.
-      transport: fakeApiserver(simulation, () => !between(2_000, 2_500)),
+      transport: fakeApiserver(simulation, () => !isTimeBetween(2_000, 2_500)),
       apiservers: { 'apiserver-0': { host: 'apiserver-0', port: 1 } },
-      connect: () => fakeApiserver(simulation, () => !between(2_000, 9_000)),
+      connect: () => fakeApiserver(simulation, () => !isTimeBetween(2_000, 9_000)),
     });
     verdict.start();
     await simulation.run({ untilMs: 10_000 });
@@ -67,7 +67,7 @@ t.test(
 t.test('watches are opened for an added apiserver and closed for a removed apiserver', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const listOf = (...hosts: string[]) => Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
-  const apiservers = new Changing(listOf('a'));
+  const apiservers = new LiveValue(listOf('a'));
   const connectedHosts = new Set<string>();
   const verdict = new WatchVerdict({
     world: simulation.world('chaos-0'),

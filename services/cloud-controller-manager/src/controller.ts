@@ -1,11 +1,11 @@
-import type { ControllerBase, ControllerOf, ControllerRun } from '@kubelab/client';
+import type { ControllerDependencies, ControllerOf, ControllerRun } from '@kubelab/client';
 import type { CloudProvider } from './provider.js';
 
 /**
  * What each controller of the cloud-controller-manager receives: the common controller dependencies and the
  * cloud provider.
  */
-export interface CloudContext extends ControllerBase, ControllerRun {
+export interface CloudContext extends ControllerDependencies, ControllerRun {
   readonly cloud: CloudProvider;
 }
 

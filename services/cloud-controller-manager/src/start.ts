@@ -9,7 +9,7 @@ import {
   wireProbes,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import type { CloudController } from './controller.js';
 import { ingressController } from './controllers/ingress.js';
@@ -33,7 +33,7 @@ export interface CloudControllerManagerConfig extends ComponentConfig, MachineOp
 }
 
 /** Returns the controllers for the features that a cloud provider supports. */
-export function controllersFor(cloud: CloudProvider): readonly CloudController[] {
+export function selectControllers(cloud: CloudProvider): readonly CloudController[] {
   return [
     ...(cloud.loadBalancers === undefined ? [] : [serviceController]),
     ...(cloud.instances === undefined ? [] : [nodeController]),
@@ -56,7 +56,7 @@ export async function startCloudControllerManager(
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let servesIngresses = false;
   // Ingress traffic flows through the leader, so a short Lease lets a standby take over quickly.
-  const isUrgent = () => servesIngresses && currentOf(config.hasStandby ?? false);
+  const isUrgent = () => servesIngresses && currentValueOf(config.hasStandby ?? false);
   const hurryIfUrgent = () => {
     if (isUrgent()) elector.hurry();
   };
@@ -89,8 +89,8 @@ export async function startCloudControllerManager(
     lead: (signal) => {
       // A new provider for each term: another leader may have changed the load balancers meanwhile.
       const cloud = machineProvider(config);
-      const base = { world, log, tracer, client, events, queueMetrics, cloud };
-      return runControllers([...controllersFor(cloud), ingresses], base, signal);
+      const controllerContext = { world, log, tracer, client, events, queueMetrics, cloud };
+      return runControllers([...selectControllers(cloud), ingresses], controllerContext, signal);
     },
     observed: () => {
       hasObservedLease = true;

@@ -3,7 +3,7 @@ import { SimulatedCluster, simulateApiserver } from '@kubelab/apiserver/testing'
 import { Client, EventRecorder, runControllers } from '@kubelab/client';
 import type { CloudController } from '../src/controller.js';
 import type { CloudProvider } from '../src/provider.js';
-import { controllersFor } from '../src/start.js';
+import { selectControllers } from '../src/start.js';
 
 export const user = { name: 'system:cloud-controller-manager', groups: ['system:authenticated'] };
 
@@ -18,7 +18,7 @@ export class CloudCluster extends SimulatedCluster {
     const cluster = new CloudCluster(simulated);
     t.teardown(async () => {
       await cluster.stopControllers();
-      await cluster.act(() => simulated.apiserver.stop());
+      await cluster.runUntilDone(() => simulated.apiserver.stop());
     });
     await cluster.waitUntil('the apiserver is ready', () => simulated.apiserver.ready());
     return cluster;
@@ -32,7 +32,7 @@ export class CloudCluster extends SimulatedCluster {
     const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
     this.#stopping = new AbortController();
     this.#controllersStopped = runControllers(
-      [...controllersFor(cloud), ...extraControllers],
+      [...selectControllers(cloud), ...extraControllers],
       { world, log, client, events, cloud },
       this.#stopping.signal,
     );
@@ -41,11 +41,11 @@ export class CloudCluster extends SimulatedCluster {
   /** Stops the controllers, as if their process had been killed. */
   async stopControllers(): Promise<void> {
     this.#stopping.abort();
-    await this.act(() => this.#controllersStopped);
+    await this.runUntilDone(() => this.#controllersStopped);
   }
 
   /** Creates a Service of type LoadBalancer with port 80. */
-  balancer(name: string, spec: Service['spec'] = {}): Promise<Service> {
+  createLoadBalancer(name: string, spec: Service['spec'] = {}): Promise<Service> {
     return this.create<Service>(serviceKind, {
       apiVersion: 'v1',
       kind: 'Service',

@@ -7,7 +7,7 @@ import { machineProvider } from '../src/machine/provider.js';
 import type { CloudProvider } from '../src/provider.js';
 import { CloudCluster } from './harness.js';
 
-const annotation = 'ingressclass.kubernetes.io/is-default-class';
+const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
 
 function startIngressController(cluster: CloudCluster, cloud: CloudProvider = { name: 'test' }): void {
   const telemetry = silentTelemetry(cluster.world, 'cloud-controller-manager', 'cloud-controller-manager-0');
@@ -17,13 +17,13 @@ function startIngressController(cluster: CloudCluster, cloud: CloudProvider = { 
 
 async function isDefault(cluster: CloudCluster, name = 'kubelab'): Promise<string | undefined> {
   const ingressClass = await cluster.find<IngressClass>(ingressClassKind, name);
-  return ingressClass?.metadata.annotations?.[annotation];
+  return ingressClass?.metadata.annotations?.[defaultClassAnnotation];
 }
 
-const nginx = (byDefault: boolean): IngressClass => ({
+const nginx = (isDefaultClass: boolean): IngressClass => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'IngressClass',
-  metadata: { name: 'nginx', annotations: { [annotation]: String(byDefault) } },
+  metadata: { name: 'nginx', annotations: { [defaultClassAnnotation]: String(isDefaultClass) } },
   spec: { controller: 'k8s.io/ingress-nginx' },
 });
 

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import { Client, electionTimes, LeaderElector } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { aborted, createRealWorld } from '@kubelab/world';
+import { waitForAbort, createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { ingressController } from '../src/controllers/ingress.js';
 import { ingressKind } from '../src/ingress/kinds.js';
@@ -47,7 +47,7 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
   };
   await cluster.waitUntil('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
   await cluster.stopControllers();
-  await cluster.balancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
+  await cluster.createLoadBalancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
   startIngressController(cluster, { http: 31_080, https: 31_443 });
   await cluster.waitUntil('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
   await cluster.delete(serviceKind, 'other');
@@ -55,9 +55,9 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
 
   const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
   const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };
-  await cluster.act(() => slices.patch({ namespace: 'kube-system', name: serviceName }, 'merge', stale));
+  await cluster.runUntilDone(() => slices.patch({ namespace: 'kube-system', name: serviceName }, 'merge', stale));
   await cluster.advance(1_000);
-  const slice = await cluster.act(() => slices.get('kube-system', serviceName));
+  const slice = await cluster.runUntilDone(() => slices.get('kube-system', serviceName));
   t.strictSame(slice.endpoints?.[0]?.addresses, ['127.0.0.1'], 'the address of a former leader is replaced');
 });
 
@@ -77,7 +77,7 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
       name: 'cloud-controller-manager',
       identity,
       isUrgent: () => isUrgent,
-      lead: aborted,
+      lead: waitForAbort,
     });
   const [firstElector, secondElector] = [elector('first', () => isCutOff), elector('second', () => false)];
   firstElector.start();
@@ -90,7 +90,7 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
   isCutOff = true;
   await cluster.advance(5_000);
   t.ok(secondElector.isLeader);
-  await cluster.act(() => secondElector.stop());
+  await cluster.runUntilDone(() => secondElector.stop());
 });
 
 t.test('requests avoid the pods of an unresponsive node, unless there are no other pods', async (t) => {

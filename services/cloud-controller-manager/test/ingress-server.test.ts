@@ -36,19 +36,19 @@ async function startIngress(
   const server = new IngressServer({
     host,
     defaultCertificate: undefined,
-    certificate: () => undefined,
+    findCertificate: () => undefined,
     reports,
     isStrict,
-    badCertificate: () => {},
+    onInvalidCertificate: () => {},
     route: (_host, rule) => {
       const liveBackend = { host, port, name: 'web-1' };
-      const cases: Record<string, Partial<Route>> = {
+      const routesByPath: Record<string, Partial<Route>> = {
         '/retry': { backends: [{ host: '127.64.9.9', port, name: 'web-0' }, liveBackend] },
         '/two': { backends: [liveBackend, liveBackend] },
         '/empty': { backends: [] },
         '/denied': { backends: [], forbidden: liveBackend },
       };
-      return { service: 'default/web', ingress: 'default/shop', rule, backends: [liveBackend], ...cases[rule] };
+      return { service: 'default/web', ingress: 'default/shop', rule, backends: [liveBackend], ...routesByPath[rule] };
     },
   });
   t.teardown(() => {

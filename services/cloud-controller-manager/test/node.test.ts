@@ -1,5 +1,5 @@
 import { type Node, nodeKind } from '@kubelab/api';
-import { Changing } from '@kubelab/wire';
+import { LiveValue } from '@kubelab/wire';
 import t from 'tap';
 import { machineProvider } from '../src/machine/provider.js';
 import type { CloudProvider, InstanceMetadata } from '../src/provider.js';
@@ -82,7 +82,7 @@ t.test('changes to the node list apply without a restart, and external nodes are
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
   await markUnreachable(cluster, 'joined');
-  const nodes = new Changing<readonly string[]>(['node-1']);
+  const nodes = new LiveValue<readonly string[]>(['node-1']);
   cluster.startControllers(machineProvider({ loadBalancers, nodes }));
   const idOf = async (name: string) => (await cluster.get<Node>(nodeKind, name)).spec?.providerID;
   await cluster.waitUntil('node-1 is known', async () => (await idOf('node-1')) !== undefined);

@@ -9,7 +9,7 @@ function ingress(name: string, spec: Spec, creationTimestamp = '2026-01-01T00:00
   return { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec };
 }
 
-const backend = (name: string) => ({ service: { name, port: { number: 80 } } });
+const makeBackend = (name: string) => ({ service: { name, port: { number: 80 } } });
 
 /**
  * Builds an Ingress rule from paths such as `Prefix /foo`. Each backend Service is named `HOST TYPE PATH`, so
@@ -21,7 +21,7 @@ function rule(host: string | undefined, ...paths: readonly string[]) {
     http: {
       paths: paths.map((text) => {
         const [pathType = '', path = ''] = text.split(' ');
-        return { path, pathType, backend: backend(`${host ?? ''} ${text}`.trim()) };
+        return { path, pathType, backend: makeBackend(`${host ?? ''} ${text}`.trim()) };
       }),
     },
   };
@@ -83,9 +83,9 @@ t.test(
   "an unmatched path uses the host's default backend, or else that of an Ingress without rules",
   async (t) => {
     const table = new RouteTable([
-      ingress('a', { rules: [rule('a', 'Prefix /x')], defaultBackend: backend('rest of a') }),
+      ingress('a', { rules: [rule('a', 'Prefix /x')], defaultBackend: makeBackend('rest of a') }),
       ingress('b', { rules: [rule('b', 'Prefix /x')] }),
-      ingress('c', { defaultBackend: backend('everything else') }),
+      ingress('c', { defaultBackend: makeBackend('everything else') }),
     ]);
     t.equal(find(table, 'a/y'), 'rest of a');
     t.equal(find(table, 'b/y'), 'everything else');
@@ -98,7 +98,7 @@ t.test('the older of two Ingresses with the same host and path applies', async (
   const ingressCreatedAt = (name: string, time: string) =>
     ingress(
       name,
-      { rules: [{ http: { paths: [{ path: '/', pathType: 'Prefix', backend: backend(name) }] } }] },
+      { rules: [{ http: { paths: [{ path: '/', pathType: 'Prefix', backend: makeBackend(name) }] } }] },
       time,
     );
   const table = new RouteTable([

@@ -13,13 +13,13 @@ t.test(
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
     cluster.startControllers(machineProvider({ loadBalancers: { range } }));
-    await cluster.balancer('a');
-    await cluster.balancer('b', { ports: [{ port: 53, protocol: 'UDP' }] });
+    await cluster.createLoadBalancer('a');
+    await cluster.createLoadBalancer('b', { ports: [{ port: 53, protocol: 'UDP' }] });
     t.equal(await cluster.published('a'), '127.160.0.1');
     t.equal(await cluster.published('b'), '127.160.0.2');
-    const a = await cluster.get<Service>(serviceKind, 'a');
-    t.strictSame(a.metadata.finalizers, [finalizer]);
-    t.strictSame(a.status?.loadBalancer, { ingress: [{ ip: '127.160.0.1', ipMode: 'VIP' }] });
+    const serviceA = await cluster.get<Service>(serviceKind, 'a');
+    t.strictSame(serviceA.metadata.finalizers, [finalizer]);
+    t.strictSame(serviceA.status?.loadBalancer, { ingress: [{ ip: '127.160.0.1', ipMode: 'VIP' }] });
     await cluster.waitUntil('the Events are written', async () => (await cluster.events()).length >= 4);
     const ensured = await cluster.events('EnsuredLoadBalancer');
     t.strictSame(
@@ -30,7 +30,7 @@ t.test(
 
     await cluster.delete(serviceKind, 'a');
     await cluster.waitUntil('a is gone', async () => (await cluster.find(serviceKind, 'a')) === undefined);
-    await cluster.balancer('c');
+    await cluster.createLoadBalancer('c');
     t.equal(await cluster.published('c'), '127.160.0.3', 'a released address is not reused at once');
     t.strictSame(cluster.errors, []);
   },
@@ -42,11 +42,11 @@ t.test(
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
     cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
-    for (const name of ['a', 'b']) await cluster.balancer(name);
+    for (const name of ['a', 'b']) await cluster.createLoadBalancer(name);
     const originalAddresses = [await cluster.published('a'), await cluster.published('b')];
     await cluster.stopControllers();
     await cluster.patch(serviceKind, 'a', { spec: { type: 'ClusterIP' } });
-    await cluster.balancer('c');
+    await cluster.createLoadBalancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
     cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
     t.equal(await cluster.published('c'), originalAddresses[0], 'Service c gets the address that Service a released');
@@ -56,9 +56,9 @@ t.test(
       resourceVersion,
       'Service b is not updated',
     );
-    const a = await cluster.get<Service>(serviceKind, 'a');
-    t.strictSame(a.status?.loadBalancer ?? {}, {});
-    t.strictSame(a.metadata.finalizers ?? [], []);
+    const serviceA = await cluster.get<Service>(serviceKind, 'a');
+    t.strictSame(serviceA.status?.loadBalancer ?? {}, {});
+    t.strictSame(serviceA.metadata.finalizers ?? [], []);
     t.strictSame(cluster.errors, []);
   },
 );
@@ -67,7 +67,7 @@ t.test('an exhausted address range is reported, and the Service gets the next fr
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   cluster.startControllers(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
-  for (const name of ['a', 'b', 'c']) await cluster.balancer(name);
+  for (const name of ['a', 'b', 'c']) await cluster.createLoadBalancer(name);
   await cluster.waitUntil('the Event', async () => (await cluster.events('SyncLoadBalancerFailed')).length > 0);
   t.match(await cluster.events('SyncLoadBalancerFailed'), [
     'SyncLoadBalancerFailed: Error syncing load balancer: failed to ensure load balancer: all addresses in 127.160.0.0/30 are taken',
@@ -83,12 +83,12 @@ t.test('loadBalancerIP selects a free address of the range', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   cluster.startControllers(machineProvider({ loadBalancers: { range } }));
-  await cluster.balancer('a', { loadBalancerIP: '127.160.9.9' });
+  await cluster.createLoadBalancer('a', { loadBalancerIP: '127.160.9.9' });
   t.equal(await cluster.published('a'), '127.160.9.9');
   await cluster.patch(serviceKind, 'a', { spec: { loadBalancerIP: '127.160.9.10' } });
   await cluster.waitUntil('a has moved', async () => (await cluster.addressOf('a')) === '127.160.9.10');
-  await cluster.balancer('b', { loadBalancerIP: '192.0.2.1' });
-  await cluster.balancer('c', { loadBalancerIP: '127.160.9.10' });
+  await cluster.createLoadBalancer('b', { loadBalancerIP: '192.0.2.1' });
+  await cluster.createLoadBalancer('c', { loadBalancerIP: '127.160.9.10' });
   await cluster.waitUntil('both fail', async () => (await cluster.events('SyncLoadBalancerFailed')).length === 2);
   const failures = (await cluster.events('SyncLoadBalancerFailed')).map((text) => text.split(': ').at(-1));
   t.strictSame(failures.sort(), [
@@ -102,8 +102,8 @@ t.test('Services of other controllers are left alone', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   cluster.startControllers(machineProvider({ loadBalancers: { range } }));
-  await cluster.balancer('classed', { loadBalancerClass: 'example.com/other' });
-  await cluster.balancer('taken-over');
+  await cluster.createLoadBalancer('classed', { loadBalancerClass: 'example.com/other' });
+  await cluster.createLoadBalancer('taken-over');
   await cluster.published('taken-over');
   const ingress = [{ ip: '192.0.2.7', ipMode: 'VIP' }];
   await cluster.patch(serviceKind, 'taken-over', { status: { loadBalancer: { ingress } } }, 'status');
@@ -111,9 +111,9 @@ t.test('Services of other controllers are left alone', async (t) => {
   const taken = await cluster.get<Service>(serviceKind, 'taken-over');
   t.strictSame(taken.status?.loadBalancer?.ingress, ingress);
   t.strictSame(taken.metadata.finalizers ?? [], []);
-  const classed = await cluster.get<Service>(serviceKind, 'classed');
-  t.strictSame(classed.status?.loadBalancer ?? {}, {});
-  t.strictSame(classed.metadata.finalizers ?? [], []);
+  const otherClassService = await cluster.get<Service>(serviceKind, 'classed');
+  t.strictSame(otherClassService.status?.loadBalancer ?? {}, {});
+  t.strictSame(otherClassService.metadata.finalizers ?? [], []);
   t.strictSame(cluster.errors, []);
 });
 
@@ -123,7 +123,7 @@ t.test(
     const cluster = await CloudCluster.start(t);
     let problem: PortProblem | undefined = 'notAllowed';
     cluster.startControllers(machineProvider({ loadBalancers: { range, tryPort: async () => problem } }));
-    await cluster.balancer('a');
+    await cluster.createLoadBalancer('a');
     await cluster.waitUntil(
       'the lack of a ready node is reported',
       async () => (await cluster.events('UnAvailableLoadBalancer')).length > 0,
@@ -164,7 +164,7 @@ t.test('after a change of the range, Services get new addresses', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   cluster.startControllers(machineProvider({ loadBalancers: { range } }));
-  await cluster.balancer('a');
+  await cluster.createLoadBalancer('a');
   await cluster.published('a');
   await cluster.stopControllers();
   cluster.startControllers(machineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));

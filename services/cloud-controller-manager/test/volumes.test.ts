@@ -3,7 +3,7 @@ import type { PersistentVolume, PersistentVolumeClaim, VolumeAttachment } from '
 import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { diskDriver as driver } from '@kubelab/api/machine-disks';
 import { controllerCalls } from '@kubelab/wire/csi';
-import { clientOf, exchangeOf } from '@kubelab/wire/grpc';
+import { createGrpcClient, exchangeOf } from '@kubelab/wire/grpc';
 import t from 'tap';
 import { type DiskStore, diskController } from '../src/machine/disks/controller-plugin.js';
 import type { DiskRecord } from '../src/machine/disks/folder.adapter.js';
@@ -31,10 +31,10 @@ class MemoryDisks implements DiskStore {
 async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
   const cluster = await CloudCluster.start(t);
   const disks = new MemoryDisks();
-  let connects = 0;
+  let connectCalls = 0;
   const connect = async ({ hasNode }: { readonly hasNode: (name: string) => boolean }) => {
-    connects += 1;
-    return clientOf(controllerCalls, exchangeOf(controllerCalls, diskController(disks, hasNode)));
+    connectCalls += 1;
+    return createGrpcClient(controllerCalls, exchangeOf(controllerCalls, diskController(disks, hasNode)));
   };
   await cluster.addNode('node-1');
   cluster.startControllers({ name: 'test', disks: { driver, storageClassName: 'disk', connect } });
@@ -55,7 +55,7 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
     const volumeName = `pvc-${metadata.uid}`;
     await cluster.advance(1_000);
     // The controllers are imported lazily, which takes real time, not virtual time.
-    while (connects === 0 && cluster.errors.length === 0) await sleep(5).then(() => cluster.advance(10));
+    while (connectCalls === 0 && cluster.errors.length === 0) await sleep(5).then(() => cluster.advance(10));
     await cluster.advance(1_000);
     if (!disks.records.has(volumeName)) return volumeName;
     await cluster.patch(claimKind, name, { spec: { volumeName } });
@@ -79,44 +79,44 @@ async function startWithDriver(t: Parameters<typeof CloudCluster.start>[0]) {
     await cluster.advance(1_000);
     return name;
   };
-  return { cluster, disks, createClaim, attach, connects: () => connects };
+  return { cluster, disks, createClaim, attach, connectionCount: () => connectCalls };
 }
 
 t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted', async (t) => {
-  const { cluster, disks, createClaim, attach, connects } = await startWithDriver(t);
+  const { cluster, disks, createClaim, attach, connectionCount } = await startWithDriver(t);
   t.match(await cluster.get(storageClassKind, 'disk'), { provisioner: driver, allowVolumeExpansion: true });
-  t.equal(connects(), 0, 'the driver is not loaded before the first PVC');
+  t.equal(connectionCount(), 0, 'the driver is not loaded before the first PVC');
   const id = await createClaim('data');
   t.match(await cluster.get(volumeKind, id), {
     spec: { csi: { driver, volumeHandle: id }, claimRef: { name: 'data' } },
   });
-  const attachment = await attach(id);
-  t.match(await cluster.get(volumeAttachmentKind, attachment), { status: { attached: true } });
+  const attachmentKey = await attach(id);
+  t.match(await cluster.get(volumeAttachmentKind, attachmentKey), { status: { attached: true } });
 
   const dataSource = { kind: 'PersistentVolumeClaim', name: 'data' };
   const larger = { resources: { requests: { storage: '2Gi' } } };
   await cluster.patch(claimKind, 'data', { spec: larger });
-  const clone = await createClaim('clone', { dataSource, ...larger });
+  const cloneId = await createClaim('clone', { dataSource, ...larger });
   t.match(await cluster.get(claimKind, 'data'), { status: { capacity: { storage: '2Gi' } } });
   t.match(await cluster.events('ProvisioningFailed'), [
     /attached to node-1; it is cloned when no pod uses it/,
   ]);
 
   disks.isFrozen = true;
-  await cluster.delete(volumeAttachmentKind, attachment);
+  await cluster.delete(volumeAttachmentKind, attachmentKey);
   await cluster.advance(1_000);
-  const stuck = await cluster.get<VolumeAttachment>(volumeAttachmentKind, attachment);
+  const stuck = await cluster.get<VolumeAttachment>(volumeAttachmentKind, attachmentKey);
   t.match(stuck.status, { attached: true, detachError: { message: /cannot be ended/ } });
   disks.isFrozen = false;
   await cluster.advance(11_000);
   t.strictSame(await cluster.list(volumeAttachmentKind), []);
-  t.strictSame(disks.records.get(clone), { capacityBytes: 2 ** 31, source: id });
+  t.strictSame(disks.records.get(cloneId), { capacityBytes: 2 ** 31, source: id });
 
-  await cluster.patch(volumeKind, clone, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
-  for (const name of [id, clone])
+  await cluster.patch(volumeKind, cloneId, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+  for (const name of [id, cloneId])
     await cluster.patch(volumeKind, name, { status: { phase: 'Released' } }, 'status');
   await cluster.advance(1_000);
-  t.strictSame([...disks.records.keys()], [clone]);
+  t.strictSame([...disks.records.keys()], [cloneId]);
   const { metadata } = await cluster.get<PersistentVolume>(volumeKind, id);
   t.strictSame(
     [typeof metadata.deletionTimestamp, metadata.finalizers],

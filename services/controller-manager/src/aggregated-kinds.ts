@@ -19,7 +19,7 @@ const rediscoverMs = 30_000;
 
 export interface KindHandlers {
   /** Called when the API starts to serve a kind. */
-  came(kind: KindInfo): void;
+  added(kind: KindInfo): void;
   /** Called when the API no longer serves a kind. */
   went(kind: KindInfo): void;
 }
@@ -37,14 +37,14 @@ const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.s
 export async function discoverAggregated(context: ControllerContext, callContext: CallContext): Promise<Discovery> {
   const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
   apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
-  const byResource = new Map<string, KindInfo>();
+  const kindsByResource = new Map<string, KindInfo>();
   const unavailableApis: string[] = [];
   for (const apiService of apiServices) {
     const kinds = await readKinds(context, apiService, callContext);
     if (kinds === undefined) unavailableApis.push(`${apiService.spec?.group}/${apiService.spec?.version}`);
-    for (const kind of kinds ?? []) byResource.set(qualifiedResource(kind), kind);
+    for (const kind of kinds ?? []) kindsByResource.set(qualifiedResource(kind), kind);
   }
-  return { kinds: [...byResource.values()], unavailableApis: unavailableApis.sort() };
+  return { kinds: [...kindsByResource.values()], unavailableApis: unavailableApis.sort() };
 }
 
 /** Returns undefined if the API is unavailable. */
@@ -131,17 +131,17 @@ class AggregatedKinds {
     this.kinds = discoveredKinds.map((kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);
     for (const follower of this.#followers) {
       for (const kind of previousKinds.filter(isCollectable)) if (!this.kinds.includes(kind)) follower.went(kind);
-      for (const kind of this.kinds.filter(isCollectable)) if (!previousKinds.includes(kind)) follower.came(kind);
+      for (const kind of this.kinds.filter(isCollectable)) if (!previousKinds.includes(kind)) follower.added(kind);
     }
   }
 }
 
-const byInformer = new WeakMap<Informer<APIService>, AggregatedKinds>();
+const trackersByInformer = new WeakMap<Informer<APIService>, AggregatedKinds>();
 
 /** Returns the tracker of the kinds that aggregated APIs serve. All running controllers share one tracker. */
-export function aggregatedKinds(context: ControllerContext): AggregatedKinds {
+export function getAggregatedKinds(context: ControllerContext): AggregatedKinds {
   const apiServices = context.informer<APIService>(apiServiceKind);
-  const shared = byInformer.get(apiServices) ?? new AggregatedKinds(context, apiServices);
-  byInformer.set(apiServices, shared);
+  const shared = trackersByInformer.get(apiServices) ?? new AggregatedKinds(context, apiServices);
+  trackersByInformer.set(apiServices, shared);
   return shared;
 }

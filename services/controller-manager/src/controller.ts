@@ -1,11 +1,11 @@
-import type { ControllerBase, ControllerOf, ControllerRun, WatchProcess } from '@kubelab/client';
-import type { AuthorityPem } from '@kubelab/pki';
+import type { ControllerDependencies, ControllerOf, ControllerRun, WatchProcess } from '@kubelab/client';
+import type { CertificateKeyPair } from '@kubelab/pki';
 import type { SigningKey } from '@kubelab/pki/tokens';
 
 export { runControllers } from '@kubelab/client';
 
 /** The dependencies of every controller. */
-export interface ControllerContext extends ControllerBase, ControllerRun {
+export interface ControllerContext extends ControllerDependencies, ControllerRun {
   readonly options: ControllerOptions;
   /** Detects that another component's process, such as a kubelet, has exited. Optional. */
   readonly watchProcess?: WatchProcess | undefined;
@@ -25,7 +25,7 @@ export interface ControllerOptions {
   /** The CA that is published in the ConfigMap kube-root-ca.crt. */
   readonly caPem: string;
   /** Signs certificate requests. If not set, approved requests wait for another signer. */
-  readonly signer?: AuthorityPem | undefined;
+  readonly signer?: CertificateKeyPair | undefined;
   /** Signs the tokens that are stored in Secrets. If not set, no such tokens are created. */
   readonly tokenKey?: SigningKey | undefined;
   /**

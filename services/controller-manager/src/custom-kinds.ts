@@ -1,11 +1,11 @@
 import { type CustomResourceDefinition, crdKind, customSubresources, type KindInfo } from '@kubelab/api';
-import { aggregatedKinds, type KindHandlers } from './aggregated-kinds.js';
+import { getAggregatedKinds, type KindHandlers } from './aggregated-kinds.js';
 import type { ControllerContext } from './controller.js';
 
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
 
 /** Returns a CRD's kind in a served version, or undefined if there is none. */
-export function customKind({ spec, status }: CustomResourceDefinition): KindInfo | undefined {
+export function kindOfCrd({ spec, status }: CustomResourceDefinition): KindInfo | undefined {
   const established = (status?.conditions ?? []).some(
     (condition) => condition.type === 'Established' && condition.status === 'True',
   );
@@ -33,11 +33,11 @@ export function customKind({ spec, status }: CustomResourceDefinition): KindInfo
 }
 
 /** Returns the custom kinds that are currently served. */
-export function customKinds(context: ControllerContext): KindInfo[] {
+export function listCustomKinds(context: ControllerContext): KindInfo[] {
   return context
     .informer<CustomResourceDefinition>(crdKind)
     .list()
-    .flatMap((definition) => customKind(definition) ?? []);
+    .flatMap((definition) => kindOfCrd(definition) ?? []);
 }
 
 /**
@@ -49,7 +49,7 @@ export function findCustomKind(
   group: string,
   kind: string,
 ): KindInfo | undefined {
-  return [...customKinds(context), ...aggregatedKinds(context).kinds].find(
+  return [...listCustomKinds(context), ...getAggregatedKinds(context).kinds].find(
     (info) => info.group === group && info.kind === kind,
   );
 }
@@ -59,7 +59,7 @@ export function findCustomKind(
  * kind disappears and appears again.
  */
 export function followCustomKinds(context: ControllerContext, handlers: KindHandlers): void {
-  aggregatedKinds(context).follow(handlers);
+  getAggregatedKinds(context).follow(handlers);
   const kindsByCrdName = new Map<string, KindInfo>();
   const removeKind = (name: string) => {
     const kind = kindsByCrdName.get(name);
@@ -70,12 +70,12 @@ export function followCustomKinds(context: ControllerContext, handlers: KindHand
   context.informer<CustomResourceDefinition>(crdKind).handle({
     changed: (definition) => {
       const { name } = definition.metadata;
-      const kind = customKind(definition);
+      const kind = kindOfCrd(definition);
       if (kind?.schema === kindsByCrdName.get(name)?.schema) return;
       removeKind(name);
       if (kind === undefined) return;
       kindsByCrdName.set(name, kind);
-      handlers.came(kind);
+      handlers.added(kind);
     },
     deleted: ({ metadata }) => removeKind(metadata.name),
   });

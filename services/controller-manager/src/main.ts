@@ -61,7 +61,7 @@ void runComponent({
   },
   kubernetesTimings: ['--node-monitor-grace-period-ms=50000'],
   start: async (world, config, flags) => {
-    const common = {
+    const commonConfig = {
       ...config,
       apiservers: flags.apiserver,
       controllers: flags.controllers,
@@ -76,10 +76,10 @@ void runComponent({
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');
       const keyFiles = Object.fromEntries(keyFlags.map((flag) => [flag, flags[flag]]));
-      return startProgram(world, common, { program, keyFiles });
+      return startProgram(world, commonConfig, { program, keyFiles });
     }
     return startControllerManager(world, {
-      ...common,
+      ...commonConfig,
       kubeconfig: flags.kubeconfig || undefined,
       signer: await readSigner(world, {
         certFile: flags['cluster-signing-cert-file'],

@@ -12,7 +12,7 @@ import { type ControllerManagerConfig, leaseName } from './start.js';
  * These controllers exist only in kubelab, so they run alongside an external controller-manager while it
  * holds the leader Lease.
  */
-const companions = [externalLocalProvisioner, nodeIpamController];
+const companionControllers = [externalLocalProvisioner, nodeIpamController];
 
 /** Paths of key files, by the name of their kube-controller-manager flag. Empty paths are left out. */
 type KeyFiles = Readonly<Record<string, string>>;
@@ -44,7 +44,7 @@ export async function startProgram(
     address: watchableProcess(context, { name, address: server.address, tls }).address,
     lease: leaseName,
     kubernetesFlags: kubernetesFlags(program, keyFiles),
-    lead: (signal) => runControllers(companions, { world, log, tracer, client, events, options }, signal),
+    lead: (signal) => runControllers(companionControllers, { world, log, tracer, client, events, options }, signal),
   });
   return {
     ...hosted,

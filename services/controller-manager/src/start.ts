@@ -7,7 +7,7 @@ import {
   watchableProcess,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import type { AuthorityPem } from '@kubelab/pki';
+import type { CertificateKeyPair } from '@kubelab/pki';
 import type { SigningKey } from '@kubelab/pki/tokens';
 import { type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
@@ -31,7 +31,7 @@ export interface ControllerManagerConfig extends ComponentConfig {
   readonly nodeRestartGraceMs?: number;
   readonly localVolumeDir: string;
   /** Signs certificate requests. If not set, approved requests wait for another signer. */
-  readonly signer?: AuthorityPem | undefined;
+  readonly signer?: CertificateKeyPair | undefined;
   /** Signs the tokens that are stored in Secrets. If not set, no such tokens are created. */
   readonly tokenKey?: SigningKey | undefined;
   /** If there are more terminated pods than this, some are removed. 0 disables the limit. */
@@ -87,7 +87,7 @@ export async function startControllerManager(
   // addresses may be on another machine.
   const watchesPeers = kubeconfig === undefined && timingsOf(world).noticesEndedProcesses;
   const watchable = watchesPeers ? watchableProcess(context, { name, address, tls }) : undefined;
-  const base = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };
+  const controllerContext = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };
   const elector = new LeaderElector({
     world,
     log,
@@ -96,7 +96,7 @@ export async function startControllerManager(
     name: leaseName,
     identity: name,
     watchable,
-    lead: (signal) => runControllers(enabledControllers, base, signal),
+    lead: (signal) => runControllers(enabledControllers, controllerContext, signal),
     observed: () => {
       hasObservedLease = true;
     },

@@ -57,7 +57,7 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
     });
   await cluster.create(persistentVolumeKind, volume({ accessModes }));
   await cluster.create(persistentVolumeClaimKind, makeClaim({ accessModes }));
-  const attachments = async () => {
+  const listAttachments = async () => {
     await cluster.advance(1_000);
     return cluster.list<VolumeAttachment>(volumeAttachmentKind);
   };
@@ -73,12 +73,12 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
   };
   /** Patches the status of the VolumeAttachment, as a CSI driver would. */
   const setAttachmentStatus = async (status: object) => {
-    const [attachment] = await attachments();
+    const [attachment] = await listAttachments();
     await cluster.patch(volumeAttachmentKind, attachment?.metadata.name ?? '', { status }, 'status');
     await cluster.advance(1_000);
   };
   /** Pod `a` runs on node-1 with the volume, and pod `b` on node-2 needs the same volume. */
-  const contend = async () => {
+  const createCompetingPods = async () => {
     await createPod('a', 'node-1');
     await setAttachmentStatus({ attached: true });
     await cluster.patch(nodeKind, 'node-1', { status: { volumesInUse: [uniqueName] } }, 'status');
@@ -89,17 +89,17 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
     await createPod('b', 'node-2');
   };
   /** Returns the names of the nodes that have a VolumeAttachment. */
-  const holders = async () => (await attachments()).map(({ spec }) => spec.nodeName).sort();
+  const holders = async () => (await listAttachments()).map(({ spec }) => spec.nodeName).sort();
   const reported = async () => (await cluster.get<Node>(nodeKind, 'node-1')).status?.volumesAttached;
-  return { cluster, attachments, createPod, setAttachmentStatus, contend, holders, reported };
+  return { cluster, listAttachments, createPod, setAttachmentStatus, createCompetingPods, holders, reported };
 }
 
 t.test(
   'a pod gets an attachment, and its node lists the volume once the driver has attached it',
   async (t) => {
-    const { cluster, attachments, createPod, setAttachmentStatus, reported } = await startCluster(t);
+    const { cluster, listAttachments, createPod, setAttachmentStatus, reported } = await startCluster(t);
     await createPod('a', 'node-1');
-    t.match(await attachments(), [
+    t.match(await listAttachments(), [
       {
         metadata: { name: 'csi-d96f794373285fa3daadb9d1761a48d064749f4a112bf671be8bdbc12c820b3d' },
         spec: { attacher: 'disk.example', nodeName: 'node-1', source: { persistentVolumeName: 'v' } },
@@ -116,13 +116,13 @@ t.test(
       'SuccessfulAttachVolume: AttachVolume.Attach succeeded for volume "v" ',
     ]);
     await cluster.patch(podKind, 'a', { status: { phase: 'Succeeded' } }, 'status');
-    t.strictSame([await attachments(), await reported(), cluster.errors], [[], undefined, []]);
+    t.strictSame([await listAttachments(), await reported(), cluster.errors], [[], undefined, []]);
   },
 );
 
 t.test('a volume that a healthy node uses is never detached', async (t) => {
-  const { cluster, createPod, contend, holders } = await startCluster(t);
-  await contend();
+  const { cluster, createPod, createCompetingPods, holders } = await startCluster(t);
+  await createCompetingPods();
   t.strictSame(await holders(), ['node-1']);
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(5_000);
@@ -145,8 +145,8 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
 });
 
 t.test("a terminating pod's volume stays on a lost node until the out-of-service taint", async (t) => {
-  const { cluster, contend, holders, reported } = await startCluster(t);
-  await contend();
+  const { cluster, createCompetingPods, holders, reported } = await startCluster(t);
+  await createCompetingPods();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a');
   await cluster.advance(5_000);
@@ -156,8 +156,8 @@ t.test("a terminating pod's volume stays on a lost node until the out-of-service
 });
 
 t.test('a volume is force-detached from a lost node six minutes after its pod is deleted', async (t) => {
-  const { cluster, contend, holders } = await startCluster(t);
-  await contend();
+  const { cluster, createCompetingPods, holders } = await startCluster(t);
+  await createCompetingPods();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(355_000);
@@ -167,8 +167,8 @@ t.test('a volume is force-detached from a lost node six minutes after its pod is
 });
 
 t.test('the attachments of a deleted node are released', async (t) => {
-  const { cluster, contend, holders } = await startCluster(t);
-  await contend();
+  const { cluster, createCompetingPods, holders } = await startCluster(t);
+  await createCompetingPods();
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(6_000);
   t.strictSame(await holders(), ['node-2']);

@@ -175,7 +175,7 @@ const deployment = (): Deployment => ({
     ),
   },
 });
-const autoscaler = (): HorizontalPodAutoscaler => ({
+const makeAutoscaler = (): HorizontalPodAutoscaler => ({
   apiVersion: 'autoscaling/v2',
   kind: 'HorizontalPodAutoscaler',
   metadata: { name: 'web', namespace: 'default' },
@@ -211,7 +211,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   const lab = cluster;
   await lab.create(deploymentKind, deployment());
   await lab.advance(60_000);
-  await lab.create(autoscalerKind, autoscaler());
+  await lab.create(autoscalerKind, makeAutoscaler());
   const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
   await lab.waitUntil('five', async () => (await replicas()) === 5, 120_000);
   t.match(
@@ -241,7 +241,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
 t.test('Pods, Object and External metrics are read from the custom and external metrics APIs', async (t) => {
   const queue = { name: 'queue', selector: { matchLabels: { name: 'a' } } };
   const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' };
-  const api = '/apis/custom.metrics.k8s.io';
+  const customApiPath = '/apis/custom.metrics.k8s.io';
   const requestedPaths: string[] = [];
   let installed = true;
   const makeValueList = (items: readonly (readonly [name: string, value: string])[]) => ({
@@ -250,12 +250,12 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   let cluster: TestCluster | undefined;
   const mockResponse = ({ path, query = {} }: ApiRequest) => {
     if (!path.includes('.metrics.k8s.io') || !installed) return undefined;
-    if (path === api) return { preferredVersion: { version: 'v1beta2' } };
+    if (path === customApiPath) return { preferredVersion: { version: 'v1beta2' } };
     if (path.endsWith('.metrics.k8s.io')) return { preferredVersion: { version: 'v1beta1' } };
     requestedPaths.push(`${path}?${Object.entries(query).join('&')}`);
     const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
     if (path.includes('/pods/')) return makeValueList([...podNames].map((name) => [name, '1500m']));
-    return path.startsWith(api) ? makeValueList([['main', '10']]) : { items: [{ value: '7' }, { value: '2' }] };
+    return path.startsWith(customApiPath) ? makeValueList([['main', '10']]) : { items: [{ value: '7' }, { value: '2' }] };
   };
   cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
@@ -265,23 +265,23 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   const lab = cluster;
   await lab.create(deploymentKind, deployment());
   await lab.advance(60_000);
-  const average = (averageValue: string) => ({ type: 'AverageValue', averageValue });
+  const averageTarget = (averageValue: string) => ({ type: 'AverageValue', averageValue });
   const metrics: MetricSpec[] = [
-    { type: 'Pods', pods: { metric: { name: 'requests' }, target: average('1') } },
+    { type: 'Pods', pods: { metric: { name: 'requests' }, target: averageTarget('1') } },
     {
       type: 'Object',
       object: { metric: { name: 'hits' }, describedObject: ingress, target: { type: 'Value', value: '10' } },
     },
-    { type: 'External', external: { metric: queue, target: average('3') } },
+    { type: 'External', external: { metric: queue, target: averageTarget('3') } },
   ];
-  const { spec, ...rest } = autoscaler();
+  const { spec, ...rest } = makeAutoscaler();
   if (spec === undefined) throw new Error('an autoscaler has a spec');
   await lab.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
   const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
   await lab.waitUntil('three', async () => (await replicas()) === 3, 60_000);
   t.strictSame(requestedPaths.slice(0, 3), [
-    `${api}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
-    `${api}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
+    `${customApiPath}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
+    `${customApiPath}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
     '/apis/external.metrics.k8s.io/v1beta1/namespaces/default/queue?labelSelector,name=a',
   ]);
   const status = async () => (await lab.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
@@ -310,7 +310,7 @@ t.test('without a metrics API the autoscaler sets ScalingActive to False and doe
     podBehavior: () => ({ readyAfterMs: 500 }),
   });
   await cluster.create(deploymentKind, deployment());
-  await cluster.create(autoscalerKind, autoscaler());
+  await cluster.create(autoscalerKind, makeAutoscaler());
   await cluster.advance(40_000);
   t.equal((await cluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas, 2);
   const { status } = await cluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web');
@@ -341,7 +341,7 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
   const target = { type: 'AverageValue', averageValue: '5' };
   const metrics = [{ type: 'External', external: { metric: { name: 'queue' }, target } }];
   const behavior = { scaleDown: { stabilizationWindowSeconds: 0 } };
-  const { spec, ...rest } = autoscaler();
+  const { spec, ...rest } = makeAutoscaler();
   await lab.create(autoscalerKind, { ...rest, spec: { ...spec, minReplicas: 0, metrics, behavior } });
   const advanceAndReadState = async () => {
     await lab.advance(20_000);

@@ -64,9 +64,9 @@ t.test(
     t.ok(certificate.checkIssued(new PlainCertificate(authority.certPem)));
     t.match(certificate.subject, /CN=system:node:n1/);
     const signedMs = Date.parse(certificate.validTo) - 3_600_000;
-    const createdMs = Date.parse(metadata.creationTimestamp ?? '');
+    const createdAtMs = Date.parse(metadata.creationTimestamp ?? '');
     t.ok(
-      createdMs <= signedMs && signedMs <= cluster.world.clock.nowMs(),
+      createdAtMs <= signedMs && signedMs <= cluster.world.clock.nowMs(),
       'the certificate is valid for the requested hour',
     );
     t.equal(signedMs - Date.parse(certificate.validFrom), 300_000, 'backdated by five minutes');
@@ -90,9 +90,9 @@ t.test(
       'a pending request expires after a day',
     );
     const conditions = [{ type: 'Checked', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
-    const checked = { ...makeCsr('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
+    const csrWithOtherCondition = { ...makeCsr('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
     t.equal(
-      expiresAtMs(checked),
+      expiresAtMs(csrWithOtherCondition),
       requestedMs + 24 * 3_600_000,
       'an unrelated condition does not change the expiry',
     );
@@ -108,29 +108,29 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
     ipAddresses: [],
     otherNames: [],
   };
-  const client = ['digital signature', 'client auth'];
+  const clientUsages = ['digital signature', 'client auth'];
   const table: readonly (readonly [
     signer: string,
     asked: object,
     usages: readonly string[],
     why: string | undefined,
   ])[] = [
-    ['kube-apiserver-client', { organizations: ['dev'], commonName: 'ann' }, client, undefined],
+    ['kube-apiserver-client', { organizations: ['dev'], commonName: 'ann' }, clientUsages, undefined],
     ['kube-apiserver-client', {}, ['server auth'], 'invalid usage for client certificate: server auth'],
-    ['kube-apiserver-client-kubelet', {}, client, undefined],
+    ['kube-apiserver-client-kubelet', {}, clientUsages, undefined],
     [
       'kube-apiserver-client-kubelet',
       { organizations: ['dev'] },
-      client,
+      clientUsages,
       'subject organization is not system:nodes',
     ],
     [
       'kube-apiserver-client-kubelet',
       { commonName: 'ann' },
-      client,
+      clientUsages,
       'subject common name does not begin with system:node:',
     ],
-    ['kube-apiserver-client-kubelet', { dnsNames: ['n'] }, client, 'DNS subjectAltNames are not allowed'],
+    ['kube-apiserver-client-kubelet', { dnsNames: ['n'] }, clientUsages, 'DNS subjectAltNames are not allowed'],
     ['kubelet-serving', { ipAddresses: ['192.0.2.1'] }, ['digital signature', 'server auth'], undefined],
     ['kubelet-serving', {}, ['digital signature', 'server auth'], 'DNS or IP subjectAltName is required'],
   ];

@@ -32,7 +32,7 @@ const table: readonly (readonly [schedule: string, zone: string, after: string, 
 t.test('schedules are parsed as in crontab(5) and Kubernetes', async (t) => {
   for (const [schedule, zone, startTime, expectedNextRun] of table)
     t.equal(iso(parseSchedule(schedule, zone).next(Date.parse(`${startTime}Z`))), expectedNextRun, `${schedule} ${zone}`);
-  for (const bad of [
+  for (const invalidSchedule of [
     '* * * *',
     '60 * * * *',
     '* 24 * * *',
@@ -41,11 +41,11 @@ t.test('schedules are parsed as in crontab(5) and Kubernetes', async (t) => {
     'x * * * *',
     '@every soon',
   ])
-    t.throws(() => parseSchedule(bad), { name: 'ScheduleError' }, bad);
+    t.throws(() => parseSchedule(invalidSchedule), { name: 'ScheduleError' }, invalidSchedule);
   t.throws(() => parseSchedule('@daily', 'Mars/Olympus'), /unknown time zone Mars\/Olympus/);
 });
 
-const cronJob = (spec: object = {}): CronJob => ({
+const makeCronJob = (spec: object = {}): CronJob => ({
   apiVersion: 'batch/v1',
   kind: 'CronJob',
   metadata: { name: 'tick', namespace: 'default' },
@@ -77,7 +77,7 @@ t.test(
   'a cron job creates one job per minute, named by its time, and respects the history limit',
   async (t) => {
     const cluster = await startCluster(t);
-    await cluster.create(cronJobKind, cronJob({ successfulJobsHistoryLimit: 2 }));
+    await cluster.create(cronJobKind, makeCronJob({ successfulJobsHistoryLimit: 2 }));
     await cluster.advance(minute + 5_000);
     t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
     await cluster.advance(4 * minute);
@@ -101,7 +101,7 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
     ['Allow', 3],
   ] as const) {
     const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
-    await cluster.create(cronJobKind, cronJob({ concurrencyPolicy }));
+    await cluster.create(cronJobKind, makeCronJob({ concurrencyPolicy }));
     await cluster.advance(3 * minute + 5_000);
     t.equal((await jobs(cluster)).length, count, concurrencyPolicy);
     const { status } = await cluster.get<CronJob>(cronJobKind, 'tick');
@@ -125,7 +125,7 @@ t.test(
       ['Replace', scheduled, (cluster: TestCluster) => [nameAt(cluster, 0)]],
     ] as const) {
       const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
-      const owner = await cluster.create(cronJobKind, cronJob({ concurrencyPolicy }));
+      const owner = await cluster.create(cronJobKind, makeCronJob({ concurrencyPolicy }));
       await cluster.create<Job>(jobKind, {
         apiVersion: 'batch/v1',
         kind: 'Job',
@@ -135,7 +135,7 @@ t.test(
           annotations,
           ownerReferences: [controllerReference(cronJobKind, owner)],
         },
-        ...cronJob().spec?.jobTemplate,
+        ...makeCronJob().spec?.jobTemplate,
       });
       await cluster.advance(2 * minute);
       const isManual = annotations === manual;
@@ -150,7 +150,7 @@ t.test(
 
 t.test('a suspended cron job starts nothing; afterwards only the latest missed run starts', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(cronJobKind, cronJob({ suspend: true }));
+  await cluster.create(cronJobKind, makeCronJob({ suspend: true }));
   await cluster.advance(5 * minute + 5_000);
   t.strictSame(await jobs(cluster), []);
   await cluster.patch(cronJobKind, 'tick', { spec: { suspend: false } });
@@ -160,7 +160,7 @@ t.test('a suspended cron job starts nothing; afterwards only the latest missed r
 
 t.test('a schedule with an impossible date is reported in an Event', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(cronJobKind, cronJob({ timeZone: 'Europe/Berlin', schedule: '59 23 31 2 *' }));
+  await cluster.create(cronJobKind, makeCronJob({ timeZone: 'Europe/Berlin', schedule: '59 23 31 2 *' }));
   await cluster.advance(2 * minute);
   t.strictSame(await jobs(cluster), []);
   t.strictSame(await cluster.events('InvalidSchedule'), [
@@ -171,7 +171,7 @@ t.test('a schedule with an impossible date is reported in an Event', async (t) =
 
 t.test('failed jobs have their own history limit', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, exitAfterMs: 500, exitCode: 1 }));
-  await cluster.create(cronJobKind, cronJob({ failedJobsHistoryLimit: 1 }));
+  await cluster.create(cronJobKind, makeCronJob({ failedJobsHistoryLimit: 1 }));
   await cluster.advance(4 * minute + 30_000);
   t.equal((await jobs(cluster)).length, 1);
 });
@@ -182,7 +182,7 @@ t.test(
     const schedule = parseSchedule('* * * * *');
     const parseTime = (text: string) => Date.parse(text);
     const lastScheduledAt = (lastScheduleTime: string, overrides: object = {}): CronJob => ({
-      ...cronJob(overrides),
+      ...makeCronJob(overrides),
       status: { lastScheduleTime },
     });
     const some = mostRecentScheduleTime(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));

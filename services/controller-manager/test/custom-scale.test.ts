@@ -7,7 +7,7 @@ import {
   podKind,
 } from '@kubelab/api';
 import t from 'tap';
-import { customKind } from '../src/custom-kinds.js';
+import { kindOfCrd } from '../src/custom-kinds.js';
 import { autoscalerKind, disruptionBudgetKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
@@ -49,7 +49,7 @@ t.test(
     });
     await cluster.create(crdKind, crd);
     const find = async () =>
-      customKind(await cluster.get<CustomResourceDefinition>(crdKind, crd.metadata.name));
+      kindOfCrd(await cluster.get<CustomResourceDefinition>(crdKind, crd.metadata.name));
     await cluster.waitUntil('the kind is served', async () => (await find()) !== undefined);
     const kind = await find();
     if (kind === undefined) throw new Error('the kind is no longer served');
@@ -80,12 +80,12 @@ t.test(
       metadata: { name: 'web', namespace: 'default' },
       spec: { selector: { matchLabels: labels }, maxUnavailable: '50%' },
     });
-    const budget = async () => (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
+    const getBudgetStatus = async () => (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
     await cluster.waitUntil(
       'two disruptions are allowed',
-      async () => (await budget())?.disruptionsAllowed === 2,
+      async () => (await getBudgetStatus())?.disruptionsAllowed === 2,
     );
-    t.match(await budget(), { expectedPods: 4, desiredHealthy: 2, currentHealthy: 4 });
+    t.match(await getBudgetStatus(), { expectedPods: 4, desiredHealthy: 2, currentHealthy: 4 });
     await cluster.create<HorizontalPodAutoscaler>(autoscalerKind, {
       apiVersion: 'autoscaling/v2',
       kind: 'HorizontalPodAutoscaler',

@@ -41,7 +41,7 @@ function sceneOf(spec: object, ...pods: Pod[]): Scene {
   );
 }
 
-const [aOld, bOld, aNew, bNew] = [
+const [oldPodOnA, oldPodOnB, newPodOnA, newPodOnB] = [
   daemonPod('a-old'),
   daemonPod('b-old'),
   daemonPod('a-new'),
@@ -52,54 +52,54 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   [
     'an unavailable old pod goes first and uses up the limit',
     {},
-    [aOld, daemonPod('b-old', 'Running')],
+    [oldPodOnA, daemonPod('b-old', 'Running')],
     'b-old',
   ],
-  ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [aOld, bOld], 'a-old b-old'],
-  ['a terminating pod occupies its node', {}, [daemonPod('a-new', 'Ready', deleting), bOld], ''],
+  ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [oldPodOnA, oldPodOnB], 'a-old b-old'],
+  ['a terminating pod occupies its node', {}, [daemonPod('a-new', 'Ready', deleting), oldPodOnB], ''],
   [
     'a terminating pod that has ended frees its node',
     {},
-    [daemonPod('a-new', 'Failed', deleting), bOld],
+    [daemonPod('a-new', 'Failed', deleting), oldPodOnB],
     'create',
   ],
   [
     'a surge does not wait for a terminating pod',
     surge,
-    [daemonPod('a-new', 'Ready', deleting), bNew],
+    [daemonPod('a-new', 'Ready', deleting), newPodOnB],
     'create',
   ],
-  ['a surge starts on one node', surge, [aOld, bOld], 'create'],
-  ['a surge waits for its new pod', surge, [aOld, daemonPod('a-new', 'Running'), bOld], ''],
+  ['a surge starts on one node', surge, [oldPodOnA, oldPodOnB], 'create'],
+  ['a surge waits for its new pod', surge, [oldPodOnA, daemonPod('a-new', 'Running'), oldPodOnB], ''],
   [
     'an unready old pod is replaced beyond the surge',
     surge,
-    [aOld, daemonPod('b-old', 'Running')],
+    [oldPodOnA, daemonPod('b-old', 'Running')],
     'create create',
   ],
   [
     'an unready old pod does not wait for its successor',
     surge,
-    [daemonPod('a-old', 'Running'), daemonPod('a-new', 'Running'), bNew],
+    [daemonPod('a-old', 'Running'), daemonPod('a-new', 'Running'), newPodOnB],
     'a-old',
   ],
-  ['an old pod on a tainted node gets no successor', surge, [aNew, bNew, daemonPod('t-old')], 't-old'],
+  ['an old pod on a tainted node gets no successor', surge, [newPodOnA, newPodOnB, daemonPod('t-old')], 't-old'],
   [
     'the old pod on a tainted node stays while another node has no ready pod',
     surge,
-    [aNew, daemonPod('b-new', 'Running'), daemonPod('t-old')],
+    [newPodOnA, daemonPod('b-new', 'Running'), daemonPod('t-old')],
     '',
   ],
   [
     'of two pods the older stays, whatever its revision',
     {},
-    [daemonPod('a-old', 'Ready', { creationTimestamp: atSecond(0) }), aNew, bNew],
+    [daemonPod('a-old', 'Ready', { creationTimestamp: atSecond(0) }), newPodOnA, newPodOnB],
     'a-old',
   ],
   [
     'of the pods of a missing node only the unbound one is deleted',
     {},
-    [aNew, bNew, daemonPod('x-new'), pinToNode(daemonPod('-new', 'Pending'), 'x')],
+    [newPodOnA, newPodOnB, daemonPod('x-new'), pinToNode(daemonPod('-new', 'Pending'), 'x')],
     '-new',
   ],
 ];
@@ -110,7 +110,7 @@ for (const [title, rollingUpdate, pods, expected] of cases)
   });
 
 t.test('the status counts nodes, and revisions that pods still use are not pruned', async (t) => {
-  const scene = sceneOf({ revisionHistoryLimit: 2 }, aOld, daemonPod('b-new', 'Running'), daemonPod('t-new'));
+  const scene = sceneOf({ revisionHistoryLimit: 2 }, oldPodOnA, daemonPod('b-new', 'Running'), daemonPod('t-new'));
   t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
   t.strictSame(scene.status, {
     desiredNumberScheduled: 2,
@@ -128,7 +128,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
 
 t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
   const failedPod = daemonPod('a-new', 'Failed');
-  const scene = sceneOf({}, failedPod, bNew);
+  const scene = sceneOf({}, failedPod, newPodOnB);
   const deletion = ['DELETE pods/a-new'];
   const failAgain = async (pod = failedPod) => {
     await scene.remove(failedPod).run();
@@ -167,7 +167,7 @@ t.test('default DaemonSet tolerations override only matching template toleration
       hostNetwork,
       tolerations: [{ tolerationSeconds: 5, ...forever }, ...unrelatedTolerations],
     };
-    const tolerations = pinToNode({ ...aNew, spec }, 'a').spec?.tolerations ?? [];
+    const tolerations = pinToNode({ ...newPodOnA, spec }, 'a').spec?.tolerations ?? [];
     t.strictSame([tolerations.slice(0, 4), tolerations.length], [[forever, ...unrelatedTolerations], expectedCount]);
   }
 });

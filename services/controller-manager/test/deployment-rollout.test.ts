@@ -227,8 +227,8 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(5_000);
-  const again = { spec: { template: { metadata: { annotations: { try: 'again' } } } } };
-  await cluster.patch(deploymentKind, 'web', again);
+  const templatePatch = { spec: { template: { metadata: { annotations: { try: 'again' } } } } };
+  await cluster.patch(deploymentKind, 'web', templatePatch);
   await cluster.advance(20_000);
   t.equal((await listReplicaSets(cluster)).length, 3, 'the first set, and two that never become ready');
   await cluster.patch(deploymentKind, 'web', withImage('node:3'));
@@ -268,9 +268,9 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
   await cluster.create(replicaSetKind, orphan);
   await cluster.create(deploymentKind, deployment(2));
   await cluster.waitUntil('2', () => isRolledOut(cluster));
-  const adopted = await cluster.get<ReplicaSet>(replicaSetKind, 'web-manual');
-  t.match(adopted.metadata.ownerReferences, [{ kind: 'Deployment', name: 'web', controller: true }]);
-  t.equal(adopted.spec?.replicas, 0, 'the adopted ReplicaSet is scaled down as an old revision');
+  const adoptedSet = await cluster.get<ReplicaSet>(replicaSetKind, 'web-manual');
+  t.match(adoptedSet.metadata.ownerReferences, [{ kind: 'Deployment', name: 'web', controller: true }]);
+  t.equal(adoptedSet.spec?.replicas, 0, 'the adopted ReplicaSet is scaled down as an old revision');
 });
 
 t.test('a ReplicaSet name collision increments collisionCount', async (t) => {

@@ -141,7 +141,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
 });
 
 t.test('a complete rollout stays complete when pods fail, and reports ReplicaFailure', async (t) => {
-  const complete = {
+  const completeCondition = {
     type: 'Progressing',
     status: 'True',
     reason: 'NewReplicaSetAvailable',
@@ -157,10 +157,10 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
       status: { replicas: 3, availableReplicas, conditions: [failureCondition] },
     };
     t.hasStrict(
-      rolloutStatus(deployment({ replicas: 4 }, { conditions: [complete] }), { currentSet, oldSets: [] }, sceneStartMs),
+      rolloutStatus(deployment({ replicas: 4 }, { conditions: [completeCondition] }), { currentSet, oldSets: [] }, sceneStartMs),
       {
         unavailableReplicas: 4 - availableReplicas,
-        conditions: [complete, { type: 'Available', status }, failureCondition],
+        conditions: [completeCondition, { type: 'Available', status }, failureCondition],
       },
     );
   }
@@ -184,9 +184,9 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
 });
 
 t.test('the revision-history annotation and the ReplicaSet name are truncated to their limits', async (t) => {
-  const annotated = deployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
+  const annotatedDeployment = deployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
   const annotationsForHistory = (history: string) =>
-    missingAnnotations(annotated, setOf('new', 30, 1, { 'revision-history': history }), [
+    missingAnnotations(annotatedDeployment, setOf('new', 30, 1, { 'revision-history': history }), [
       setOf('b', 31, 0),
       setOf('a', 2, 0),
     ]);
@@ -224,9 +224,9 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
 });
 
 t.test('the oldest revisions are deleted, if they are known to have no pods', async (t) => {
-  const busy = { ...setOf('busy', 1, 0), status: { replicas: 1, observedGeneration: 1 } };
+  const setWithPods = { ...setOf('busy', 1, 0), status: { replicas: 1, observedGeneration: 1 } };
   const unobserved = { ...setOf('unobserved', 2, 0), status: { replicas: 0 } };
-  const sets = [setOf('kept', 4, 0), busy, unobserved, setOf('empty', 3, 0), setOf('new', 5, 1)];
+  const sets = [setOf('kept', 4, 0), setWithPods, unobserved, setOf('empty', 3, 0), setOf('new', 5, 1)];
   const spec = { paused: true, revisionHistoryLimit: 1 };
   t.strictSame(await new Scene(deploymentController, deployment(spec), ...sets).run(), [
     'DELETE replicasets/empty',

@@ -77,9 +77,9 @@ t.test('replicas that change during a rollout are distributed over the sets', as
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
   const nowMs = Date.UTC(2026, 0, 1);
-  const complete = rolloutStatus(deployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
-  t.match(complete, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
-  t.match(complete.conditions, [
+  const completeStatus = rolloutStatus(deployment(2), { currentSet: makeReplicaSet('new', 2), oldSets: [] }, nowMs);
+  t.match(completeStatus, { replicas: 2, updatedReplicas: 2, availableReplicas: 2, observedGeneration: 1 });
+  t.match(completeStatus.conditions, [
     { type: 'Available', status: 'True' },
     { type: 'Progressing', reason: 'NewReplicaSetAvailable' },
   ]);

@@ -8,7 +8,7 @@ import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { namespaceController } from '../src/controllers/namespaces/namespace.js';
 import { deleting, baseObject, ownedBy, Scene } from './scene.js';
 
-const apiService = (status: string) => ({
+const makeApiService = (status: string) => ({
   ...baseObject('APIService', 'v1.a.io'),
   spec: { group: 'a.io', version: 'v1', service: { name: 'a' } },
   status: { conditions: [{ type: 'Available', status }] },
@@ -21,7 +21,7 @@ const widget = {
 };
 
 function sceneOf(controller: Controller, object: KubeObject): Scene {
-  const scene = new Scene(controller, object, apiService('False'));
+  const scene = new Scene(controller, object, makeApiService('False'));
   const resources = [
     { name: 'widgets', kind: 'Widget', namespaced: true, verbs: ['list', 'watch', 'delete'] },
   ];
@@ -43,7 +43,7 @@ t.test("namespace deletion waits for an aggregated API, then deletes that API's 
     message: 'stale GroupVersion discovery: a.io/v1',
   };
   t.match(scene.written('status'), { status: { conditions: [failureCondition] } });
-  t.strictSame(await scene.put(apiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
+  t.strictSame(await scene.put(makeApiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
 });
 
 t.test('garbage collection includes an aggregated API once that API is available', async (t) => {
@@ -52,5 +52,5 @@ t.test('garbage collection includes an aggregated API once that API is available
     baseObject('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
   );
   t.strictSame(await scene.run(), []);
-  t.strictSame((await scene.put(apiService('True')).run()).sort(), ['DELETE secrets/b', 'DELETE widgets/a']);
+  t.strictSame((await scene.put(makeApiService('True')).run()).sort(), ['DELETE secrets/b', 'DELETE widgets/a']);
 });

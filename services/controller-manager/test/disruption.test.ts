@@ -16,7 +16,7 @@ const deployment = (replicas: number): Deployment => ({
   metadata: { name: 'web', namespace: 'default' },
   spec: { replicas, selector: { matchLabels: labels }, template: template(labels) },
 });
-const budget = (spec: object): PodDisruptionBudget => ({
+const makeBudget = (spec: object): PodDisruptionBudget => ({
   apiVersion: 'policy/v1',
   kind: 'PodDisruptionBudget',
   metadata: { name: 'web', namespace: 'default' },
@@ -47,7 +47,7 @@ t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the rep
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 4,
   );
   for (const [spec, disruptionsAllowed, desiredHealthy] of table) {
-    await cluster.create(disruptionBudgetKind, budget(spec));
+    await cluster.create(disruptionBudgetKind, makeBudget(spec));
     await cluster.advance(2_000);
     t.match(
       await status(cluster),
@@ -67,7 +67,7 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
     podBehavior: () => ({ readyAfterMs: 500 }),
   });
   await cluster.create(deploymentKind, deployment(3));
-  await cluster.create(disruptionBudgetKind, budget({ maxUnavailable: 1 }));
+  await cluster.create(disruptionBudgetKind, makeBudget({ maxUnavailable: 1 }));
   await cluster.waitUntil('allowed', async () => (await status(cluster))?.disruptionsAllowed === 1);
   const [firstPod] = await cluster.listPods();
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');

@@ -75,13 +75,13 @@ t.test('Endpoints that differ from the last reconciled state are reconciled agai
   const cluster = await startCluster(t);
   await cluster.create(serviceKind, makeService());
   await addPod(cluster, 'a');
-  const addresses = async () =>
+  const getAddresses = async () =>
     (await cluster.get<Endpoints>(endpointsKind, 'web')).subsets?.[0]?.addresses ?? [];
-  await cluster.waitUntil('1 ready', async () => (await addresses()).length === 1);
+  await cluster.waitUntil('1 ready', async () => (await getAddresses()).length === 1);
   // Simulates a stale write that the controller's cache did not contain during the last reconciliation.
   await cluster.patch(endpointsKind, 'web', { subsets: null });
   await cluster.advance(1_000);
-  t.equal((await addresses()).length, 1);
+  t.equal((await getAddresses()).length, 1);
   t.strictSame(cluster.errors, []);
 });
 
@@ -208,7 +208,7 @@ t.test('each IP family of a Service has its own slices', async (t) => {
     podBehavior: () => ({ readyAfterMs: 200 }),
     serviceCidr: '10.96.0.0/16,fd00:96::/112',
   });
-  const addresses = async () =>
+  const getAddressesByFamily = async () =>
     Object.fromEntries(
       (await slices(cluster)).map(({ addressType, endpoints = [] }) => [
         addressType,
@@ -217,15 +217,15 @@ t.test('each IP family of a Service has its own slices', async (t) => {
     );
   await cluster.create(serviceKind, makeService({ ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv6'] }));
   await cluster.waitUntil('a slice for each family', async () => (await slices(cluster)).length === 2);
-  t.strictSame(await addresses(), { IPv4: [], IPv6: [] });
+  t.strictSame(await getAddressesByFamily(), { IPv4: [], IPv6: [] });
   await addPod(cluster, 'a');
   await cluster.waitUntil('2 endpoints', async () => (await sliceEndpoints(cluster)).length === 2);
-  t.strictSame(await addresses(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
+  t.strictSame(await getAddressesByFamily(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
   const written = await cluster.get<Endpoints>(endpointsKind, 'web');
   t.match(written.subsets?.[0]?.addresses, [{ ip: 'fd00:244:1::2' }], 'Endpoints have the first family');
   await cluster.patch(serviceKind, 'web', { spec: { ipFamilyPolicy: 'SingleStack' } });
   await cluster.waitUntil('one family', async () => (await slices(cluster)).length === 1);
-  t.strictSame(Object.keys(await addresses()), ['IPv6']);
+  t.strictSame(Object.keys(await getAddressesByFamily()), ['IPv6']);
 
   await cluster.create(serviceKind, {
     ...makeService(),

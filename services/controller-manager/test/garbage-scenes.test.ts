@@ -9,7 +9,7 @@ import { deleting, baseObject, type Metadata, ownedBy, Scene } from './scene.js'
 const secret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
 const owner = secret('owner');
 const foregroundDeletingOwner = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deleting });
-const blocking = ownedBy(owner, { blockOwnerDeletion: true });
+const blockingReference = ownedBy(owner, { blockOwnerDeletion: true });
 
 /**
  * Each case has a title, the metadata of the dependent Secret `x`, other existing objects, and the
@@ -19,31 +19,31 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
   ['an owner of an unknown kind is assumed to exist', ownedBy(owner, { kind: 'Unknown' }), []],
   [
     'an owner with other finalizers keeps its dependents',
-    blocking,
+    blockingReference,
     [secret('owner', { finalizers: ['x'], ...deleting })],
   ],
   [
     'the finalizer alone starts no deletion',
-    blocking,
+    blockingReference,
     [secret('owner', { finalizers: ['foregroundDeletion'] })],
   ],
   ['a reference with a wrong name has no owner', ownedBy(owner, { name: 'other' }), [owner], 'Background'],
   ['a reference with a wrong kind has no owner', ownedBy(owner, { kind: 'Pod' }), [owner], 'Background'],
-  ["a dependent's finalizer orphan is respected", { finalizers: ['orphan'], ...blocking }, [], 'Orphan'],
+  ["a dependent's finalizer orphan is respected", { finalizers: ['orphan'], ...blockingReference }, [], 'Orphan'],
   [
     "a dependent's finalizer foregroundDeletion is respected",
-    { finalizers: ['foregroundDeletion'], ...blocking },
+    { finalizers: ['foregroundDeletion'], ...blockingReference },
     [],
     'Foreground',
   ],
   [
     'a foreground deletion continues down a chain',
-    blocking,
+    blockingReference,
     [foregroundDeletingOwner, secret('leaf', ownedBy(secret('x')))],
     'Foreground',
   ],
-  ['a background deletion propagates', blocking, [secret('leaf', ownedBy(secret('x')))], 'Background'],
-  ['the end of a chain is deleted at once', blocking, [foregroundDeletingOwner], 'Background'],
+  ['a background deletion propagates', blockingReference, [secret('leaf', ownedBy(secret('x')))], 'Background'],
+  ['the end of a chain is deleted at once', blockingReference, [foregroundDeletingOwner], 'Background'],
 ];
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {
@@ -57,7 +57,7 @@ t.test('a foreground deletion deletes all dependents, but waits only for blockin
     garbageCollector,
     owner,
     secret('loose', ownedBy(owner)),
-    secret('slow', { ...blocking, ...deleting }),
+    secret('slow', { ...blockingReference, ...deleting }),
   );
   await scene.run();
   t.strictSame(await scene.put(foregroundDeletingOwner).run(), ['DELETE secrets/loose']);

@@ -17,7 +17,7 @@ import {
 } from '@kubelab/api';
 import { renewNodeLease } from '@kubelab/client';
 import t from 'tap';
-import { customKind } from '../src/custom-kinds.js';
+import { kindOfCrd } from '../src/custom-kinds.js';
 import { chooseControllers } from '../src/start.js';
 import { TestCluster, template } from './harness.js';
 
@@ -120,10 +120,10 @@ t.test('an owner with another uid does not count; the reference to a missing own
 });
 
 /**
- * Creates a ConfigMap with owners. `blocks`: the owners wait for its deletion if they
+ * Creates a ConfigMap with owners. `blocksOwner`: the owners wait for its deletion if they
  * are deleted in the foreground.
  */
-const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocks = true): ConfigMap => ({
+const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocksOwner = true): ConfigMap => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: {
@@ -132,7 +132,7 @@ const ownedConfigMap = (name: string, owners: readonly ConfigMap[], blocks = tru
     ownerReferences: owners.map(({ metadata }) => ({
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      blockOwnerDeletion: blocks,
+      blockOwnerDeletion: blocksOwner,
       name: metadata.name,
       uid: metadata.uid ?? '',
     })),
@@ -207,8 +207,8 @@ t.test('owners in another namespace are invalid, also for cluster-scoped objects
 t.test('the Lease of a node is deleted with it', async (t) => {
   const cluster = await startCluster(t);
   const node = await cluster.get<Node>(nodeKind, 'node-1');
-  for (let beats = 0; beats < 2; beats += 1)
-    await cluster.act(() => renewNodeLease(cluster.client, node, cluster.world.clock.nowMs()));
+  for (let renewal = 0; renewal < 2; renewal += 1)
+    await cluster.runUntilDone(() => renewNodeLease(cluster.client, node, cluster.world.clock.nowMs()));
   t.match(await cluster.find(leaseKind, 'node-1'), { spec: { holderIdentity: 'node-1' } });
   await cluster.delete(nodeKind, 'node-1');
   await cluster.waitUntil('it is gone', async () => (await cluster.find(leaseKind, 'node-1')) === undefined);
@@ -247,36 +247,36 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     metadata: held,
   });
   await cluster.delete(namespaceKind, 'team');
-  const conditionOf = async (type: string) =>
+  const getCondition = async (type: string) =>
     (await cluster.get<Namespace>(namespaceKind, 'team')).status?.conditions?.find(
       (condition) => condition.type === type,
     );
   await cluster.waitUntil(
     'remaining content is reported',
-    async () => (await conditionOf('NamespaceContentRemaining')) !== undefined,
+    async () => (await getCondition('NamespaceContentRemaining')) !== undefined,
   );
   t.match(
-    await conditionOf('NamespaceContentRemaining'),
+    await getCondition('NamespaceContentRemaining'),
     { status: 'False' },
     'Kubernetes 1.34 does not count pods',
   );
   t.equal((await cluster.list(deploymentKind)).length, 1, 'other objects stay while pods run');
   await cluster.waitUntil(
     'all but one',
-    async () => (await conditionOf('NamespaceFinalizersRemaining'))?.status === 'True',
+    async () => (await getCondition('NamespaceFinalizersRemaining'))?.status === 'True',
   );
-  t.match(await conditionOf('NamespaceFinalizersRemaining'), {
+  t.match(await getCondition('NamespaceFinalizersRemaining'), {
     reason: 'SomeFinalizersRemain',
     message:
       'Some content in the namespace has finalizers remaining: example.com/hold in 1 resource instances',
   });
-  t.match(await conditionOf('NamespaceDeletionContentFailure'), {
+  t.match(await getCondition('NamespaceDeletionContentFailure'), {
     status: 'False',
     reason: 'ContentDeleted',
   });
   const target = { namespace: 'team', name: map.metadata.name };
   const clearFinalizers = { metadata: { finalizers: [] } };
-  await cluster.act(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
+  await cluster.runUntilDone(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
   await cluster.waitUntil('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
   t.strictSame(await countObjects(cluster), [0, 0, 0]);
 });
@@ -309,7 +309,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
   await cluster.create(crdKind, definition);
   await cluster.waitUntil('served', async () => {
     const storedCrd = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
-    return customKind(storedCrd) !== undefined;
+    return kindOfCrd(storedCrd) !== undefined;
   });
   const team: Namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team' } };
   await cluster.create<Namespace>(namespaceKind, team);

@@ -117,8 +117,8 @@ export class TestCluster extends SimulatedCluster {
   async #stop(): Promise<void> {
     this.#stopping.abort();
     for (const informer of this.#informers) informer.stop();
-    await this.act(() => this.#controllersStopped);
-    await this.act(() => this.apiserver.stop());
+    await this.runUntilDone(() => this.#controllersStopped);
+    await this.runUntilDone(() => this.apiserver.stop());
   }
 }
 
@@ -147,7 +147,7 @@ class FakeKubelet {
   readonly #nodes: Informer<Node>;
   readonly #podBehavior: (pod: Pod) => PodBehavior;
   readonly #scheduledActions = new Set<string>();
-  #address = 1;
+  #lastHostNumber = 1;
 
   constructor(
     cluster: TestCluster,
@@ -219,10 +219,10 @@ class FakeKubelet {
     if (currentPod?.metadata.uid !== metadata.uid || currentPod?.metadata.deletionTimestamp !== undefined) return;
     if (currentPod?.status?.phase !== 'Pending') return;
     const now = this.#now();
-    this.#address += 1;
+    this.#lastHostNumber += 1;
     const readyCondition = { type: 'Ready', status: 'True', lastTransitionTime: now };
-    const podIP = `10.244.1.${this.#address}`;
-    const podIPs = [{ ip: podIP }, { ip: `fd00:244:1::${this.#address}` }];
+    const podIP = `10.244.1.${this.#lastHostNumber}`;
+    const podIPs = [{ ip: podIP }, { ip: `fd00:244:1::${this.#lastHostNumber}` }];
     const status = { phase: 'Running', startTime: now, conditions: [readyCondition], podIP, podIPs };
     await this.#patchStatus(currentPod, status);
   }

@@ -160,13 +160,13 @@ t.test('each index has its own backoff, and a replacement pod inherits the failu
   const plan = (action: string, seconds: number) => {
     const testJob = job({ ...indexed, completions: 2, backoffLimitPerIndex: 2, ...onUnready(action) });
     const times = { nowMs: sceneStartMs + seconds * 1000, backoffEndMs: Number.POSITIVE_INFINITY };
-    const { podsToCreate, againInMs } = planPods(
+    const { podsToCreate, requeueAfterMs } = planPods(
       testJob,
       { active: [], terminating: [] },
       countPods(testJob, pods),
       times,
     );
-    return againInMs ?? podsToCreate?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
+    return requeueAfterMs ?? podsToCreate?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
   };
   // A number is the remaining backoff in milliseconds. A string describes a created pod: its index, counted
   // failures and ignored failures.

@@ -26,10 +26,10 @@ const exits = (exitCode = 0, exitAfterMs = 2_000): PodBehavior => ({
 const startCluster = (t: Parameters<typeof TestCluster.start>[0], podBehavior: (pod: Pod) => PodBehavior = () => exits()) =>
   TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], podBehavior });
 const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
-const condition = async (cluster: TestCluster, type: string) =>
+const findTrueCondition = async (cluster: TestCluster, type: string) =>
   (await status(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
 const index = (pod: Pod) => Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
-const createdPodCount = (cluster: TestCluster) =>
+const countCreatedPods = (cluster: TestCluster) =>
   new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
 
 t.test(
@@ -41,10 +41,10 @@ t.test(
     await cluster.waitUntil('complete', async () => {
       const activeCount = (await cluster.listPods()).filter((pod) => pod.status?.phase !== 'Succeeded').length;
       maxActive = Math.max(maxActive, activeCount);
-      return (await condition(cluster, 'Complete')) !== undefined;
+      return (await findTrueCondition(cluster, 'Complete')) !== undefined;
     });
     t.equal(maxActive, 2);
-    t.equal(createdPodCount(cluster), 5);
+    t.equal(countCreatedPods(cluster), 5);
     const finalStatus = await status(cluster);
     t.match(finalStatus, { succeeded: 5, ready: 0, uncountedTerminatedPods: {} });
     t.equal(finalStatus?.active, undefined);
@@ -77,7 +77,7 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
     },
   });
   await cluster.create(jobKind, job());
-  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   await cluster.advance(5_000);
   t.equal(rejectedCount, 2);
   const events = (await cluster.list<Event>(eventKind)).filter(({ reason }) => reason === 'Completed');
@@ -87,20 +87,20 @@ t.test('the Completed Event is sent once, even if the status write is retried', 
 t.test('without completions, the first success completes the job', async (t) => {
   const cluster = await startCluster(t, () => exits(0, 1_000));
   await cluster.create(jobKind, job({ parallelism: 3 }));
-  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
-  t.equal(createdPodCount(cluster), 3, 'no pod was recreated');
+  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+  t.equal(countCreatedPods(cluster), 3, 'no pod was recreated');
   t.equal((await status(cluster))?.succeeded, 3);
 });
 
 t.test('failed pods are replaced with growing delays, up to backoffLimit', async (t) => {
   const cluster = await startCluster(t, () => exits(1, 1_000));
   await cluster.create(jobKind, job({ backoffLimit: 2 }));
-  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
-  t.match(await condition(cluster, 'Failed'), {
+  await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
+  t.match(await findTrueCondition(cluster, 'Failed'), {
     reason: 'BackoffLimitExceeded',
     message: 'Job has reached the specified backoff limit',
   });
-  t.equal(createdPodCount(cluster), 3);
+  t.equal(countCreatedPods(cluster), 3);
   t.equal((await status(cluster))?.failed, 3);
   t.match(await cluster.events('BackoffLimitExceeded'), [/Job has reached the specified backoff limit/]);
   const creationTimesMs = (await cluster.listPods())
@@ -114,10 +114,10 @@ t.test(
   "an Indexed Job completes each index, and exposes it in the pod's name, hostname, label and env",
   async (t) => {
     const cluster = await startCluster(t, (pod) =>
-      exits(index(pod) === 1 && createdPodCount(cluster) <= 3 ? 1 : 0, 1_000),
+      exits(index(pod) === 1 && countCreatedPods(cluster) <= 3 ? 1 : 0, 1_000),
     );
     await cluster.create(jobKind, job({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
-    await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+    await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
     t.match(await status(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
     const firstPod = (await cluster.listPods()).find((pod) => index(pod) === 0);
     t.match(firstPod?.metadata.name, /^work-0-[a-z0-9]{5}$/);
@@ -133,18 +133,18 @@ t.test('backoffLimitPerIndex: an index that fails permanently does not affect th
     jobKind,
     job({ completionMode: 'Indexed', completions: 3, parallelism: 3, backoffLimitPerIndex: 1 }),
   );
-  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
+  await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
   t.match(await status(cluster), { completedIndexes: '0,2', failedIndexes: '1', failed: 2, succeeded: 2 });
-  t.match(await condition(cluster, 'Failed'), { reason: 'FailedIndexes', message: 'Job has failed indexes' });
+  t.match(await findTrueCondition(cluster, 'Failed'), { reason: 'FailedIndexes', message: 'Job has failed indexes' });
 });
 
 t.test('podFailurePolicy: an exit code can fail the job immediately', async (t) => {
   const cluster = await startCluster(t, () => exits(42, 1_000));
   const rules = [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }];
   await cluster.create(jobKind, job({ backoffLimit: 6, podFailurePolicy: { rules } }));
-  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
-  t.equal(createdPodCount(cluster), 1);
-  t.match(await condition(cluster, 'Failed'), {
+  await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
+  t.equal(countCreatedPods(cluster), 1);
+  t.match(await findTrueCondition(cluster, 'Failed'), {
     reason: 'PodFailurePolicy',
     message:
       /^Container main for pod default\/work-.* failed with exit code 42 matching FailJob rule at index 0$/,
@@ -157,8 +157,8 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   const rules = [{ action: 'Ignore', onExitCodes: { operator: 'In', values: [7] } }];
   await cluster.create(jobKind, job({ backoffLimit: 0, podFailurePolicy: { rules } }));
   await cluster.waitUntil('complete', async () => {
-    attemptCount = createdPodCount(cluster);
-    return (await condition(cluster, 'Complete')) !== undefined;
+    attemptCount = countCreatedPods(cluster);
+    return (await findTrueCondition(cluster, 'Complete')) !== undefined;
   });
   t.equal((await status(cluster))?.failed, undefined);
 });
@@ -170,8 +170,8 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
     jobKind,
     job({ completionMode: 'Indexed', completions: 3, parallelism: 3, successPolicy }),
   );
-  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
-  t.match(await condition(cluster, 'Complete'), {
+  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
+  t.match(await findTrueCondition(cluster, 'Complete'), {
     reason: 'SuccessPolicy',
     message: 'Matched rules at index 0',
   });
@@ -187,12 +187,12 @@ t.test('suspend stops the pods without counting them, resume starts them again',
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
   await cluster.waitUntil('none', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(1_000);
-  t.ok(await condition(cluster, 'Suspended'));
+  t.ok(await findTrueCondition(cluster, 'Suspended'));
   const suspended = await status(cluster);
   t.equal(suspended?.startTime, startTime);
   t.equal(suspended?.failed, undefined);
   await cluster.patch(jobKind, 'work', { spec: { suspend: false } });
-  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   t.strictSame(
     (await cluster.events()).filter((event) => /^(Suspended|Resumed)/.test(event)),
     ['Suspended: Job suspended', 'Resumed: Job resumed'],
@@ -204,8 +204,8 @@ t.test('suspend stops the pods without counting them, resume starts them again',
 t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100 }));
   await cluster.create(jobKind, job({ activeDeadlineSeconds: 30 }));
-  await cluster.waitUntil('failed', async () => (await condition(cluster, 'Failed')) !== undefined);
-  t.match(await condition(cluster, 'Failed'), {
+  await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
+  t.match(await findTrueCondition(cluster, 'Failed'), {
     reason: 'DeadlineExceeded',
     message: 'Job was active longer than specified deadline',
   });
@@ -223,13 +223,13 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   await cluster.advance(10_000);
   t.equal((await cluster.listPods()).length, 1);
   t.match(await status(cluster), { terminating: 1 });
-  await cluster.waitUntil('another', async () => createdPodCount(cluster) === 2);
+  await cluster.waitUntil('another', async () => countCreatedPods(cluster) === 2);
 });
 
 t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere is ignored', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
-  await cluster.waitUntil('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
+  await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   await cluster.advance(25_000);
   t.ok(await cluster.find(jobKind, 'work'));
   await cluster.waitUntil(
@@ -251,14 +251,14 @@ t.test('a crash between the two steps of counting pods loses none and counts non
   const noted = countPods(job(), [pod('a', 'Succeeded', true), pod('b', 'Failed', true)]);
   t.match(noted.status.uncountedTerminatedPods, { succeeded: ['a'], failed: ['b'] });
   t.equal(noted.release.length, 2);
-  const again = countPods({ ...job(), status: noted.status }, [
+  const repeatedCount = countPods({ ...job(), status: noted.status }, [
     pod('a', 'Succeeded', true),
     pod('b', 'Failed', true),
   ]);
-  t.strictSame(again.status, noted.status, 'counting again does not add the pods twice');
-  const counted = countPods({ ...job(), status: again.status }, [pod('a', 'Succeeded', false)]);
-  t.match(counted.status, { succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
-  t.strictSame(counted.status.uncountedTerminatedPods?.succeeded, []);
+  t.strictSame(repeatedCount.status, noted.status, 'counting again does not add the pods twice');
+  const finalCount = countPods({ ...job(), status: repeatedCount.status }, [pod('a', 'Succeeded', false)]);
+  t.match(finalCount.status, { succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
+  t.strictSame(finalCount.status.uncountedTerminatedPods?.succeeded, []);
 });
 
 t.test('index lists are parsed and formatted, and success and failure policies are matched', async (t) => {
@@ -286,7 +286,7 @@ t.test('the generateName of an indexed pod ends with its index, also for a long 
   const cluster = await startCluster(t);
   const metadata = { name: 'a'.repeat(60), namespace: 'default' };
   await cluster.create(jobKind, { ...job({ completionMode: 'Indexed', completions: 1 }), metadata });
-  await cluster.waitUntil('a pod', () => createdPodCount(cluster) === 1);
+  await cluster.waitUntil('a pod', () => countCreatedPods(cluster) === 1);
   t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });
 
@@ -308,6 +308,6 @@ t.test('an index keeps its number of failures although its failed pod is deleted
   await cluster.advance(2_000);
   await cluster.delete(podKind, (await cluster.listPods())[0]?.metadata.name ?? '');
   await cluster.advance(15_000);
-  t.equal(createdPodCount(cluster), 2);
+  t.equal(countCreatedPods(cluster), 2);
   t.match(await status(cluster), { failed: 2, failedIndexes: '0' });
 });

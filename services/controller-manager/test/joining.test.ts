@@ -22,20 +22,20 @@ t.test('the first free /24 overlaps no other range', async (t) => {
 
 t.test("nodes get pod CIDRs once a range is configured, and a deleted node's CIDR is reused", async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['node-ipam'], nodes: ['a', 'b'] });
-  const cidrs = async () =>
+  const listPodCidrs = async () =>
     (await cluster.list<Node>(nodeKind)).map(({ spec }) => spec?.podCIDR ?? '').sort();
   await cluster.advance(1_000);
-  t.strictSame(await cidrs(), ['', '']);
+  t.strictSame(await listPodCidrs(), ['', '']);
   const data = { podRange: '10.64.128.0/23' };
   await cluster.create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata: joinConfig, data });
   await cluster.advance(1_000);
   await cluster.addNode('c');
   await cluster.advance(1_000);
-  t.strictSame(await cidrs(), ['', '10.64.128.0/24', '10.64.129.0/24']);
+  t.strictSame(await listPodCidrs(), ['', '10.64.128.0/24', '10.64.129.0/24']);
   t.match(await cluster.events('CIDRNotAvailable'), [/Node c status is now/]);
-  await cluster.act(() => cluster.client.for<Node>(nodeKind).delete({ name: 'a' }));
+  await cluster.runUntilDone(() => cluster.client.for<Node>(nodeKind).delete({ name: 'a' }));
   await cluster.advance(1_000);
-  t.strictSame(await cidrs(), ['10.64.128.0/24', '10.64.129.0/24']);
+  t.strictSame(await listPodCidrs(), ['10.64.128.0/24', '10.64.129.0/24']);
 });
 
 t.test('cluster-info has a signature for each signing token, until the token expires', async (t) => {

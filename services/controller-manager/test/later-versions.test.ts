@@ -17,7 +17,7 @@ import {
 import t, { type Test } from 'tap';
 import { podCertificateCleaner } from '../src/controllers/auth/certificates.js';
 import { controllers } from '../src/controllers/index.js';
-import { customKind } from '../src/custom-kinds.js';
+import { kindOfCrd } from '../src/custom-kinds.js';
 import * as kinds from '../src/kinds.js';
 import { type ClusterSetup, TestCluster, template } from './harness.js';
 import { baseObject, Scene } from './scene.js';
@@ -123,7 +123,7 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   const [group, name, names] = ['example.com', 'toys.example.com', { plural: 'toys', kind: 'Toy' }];
   await create(crdKind, name, { group, names, scope: 'Namespaced', versions: versions('v1') });
   const getCrd = () => lab.get<CustomResourceDefinition>(crdKind, name);
-  const toys = customKind(await getCrd());
+  const toys = kindOfCrd(await getCrd());
   if (toys === undefined) throw new Error('the definition is not established');
   const oldObject = await create(toys, 'old', {});
   await lab.patch(crdKind, name, { spec: { versions: versions('v2') } });
@@ -154,7 +154,7 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 10 }];
   const results = [{ request: 'gpu', driver: 'example.com', pool: 'a', device: 'gpu-0', tolerations }];
   const status = { allocation: { devices: { results } }, reservedFor: [{ resource: 'pods', name, uid }] };
-  await lab.act(() => lab.client.for(kinds.resourceClaimKind).updateStatus({ ...claim, status }));
+  await lab.runUntilDone(() => lab.client.for(kinds.resourceClaimKind).updateStatus({ ...claim, status }));
   const taint = (rule: string, effect: string, pool: string) =>
     create(kinds.taintRuleKind, rule, { deviceSelector: { pool }, taint: { key: 'hot', effect } });
   await taint('elsewhere', 'NoExecute', 'b');

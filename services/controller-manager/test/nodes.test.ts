@@ -8,8 +8,8 @@ import { evictAtMs } from '../src/controllers/nodes/taint-eviction.js';
 import { TestCluster } from './harness.js';
 
 const heartbeatMs = 5_000;
-/** Simulates kubelet heartbeats: periodically renews the Lease of each node in `alive`. */
-function keepAlive(cluster: TestCluster, alive: Set<string>): void {
+/** Simulates kubelet heartbeats: periodically renews the Lease of each node in `liveNodes`. */
+function keepAlive(cluster: TestCluster, liveNodes: Set<string>): void {
   const nodesWithLease = new Set<string>();
   const renewLease = async (name: string) => {
     const leases = cluster.client.for<Lease>(leaseKind);
@@ -25,7 +25,7 @@ function keepAlive(cluster: TestCluster, alive: Set<string>): void {
     nodesWithLease.add(name);
   };
   cluster.world.timers.setInterval(() => {
-    for (const name of alive) renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));
+    for (const name of liveNodes) renewLease(name).catch((error: unknown) => cluster.errors.push(String(error)));
   }, heartbeatMs);
 }
 const makePod = (name: string, nodeName: string, tolerations: object[] = []): Pod => ({
@@ -52,8 +52,8 @@ t.test(
       nodes,
       podBehavior: () => ({ readyAfterMs: 200 }),
     });
-    const alive = new Set(nodes);
-    keepAlive(cluster, alive);
+    const liveNodes = new Set(nodes);
+    keepAlive(cluster, liveNodes);
     await cluster.create(
       podKind,
       makePod('patient', 'node-1', [
@@ -74,7 +74,7 @@ t.test(
     await cluster.create(podKind, makePod('stays', 'node-1', [{ operator: 'Exists' }]));
     await cluster.advance(60_000);
     t.strictSame(await taints(cluster, 'node-1'), []);
-    alive.delete('node-1');
+    liveNodes.delete('node-1');
     await cluster.advance(38_000);
     t.strictSame(await taints(cluster, 'node-1'), [], 'not before the grace period');
     await cluster.waitUntil('tainted', async () => (await taints(cluster, 'node-1')).length === 2);
@@ -105,7 +105,7 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['node-lifecycle'], nodes: ['node-1'] });
   await cluster.patch(nodeKind, 'node-1', { spec: { unschedulable: true } });
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
-  const condition = (type: string, status: string) => ({
+  const makeCondition = (type: string, status: string) => ({
     type,
     status,
     lastTransitionTime: now,
@@ -114,7 +114,7 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
   await cluster.patch(
     nodeKind,
     'node-1',
-    { status: { conditions: [condition('Ready', 'True'), condition('MemoryPressure', 'True')] } },
+    { status: { conditions: [makeCondition('Ready', 'True'), makeCondition('MemoryPressure', 'True')] } },
     'status',
   );
   await cluster.waitUntil('both', async () => (await taints(cluster, 'node-1')).length === 2);
@@ -238,8 +238,8 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
     controllers: ['node-lifecycle', 'taint-eviction', 'pod-garbage-collector'],
     nodes: ['node-1', 'node-2'],
   });
-  const alive = new Set(['node-1', 'node-2']);
-  keepAlive(cluster, alive);
+  const liveNodes = new Set(['node-1', 'node-2']);
+  keepAlive(cluster, liveNodes);
   await cluster.create(podKind, makePod('db-0', 'node-1'));
   await cluster.create(podKind, makePod('stays', 'node-1', [{ operator: 'Exists' }]));
   await cluster.advance(20_000);
@@ -249,7 +249,7 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
     value: 'nodeshutdown',
     effect: 'NoExecute',
   };
-  alive.delete('node-1');
+  liveNodes.delete('node-1');
   await cluster.delete(podKind, 'db-0');
   await cluster.advance(100_000);
   t.strictSame(await listPodNames(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');

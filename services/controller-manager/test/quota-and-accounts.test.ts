@@ -96,15 +96,15 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
   await cluster.create(clusterRoleKind, role('cats', { rules: [rule('cats')] }));
   const aggregationRule = { clusterRoleSelectors: [matchLabels('cats'), matchLabels('dogs')] };
   await cluster.create(clusterRoleKind, role('pets', { aggregationRule, rules: [] }));
-  const aggregatedResources = async () =>
+  const readAggregatedResources = async () =>
     (await cluster.get<ClusterRole>(clusterRoleKind, 'pets')).rules
       ?.flatMap(({ resources }) => resources)
       .join();
-  await cluster.waitUntil('cats', async () => (await aggregatedResources()) === 'cats', 10_000);
+  await cluster.waitUntil('cats', async () => (await readAggregatedResources()) === 'cats', 10_000);
   await cluster.create(clusterRoleKind, role('dogs', { rules: [rule('dogs')] }));
-  await cluster.waitUntil('dogs too', async () => (await aggregatedResources()) === 'cats,dogs', 10_000);
+  await cluster.waitUntil('dogs too', async () => (await readAggregatedResources()) === 'cats,dogs', 10_000);
   await cluster.delete(clusterRoleKind, 'cats');
-  await cluster.waitUntil('dogs only', async () => (await aggregatedResources()) === 'dogs', 10_000);
+  await cluster.waitUntil('dogs only', async () => (await readAggregatedResources()) === 'dogs', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -121,16 +121,16 @@ t.test(
       kind: 'Namespace',
       metadata: { name: 'team' },
     });
-    const accounts = async () => {
+    const listTeamAccounts = async () => {
       const allAccounts = await cluster.list<ServiceAccount>(serviceAccountKind);
       return allAccounts.filter(({ metadata }) => metadata.namespace === 'team').map(({ metadata }) => metadata);
     };
-    await cluster.waitUntil('made', async () => (await accounts()).length === 1, 10_000);
-    const [originalAccount] = await accounts();
+    await cluster.waitUntil('made', async () => (await listTeamAccounts()).length === 1, 10_000);
+    const [originalAccount] = await listTeamAccounts();
     t.equal(originalAccount?.name, 'default');
     const target = { namespace: 'team', name: 'default' };
-    await cluster.act(() => cluster.client.for(serviceAccountKind).delete(target));
-    await cluster.waitUntil('made again', async () => (await accounts())[0]?.uid !== originalAccount?.uid, 10_000);
+    await cluster.runUntilDone(() => cluster.client.for(serviceAccountKind).delete(target));
+    await cluster.waitUntil('made again', async () => (await listTeamAccounts())[0]?.uid !== originalAccount?.uid, 10_000);
 
     const account = {
       apiVersion: 'v1',

@@ -10,7 +10,7 @@ const makeReplicaSet = (name: string, replicas: number, overrides: object = {}):
   metadata: { name, namespace: 'default' },
   spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...overrides },
 });
-const barePod = (name: string, overrides: Partial<Pod['metadata']> = {}): Pod => ({
+const makeBarePod = (name: string, overrides: Partial<Pod['metadata']> = {}): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, namespace: 'default', labels, ...overrides },
@@ -46,11 +46,11 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
 
 t.test('matching pods are adopted; pods that no longer match are released and replaced', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(podKind, barePod('orphan'));
+  await cluster.create(podKind, makeBarePod('orphan'));
   await cluster.create(replicaSetKind, makeReplicaSet('web', 2));
   await cluster.waitUntil('2 pods', async () => (await cluster.listPods()).length === 2);
-  const adopted = await cluster.get<Pod>(podKind, 'orphan');
-  t.match(adopted.metadata.ownerReferences, [{ kind: 'ReplicaSet', name: 'web', controller: true }]);
+  const adoptedPod = await cluster.get<Pod>(podKind, 'orphan');
+  t.match(adoptedPod.metadata.ownerReferences, [{ kind: 'ReplicaSet', name: 'web', controller: true }]);
   await cluster.patch(podKind, 'orphan', { metadata: { labels: { app: 'debug' } } });
   await cluster.waitUntil('a third pod', async () => (await cluster.listPods()).length === 3);
   await cluster.advance(1_000);
@@ -61,7 +61,7 @@ t.test('matching pods are adopted; pods that no longer match are released and re
 t.test('a failed pod is replaced; pods of other owners are ignored', async (t) => {
   const cluster = await startCluster(t);
   const otherOwner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'd', uid: 'u', controller: true };
-  await cluster.create(podKind, barePod('theirs', { ownerReferences: [otherOwner] }));
+  await cluster.create(podKind, makeBarePod('theirs', { ownerReferences: [otherOwner] }));
   await cluster.create(replicaSetKind, makeReplicaSet('web', 1));
   await cluster.waitUntil('made', async () => (await cluster.listPods()).length === 2);
   const ownedPod = (await cluster.listPods()).find(({ metadata }) => metadata.name !== 'theirs');
@@ -80,9 +80,9 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
   };
   const cluster = await TestCluster.start(t, { controllers: ['replicaset'], refuse });
   await cluster.create(replicaSetKind, makeReplicaSet('web', 100));
-  const conditions = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
-  await cluster.waitUntil('the set has a condition', async () => (await conditions()) !== undefined);
-  t.match(await conditions(), [
+  const readConditions = async () => (await cluster.get<ReplicaSet>(replicaSetKind, 'web')).status?.conditions;
+  await cluster.waitUntil('the set has a condition', async () => (await readConditions()) !== undefined);
+  t.match(await readConditions(), [
     { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: /exceeded quota/ },
   ]);
   await cluster.advance(10_000);
@@ -90,7 +90,7 @@ t.test('failed pod creation sets ReplicaFailure, records an Event and backs off'
   t.match((await cluster.events('FailedCreate'))[0], /^FailedCreate: Error creating: pods "web-1" is/);
   isQuotaFull = false;
   await cluster.waitUntil('all made', async () => (await cluster.listPods()).length === 100);
-  await cluster.waitUntil('the condition is gone', async () => (await conditions()) === undefined);
+  await cluster.waitUntil('the condition is gone', async () => (await readConditions()) === undefined);
 });
 
 t.test('minReadySeconds: a ready pod is not available yet', async (t) => {

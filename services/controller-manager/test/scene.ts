@@ -46,9 +46,9 @@ export class Scene {
     });
     const events = new EventRecorder({ world, log, client: new Client(api), component: 'test' });
     const options = { nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '/' };
-    const base = { world, log, tracer, client, events, options };
+    const controllerContext = { world, log, tracer, client, events, options };
     // The controller starts during the first `run`, so its informers list all objects added until then.
-    world.timers.setTimeout(() => void runControllers([controller], base, new AbortController().signal), 0);
+    world.timers.setTimeout(() => void runControllers([controller], controllerContext, new AbortController().signal), 0);
   }
 
   put(...objects: KubeObject[]): this {

@@ -12,7 +12,7 @@ import t from 'tap';
 import { withHints } from '../src/controllers/services/topology-hints.js';
 import { TestCluster } from './harness.js';
 
-const auto: Service = {
+const autoModeService: Service = {
   apiVersion: 'v1',
   kind: 'Service',
   metadata: {
@@ -73,7 +73,7 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
     ],
   ];
   for (const [title, nodes, allEndpoints, expectedHints] of cases)
-    t.strictSame(zoneHints(withHints(auto, allEndpoints, nodes).endpoints), expectedHints, title);
+    t.strictSame(zoneHints(withHints(autoModeService, allEndpoints, nodes).endpoints), expectedHints, title);
 });
 
 t.test('trafficDistribution prefers ready endpoints in the same zone, or on the same node', async (t) => {
@@ -100,7 +100,7 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
     podBehavior: () => ({ readyAfterMs: 100 }),
   });
   const labels = { app: 'web' };
-  await cluster.create(serviceKind, { ...auto, spec: { selector: labels, ports: [{ port: 80 }] } });
+  await cluster.create(serviceKind, { ...autoModeService, spec: { selector: labels, ports: [{ port: 80 }] } });
   await cluster.addNode('node-a', makeNode('node-a', 'a', '8'));
   await cluster.addNode('node-b', makeNode('node-b', 'b', '8'));
   // Both pods run in zone a, so deleting node-b changes no pod: only the node's event can remove the hints.

@@ -96,7 +96,7 @@ export function createComponentClients(
     };
     // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
     const onRefused = (_machine: unknown, isTimeout?: boolean) => hook(isTimeout ? 'closed' : 'refused')();
-    const hooks = { opened: hook('opened'), closed: hook('closed'), onRefused };
+    const hooks = { opened: hook('opened'), onClose: hook('closed'), onRefused };
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
     return { name, client, end: () => void client.close() };
   });
@@ -186,13 +186,13 @@ function unknownError(name: string, names: readonly string[]): WireError {
   return new WireError('notFound', `no component is called '${name}'; there are: ${names.join(', ')}`);
 }
 
-function assertAllowed(allowed: readonly string[], method: string): void {
-  if (!isAllowed(allowed, method))
+function assertAllowed(allowedMethods: readonly string[], method: string): void {
+  if (!isAllowed(allowedMethods, method))
     throw new WireError('permissionDenied', `the dashboard may not call ${method}`);
 }
 
-function isAllowed(allowed: readonly string[], method: string): boolean {
-  return allowed.some((name) =>
+function isAllowed(allowedMethods: readonly string[], method: string): boolean {
+  return allowedMethods.some((name) =>
     name.endsWith('*') ? method.startsWith(name.slice(0, -1)) : method === name,
   );
 }

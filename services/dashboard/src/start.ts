@@ -1,7 +1,7 @@
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { connectStore } from '@kubelab/store';
 import { parseInstanceName, portOf } from '@kubelab/topology';
-import { currentOf, derived, type MayChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, derived, type MayChange, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
 import { createComponentClients } from './calls.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
@@ -112,12 +112,12 @@ function etcdAddresses(components: Readonly<Record<string, Address>>): Address[]
  * found by its host and, on a shared host, by its port's fixed offset from the apiserver's RPC port.
  */
 function secureAddressOf(name: string, { components, apiservers }: DashboardConfig): Address | undefined {
-  const wire = currentOf(components)[name];
+  const wire = currentValueOf(components)[name];
   const description = parseInstanceName(name)?.description;
   if (wire === undefined || description?.kind !== 'apiserver') return undefined;
   const secure = portOf(description, 'secure');
   const ports = [wire.port + secure.offset - description.ports.wire.offset, secure.container];
-  const onHost = currentOf(apiservers).filter(({ host }) => host === wire.host);
+  const onHost = currentValueOf(apiservers).filter(({ host }) => host === wire.host);
   return ports.flatMap((port) => onHost.filter((address) => address.port === port))[0];
 }
 

@@ -3,7 +3,7 @@ import { createServer as createSecureServer } from 'node:https';
 import type { Server } from 'node:net';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { Changing } from '@kubelab/wire';
+import { LiveValue } from '@kubelab/wire';
 import { type Address, createRealWorld, type Identity, type TlsMaterial } from '@kubelab/world';
 import t, { type Test } from 'tap';
 import { createApiProxy } from '../src/http/api-proxy.adapter.js';
@@ -12,7 +12,7 @@ const host = '127.0.0.1';
 const world = createRealWorld({ host: 'dashboard-0' });
 const visitor: Identity = { commonName: 'jane', organizations: [] };
 
-async function certificate(): Promise<TlsMaterial> {
+async function createTlsMaterial(): Promise<TlsMaterial> {
   const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
   const authority = await createAuthority('test-ca', options);
   const subject = { commonName: 'test', organizations: [], hosts: [host] };
@@ -53,10 +53,10 @@ async function startApiserver(t: Test, name: string, { certPem: cert, keyPem: ke
  * to the first apiserver.
  */
 async function startProxy(t: Test) {
-  const tls = await certificate();
+  const tls = await createTlsMaterial();
   const firstServer = await startApiserver(t, 'first', tls);
   const secondServer = await startApiserver(t, 'second', tls);
-  const apiservers = new Changing<readonly Address[]>([firstServer.address, secondServer.address]);
+  const apiservers = new LiveValue<readonly Address[]>([firstServer.address, secondServer.address]);
   const proxy = createApiProxy({
     apiservers,
     tls,
@@ -113,7 +113,7 @@ t.test('the proxy picks up changes to the list of apiservers', async (t) => {
 });
 
 t.test('cookie, HSTS and Clear-Site-Data headers are removed from proxied responses', async (t) => {
-  const tls = await certificate();
+  const tls = await createTlsMaterial();
   const upstreamServer = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (_request, response) => {
     response.setHeader('set-cookie', ['a=1', 'b=2']).setHeader('clear-site-data', '"*"');
     response.setHeader('strict-transport-security', 'max-age=1000').setHeader('x-other', 'yes').end('page');
@@ -142,7 +142,7 @@ t.test('a read without a response is sent to another apiserver', async (t) => {
 });
 
 t.test('the proxy impersonates the user and groups, and rejects names invalid in headers', async (t) => {
-  const tls = await certificate();
+  const tls = await createTlsMaterial();
   const apiserver = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (request, response) => {
     const impersonation = ['impersonate-user', 'impersonate-group'].map((name) =>
       (request.headersDistinct[name] ?? []).map((value) => Buffer.from(value, 'latin1').toString()),

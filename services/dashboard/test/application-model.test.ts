@@ -8,7 +8,7 @@ import type { Connection, Hop } from '@kubelab/telemetry/connections';
 import t from 'tap';
 import { type Application, drawnRows, buildRows } from '../page/src/model/application.js';
 import type { Box } from '../page/src/model/boxes.js';
-import { chartOf, shapeOf } from '../page/src/model/chart.js';
+import { buildChart, shapeOf } from '../page/src/model/chart.js';
 import { connectionRoutes } from '../page/src/model/connection-routes.js';
 import { fittedLayout, showsNodes } from '../page/src/model/layout.js';
 import { noMachine } from '../page/src/model/machine-layout.js';
@@ -25,11 +25,11 @@ const componentNames = [
   'load-balancer-0',
   ...[1, 2, 3].flatMap((n) => [`node-${n}`, `kube-proxy-${n}`]),
 ];
-const application = ['pods', 'services', 'kubelet', 'kube-proxy', 'load-balancer'];
+const applicationParts = ['pods', 'services', 'kubelet', 'kube-proxy', 'load-balancer'];
 const frame = { width: 1_136, height: 576 };
 
 /** Builds the Services app0, app1 and so on, each with `replicas` pods spread over three nodes. */
-function applicationOf(services: number, replicas: number): Application {
+function buildApplication(services: number, replicas: number): Application {
   const apps = Array.from({ length: services }, (_, index) => `app${index}`);
   const buildPod = (app: string, index: number) => {
     const metadata = { namespace: 'default', name: `${app}-${index}`, labels: { app } };
@@ -52,7 +52,7 @@ function draw(objects: Application, show?: readonly string[], room = frame) {
     { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes: false },
     room,
   );
-  return { scale, ...chartOf(layout, rows, machineOf) };
+  return { scale, ...buildChart(layout, rows, machineOf) };
 }
 
 function contains(box: Box | undefined, { x, y }: Point): boolean {
@@ -60,7 +60,7 @@ function contains(box: Box | undefined, { x, y }: Point): boolean {
 }
 
 t.test('Services with common pods share a row, and a filter and limits reduce the rows', async (t) => {
-  const objects = applicationOf(3, 2);
+  const objects = buildApplication(3, 2);
   const services = objects.services
     .slice(0, 2)
     .flatMap((service) => [service, { ...service, key: `${service.key}-b` }]);
@@ -70,15 +70,15 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
     ['2 2', '2 2', '0 2'],
   );
   t.match(drawnRows(rows, 'App2-1'), { isCut: false, rows: [{ pods: [{ name: 'app2-1' }] }] });
-  t.match(drawnRows(buildRows(applicationOf(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
+  t.match(drawnRows(buildRows(buildApplication(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
 });
 
 t.test("every pod gets a unique position inside its node's column and its Service's row", async (t) => {
   for (const objects of [
-    applicationOf(1, 3),
-    applicationOf(10, 6),
-    applicationOf(100, 10),
-    applicationOf(1, 500),
+    buildApplication(1, 3),
+    buildApplication(10, 6),
+    buildApplication(100, 10),
+    buildApplication(1, 500),
   ])
     for (const room of [frame, { width: 356, height: 600 }]) {
       const pods = [...draw(objects, undefined, room).pods.values()];
@@ -92,25 +92,25 @@ t.test("every pod gets a unique position inside its node's column and its Servic
 });
 
 t.test('ten Services with 60 labelled pods fit on one screen', async (t) => {
-  const { layout, scale } = draw(applicationOf(10, 6), application);
+  const { layout, scale } = draw(buildApplication(10, 6), applicationParts);
   t.ok(scale >= 0.95 && layout.height * scale <= frame.height + 1);
   t.ok(layout.bands.every(({ look }) => look === 'wide'));
 });
 
 t.test('pods show their names and states when there is enough space', async (t) => {
-  t.ok(draw(applicationOf(12, 3)).layout.bands.every(({ look }) => look === 'line'));
+  t.ok(draw(buildApplication(12, 3)).layout.bands.every(({ look }) => look === 'line'));
 });
 
 t.test('pods in one line share the width of their node', async (t) => {
   const widthWith = (pods: number) =>
-    draw(applicationOf(10, pods), application).layout.bands[0]?.pod.width ?? 0;
+    draw(buildApplication(10, pods), applicationParts).layout.bands[0]?.pod.width ?? 0;
   t.ok(widthWith(3) > widthWith(6));
-  const [band] = draw(applicationOf(10, 6), application).layout.bands;
+  const [band] = draw(buildApplication(10, 6), applicationParts).layout.bands;
   t.ok(2 * widthWith(6) > 0.8 * (band?.machines[0]?.width ?? Number.NaN), 'two pods fill most of a node');
 });
 
 t.test('a Service without a selector shows its endpoints', async (t) => {
-  const pods = applicationOf(1, 2).pods.map((pod, index) => ({ ...pod, addresses: [`10.0.0.${index}`] }));
+  const pods = buildApplication(1, 2).pods.map((pod, index) => ({ ...pod, addresses: [`10.0.0.${index}`] }));
   const services = [{ key: 'default/db', namespace: 'default', selector: [] }];
   const slices = [{ key: 'default/db-x', service: 'default/db', addresses: ['10.0.0.1', '192.0.2.1'] }];
   const [row] = buildRows({ pods, services, slices, ingresses: [] }, undefined);
@@ -119,7 +119,7 @@ t.test('a Service without a selector shows its endpoints', async (t) => {
 });
 
 t.test('stalled flows and partitions mark the isolated pod, and not its peers', async (t) => {
-  const objects = applicationOf(1, 3);
+  const objects = buildApplication(1, 3);
   const replica = (index: number, stalled: number) => ({
     direction: 'in' as const,
     peerAddress: '',
@@ -155,7 +155,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
 });
 
 t.test('a scene with one pod draws it large, with its container', async (t) => {
-  const { layout, scale, pods } = draw(applicationOf(2, 3), ['pod/app1-0', 'containers']);
+  const { layout, scale, pods } = draw(buildApplication(2, 3), ['pod/app1-0', 'containers']);
   t.strictSame(
     [scale, layout.places.size, layout.bands[0]?.look, ...pods.keys()],
     [2, 0, 'containers', 'default/app1-0'],
@@ -163,7 +163,7 @@ t.test('a scene with one pod draws it large, with its container', async (t) => {
 });
 
 t.test('on a phone, a scene has three nodes side by side and needs no scrolling', async (t) => {
-  const { layout, scale } = draw(applicationOf(1, 6), ['pods', 'services', 'kubelet', 'apiserver'], {
+  const { layout, scale } = draw(buildApplication(1, 6), ['pods', 'services', 'kubelet', 'apiserver'], {
     width: 370,
     height: 240,
   });
@@ -171,7 +171,7 @@ t.test('on a phone, a scene has three nodes side by side and needs no scrolling'
   t.ok(layout.height * scale <= 241);
 });
 
-const common = {
+const connectionDefaults = {
   id: '',
   service: 'default/app0',
   startMs: 0,
@@ -183,7 +183,7 @@ const common = {
 } as const;
 /** A proxy hop that tries the given backends in order. Only the last backend accepts the connection. */
 const hop = (role: Hop['role'], by: string, ...tried: string[]): Hop => ({
-  ...common,
+  ...connectionDefaults,
   role,
   by,
   protocol: 'TCP',
@@ -201,11 +201,11 @@ const hops = [
   hop('load-balancer', 'load-balancer-0', 'node-2'),
   hop('kube-proxy', 'kube-proxy-2', 'app0-0', 'app0-2'),
 ] as const;
-const connection: Connection = { ...common, hops, questions: [], isUpdate: false };
+const connection: Connection = { ...connectionDefaults, hops, questions: [], isUpdate: false };
 
 t.test('a connection is drawn through its visible hops, and a failed attempt stops at its pod', async (t) => {
   const stopsDrawn = (show: readonly string[]) => {
-    const chart = draw(applicationOf(1, 3), show);
+    const chart = draw(buildApplication(1, 3), show);
     const boxes = [
       ['visitors', chart.layout.visitors],
       ['service', chart.heads[0]],
@@ -219,7 +219,7 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
   };
   const expectedEnds = ['default/app0-0 failed', 'default/app0-2'];
   t.strictSame(
-    stopsDrawn(application),
+    stopsDrawn(applicationParts),
     expectedEnds.map((end) => `visitors load-balancer-0 kube-proxy-2 ${end}`),
   );
   t.strictSame(
@@ -249,17 +249,17 @@ t.test("load balancer and API endpoint hops count as messages on the topology's 
     bytes: 0,
     trace: undefined,
   } as const;
-  const counted = [...hops, hop('endpoint', 'endpoint-0', 'apiserver-1')].flatMap((candidate) =>
+  const countedMessages = [...hops, hop('endpoint', 'endpoint-0', 'apiserver-1')].flatMap((candidate) =>
     feed.add({ ...message, from: candidate.by, to: candidate.attempts[0]?.name ?? '', hop: candidate }),
   );
   t.strictSame(
-    counted.map(({ from, to }) => `${from} ${to}`),
+    countedMessages.map(({ from, to }) => `${from} ${to}`),
     ['client load-balancer-0', 'load-balancer-0 kube-proxy-2', 'client endpoint-0', 'endpoint-0 apiserver-1'],
   );
 });
 
 t.test('connections have arrowheads, and are drawn around a node that is down', async (t) => {
-  const chart = draw(applicationOf(1, 3), application);
+  const chart = draw(buildApplication(1, 3), applicationParts);
   // Each case lists the numbers of the node that is down, the kube-proxy and the target pod.
   for (const [down, proxy, pod] of [
     [1, 2, 2],

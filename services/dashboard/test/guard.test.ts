@@ -8,7 +8,7 @@ const plain: RequestFacts = {
   host: '127.0.0.1:6499',
   origin: undefined,
   upgrade: false,
-  certificate: false,
+  hasCertificate: false,
 };
 const secure: RequestFacts = { ...plain, secure: true, host: 'dashboard.example:8443' };
 
@@ -61,12 +61,12 @@ const cases: readonly {
   },
   {
     title: 'a certificate needs no Origin',
-    facts: { ...secure, method: 'POST', certificate: true },
+    facts: { ...secure, method: 'POST', hasCertificate: true },
     expectedReason: undefined,
   },
   {
     title: 'a certificate that a foreign page uses',
-    facts: { ...secure, method: 'POST', certificate: true, origin: 'https://evil.example' },
+    facts: { ...secure, method: 'POST', hasCertificate: true, origin: 'https://evil.example' },
     expectedReason: /are not allowed/,
   },
 ];

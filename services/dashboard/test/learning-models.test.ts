@@ -35,11 +35,11 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
     return stepRowsOf(events.reduce(withEvent, started), [2, 3]);
   };
   const kill = { number: 2, state: 'passed', sentence: 'Kill.' };
-  const check = { number: 3, sentence: 'Check.' };
-  t.strictSame(rowsWith('running'), { visibleRows: [kill, { ...check, state: 'running' }], folded: [] });
-  t.strictSame(rowsWith('passed'), { visibleRows: [kill], folded: [{ ...check, state: 'passed' }] });
+  const checkRow = { number: 3, sentence: 'Check.' };
+  t.strictSame(rowsWith('running'), { visibleRows: [kill, { ...checkRow, state: 'running' }], folded: [] });
+  t.strictSame(rowsWith('passed'), { visibleRows: [kill], folded: [{ ...checkRow, state: 'passed' }] });
   t.strictSame(rowsWith('failed'), {
-    visibleRows: [kill, { ...check, state: 'failed', error: 'line 9: expect' }],
+    visibleRows: [kill, { ...checkRow, state: 'failed', error: 'line 9: expect' }],
     folded: [],
   });
 });

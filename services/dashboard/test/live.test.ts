@@ -16,7 +16,7 @@ const tls: TlsMaterial = {
   identity: { commonName: 'kubelab:dashboard-0', organizations: ['kubelab:operators'] },
 };
 
-function contextOn(simulation: Simulation, name: string): WireContext {
+function createContext(simulation: Simulation, name: string): WireContext {
   const world = simulation.world(name);
   return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
 }
@@ -24,7 +24,7 @@ function contextOn(simulation: Simulation, name: string): WireContext {
 t.test('an apiserver that is unresponsive for a while is reported once; a short delay is not', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const address = { host: 'apiserver-0', port: 1 };
-  const served = contextOn(simulation, 'apiserver-0');
+  const served = createContext(simulation, 'apiserver-0');
   const debug = debugService({
     ...served,
     name: 'apiserver-0',
@@ -33,7 +33,7 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
     processInfo: () => ({ pid: 1, memoryBytes: 0 }),
   });
   const serving = serveWire(served, { address, tls, services: [debug] });
-  const context = contextOn(simulation, 'dashboard-0');
+  const context = createContext(simulation, 'dashboard-0');
   const unresponsive: string[] = [];
   const clients = createComponentClients(context, tls, { 'apiserver-0': address });
   const live = createLiveData(context, clients, (name) => unresponsive.push(name));
@@ -57,7 +57,7 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
 t.test('a process exit is reported immediately, with the exit time, and clears the role', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const address = { host: 'etcd-raft-0', port: 1 };
-  const served = contextOn(simulation, 'etcd-raft-0');
+  const served = createContext(simulation, 'etcd-raft-0');
   const debug = debugService({
     ...served,
     name: 'etcd-raft-0',
@@ -66,7 +66,7 @@ t.test('a process exit is reported immediately, with the exit time, and clears t
     processInfo: () => ({ pid: 1, memoryBytes: 0 }),
   });
   const serving = serveWire(served, { address, tls, services: [debug] });
-  const context = contextOn(simulation, 'dashboard-0');
+  const context = createContext(simulation, 'dashboard-0');
   const live = createLiveData(
     context,
     createComponentClients(context, tls, { 'etcd-raft-0': address }),
@@ -88,7 +88,7 @@ t.test('a process exit is reported immediately, with the exit time, and clears t
 
 t.test('a browser that joins late or misses a frame still decodes later traffic frames', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const context = contextOn(simulation, 'dashboard-0');
+  const context = createContext(simulation, 'dashboard-0');
   const clients = createComponentClients(context, tls, {});
   const feed = new MessageFeed(context, clients);
   const viewers = new Viewers(context, clients, feed, () => []);

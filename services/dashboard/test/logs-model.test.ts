@@ -1,6 +1,6 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
-import { changed, grepOf, logsLink, parseLogViewState, plainTextOf } from '../page/src/logs/model/address.js';
+import { applyViewChanges, grepOf, logsLink, parseLogViewState, plainTextOf } from '../page/src/logs/model/address.js';
 import { periodOf, addToHistogram } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
@@ -16,14 +16,14 @@ const response = (timesMs: readonly number[], overrides: Partial<LogResponse> = 
 const summarizeRows = ({ rows }: LogRows) => rows.map((row) => ('gap' in row ? 'gap' : row.line.timeMs));
 
 t.test('the filter is stored in the URL; pod and component filters are mutually exclusive', async (t) => {
-  const address = parseLogViewState(
+  const state = parseLogViewState(
     new URLSearchParams('namespace=a&pod=b&grep=x%3F%26&sinceMs=5&untilMs=soon&of=x'),
   );
-  t.equal(logsLink(address), '#/logs?namespace=a&pod=b&grep=x%3F%26&sinceMs=5');
-  const ofComponent = changed(address, { component: 'dns-0' });
+  t.equal(logsLink(state), '#/logs?namespace=a&pod=b&grep=x%3F%26&sinceMs=5');
+  const ofComponent = applyViewChanges(state, { component: 'dns-0' });
   t.equal(logsLink(ofComponent), '#/logs?component=dns-0&grep=x%3F%26&sinceMs=5');
-  t.equal(logsLink(changed(ofComponent, { pod: 'c', grep: '' })), '#/logs?pod=c&sinceMs=5');
-  t.equal(logsLink(changed(address, { of: undefined })), '#/logs?grep=x%3F%26&sinceMs=5');
+  t.equal(logsLink(applyViewChanges(ofComponent, { pod: 'c', grep: '' })), '#/logs?pod=c&sinceMs=5');
+  t.equal(logsLink(applyViewChanges(state, { of: undefined })), '#/logs?grep=x%3F%26&sinceMs=5');
 });
 
 t.test('search text is escaped, and not treated as a regular expression', async (t) => {

@@ -2,8 +2,8 @@ import t from 'tap';
 import { Collection } from '../page/src/objects/model/collection.js';
 import {
   authorOf,
-  barsOf,
-  changeRows,
+  buildBars,
+  buildChangeRows,
   historyText,
   indexAt,
   mergeChanges,
@@ -19,7 +19,7 @@ import {
 } from '../page/src/objects/model/kinds.js';
 import { diffLines, fold } from '../page/src/objects/model/line-diff.js';
 import { findLines, LogLines, splitAtMatches } from '../page/src/objects/model/log-lines.js';
-import { countOf, type Owned, ownerTrees } from '../page/src/objects/model/owners.js';
+import { countTreeNodes, type Owned, ownerTrees } from '../page/src/objects/model/owners.js';
 import {
   cellText,
   compareRows,
@@ -184,8 +184,8 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
     t.equal(reconstruction.after, after);
     t.equal(reconstruction.lines.filter(({ kind }) => kind !== 'same').length, edits, `${before}|${after}`);
   }
-  const [, changed] = rebuilt('a\nb\n', 'a\nc\n').lines;
-  t.strictSame(changed, { kind: 'removed', text: 'b', before: 2, after: undefined });
+  const [, changedLine] = rebuilt('a\nb\n', 'a\nc\n').lines;
+  t.strictSame(changedLine, { kind: 'removed', text: 'b', before: 2, after: undefined });
   const long = Array.from({ length: 3_000 }, (_, index) => `${index}\n`).join('');
   const unrelatedText = Array.from({ length: 3_000 }, (_, index) => `x${index}\n`).join('');
   t.equal(rebuilt(long, unrelatedText).after, unrelatedText, 'texts that have nothing in common');
@@ -232,12 +232,12 @@ t.test('an owner tree runs from the root owner to all dependents, and stops at c
     tree?.children[0]?.children.map(({ object }) => object.name),
     ['a', 'b'],
   );
-  t.equal(countOf(tree === undefined ? [] : [tree]), 4);
+  t.equal(countTreeNodes(tree === undefined ? [] : [tree]), 4);
   const [orphan] = ownerTrees([], owned('Pod', 'p', 'gone'));
   t.equal(orphan?.isMissing, true, 'an owner that is not there');
   t.equal(ownerTrees([], owned('Pod', 'p', 'x', 'y')).length, 2, 'two owners, two trees');
-  const circle = [owned('A', 'a', 'b'), owned('B', 'b', 'a')];
-  t.ok(countOf(ownerTrees(circle, owned('A', 'a', 'b'))) < 10);
+  const cycle = [owned('A', 'a', 'b'), owned('B', 'b', 'a')];
+  t.ok(countTreeNodes(ownerTrees(cycle, owned('A', 'a', 'b'))) < 10);
 });
 
 const textsOf = (log: LogLines) => log.lines().map(({ text }) => text);
@@ -251,23 +251,23 @@ t.test('a followed log continues where its stream ended, without missing or repe
   t.match(textsOf(whole), ['09:01 one', '09:02 two', '09:02 two', '09:02 three', /x$/, /x$/, '09:04 four']);
   const wrong: number[] = [];
   // Break the stream at every offset, but take large steps through the long line.
-  for (let broken = 0; broken <= fullText.length; broken += broken > 50 && broken < 10_000 ? 997 : 1) {
+  for (let breakOffset = 0; breakOffset <= fullText.length; breakOffset += breakOffset > 50 && breakOffset < 10_000 ? 997 : 1) {
     const log = new LogLines(100, true);
-    log.begin();
-    log.push(fullText.slice(0, broken));
+    log.beginStream();
+    log.push(fullText.slice(0, breakOffset));
     const { sinceTime: since = '' } = log.nextQuery;
-    log.begin();
+    log.beginStream();
     log.push(written.filter((line) => line === '' || line >= since).join('\n'));
-    if (textsOf(log).join() !== textsOf(whole).join()) wrong.push(broken);
+    if (textsOf(log).join() !== textsOf(whole).join()) wrong.push(breakOffset);
   }
   t.strictSame(wrong, [], 'the same lines, wherever the stream breaks');
-  whole.begin();
+  whole.beginStream();
   whole.push('09:04 four\n09:05 the next run\n');
   t.strictSame(textsOf(whole).slice(-2), ['09:04 four', '09:05 the next run']);
-  const burst = new LogLines(9_999, false);
-  t.strictSame(burst.nextQuery, { tailLines: 2_000 });
-  burst.push('09:00 at once\n'.repeat(2_000));
-  t.strictSame(burst.nextQuery, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
+  const burstLog = new LogLines(9_999, false);
+  t.strictSame(burstLog.nextQuery, { tailLines: 2_000 });
+  burstLog.push('09:00 at once\n'.repeat(2_000));
+  t.strictSame(burstLog.nextQuery, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
 });
 
 t.test('log chunks are reassembled into a bounded list of lines without ANSI codes', async (t) => {
@@ -329,13 +329,13 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
   t.equal(historyText(undefined, true), '');
   const changes = [buildChange(1), buildChange(2), buildChange(10), buildChange(11), buildChange(12)];
   t.strictSame(
-    barsOf(changes, 3).map(({ updated }) => updated),
+    buildBars(changes, 3).map(({ updated }) => updated),
     [2, 0, 3],
     'bars are equal periods',
   );
   const mixed = [buildChange(1), buildChange(2, 'db'), buildChange(3), buildChange(4)];
   const rows = (selected: number, isExpanded: boolean) =>
-    changeRows(mixed, selected, () => isExpanded).map(({ change, count }) => `${change.revision} x${count}`);
+    buildChangeRows(mixed, selected, () => isExpanded).map(({ change, count }) => `${change.revision} x${count}`);
   t.strictSame(rows(3, false), ['4 x3', '2 x1']);
   t.strictSame(rows(0, false), ['4 x3', '2 x1', '1 x1'], 'the selected change stays visible');
   t.equal(rows(3, true).length, 4);

@@ -72,9 +72,9 @@ t.test('quorum is reported as lost only with evidence', async (t) => {
 });
 
 t.test('short delays of unrelated components become one notice, but outages stay listed', async (t) => {
-  const feedAfterTwoOutages = (names: readonly string[], absence: 'silent' | 'down') => {
+  const feedAfterTwoOutages = (names: readonly string[], outageState: 'silent' | 'down') => {
     const activity = new ActivityLog();
-    for (const [step, state] of (['running', absence, 'running', absence, 'running'] as const).entries()) {
+    for (const [step, state] of (['running', outageState, 'running', outageState, 'running'] as const).entries()) {
       const sinceMs = step * 9_000;
       activity.look(
         names.map((name) => ({ name, state, sinceMs, role: '', restarts: 0 })),
@@ -101,14 +101,14 @@ t.test(
       keyPem: '',
       identity: { commonName: 'test', organizations: ['kubelab:operators'] },
     };
-    const contextOf = (name: string) => {
+    const createContext = (name: string) => {
       const world = simulation.world(name);
       return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
     };
     const names = ['etcd-raft-0', 'apiserver-0', 'apiserver-1', 'history-0'];
     const readyComponents = new Set(names);
     for (const name of names) {
-      const context = contextOf(name);
+      const context = createContext(name);
       const debug = debugService({
         ...context,
         name,
@@ -118,21 +118,21 @@ t.test(
       });
       void serveWire(context, { address: { host: name, port: 1 }, tls, services: [debug] });
     }
-    const context = contextOf('dashboard-0');
+    const context = createContext('dashboard-0');
     const clients = createComponentClients(
       context,
       tls,
       Object.fromEntries(names.map((host) => [host, { host, port: 1 }])),
     );
-    const avoided: string[] = [];
-    const live = createLiveData(context, clients, (name) => avoided.push(name));
+    const disconnectedNames: string[] = [];
+    const live = createLiveData(context, clients, (name) => disconnectedNames.push(name));
     const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
     await advanceTime(3_000);
     const frames: ApiHealth[] = [];
     live.joinApiHealth().opened((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
     readyComponents.delete('apiserver-1');
     await advanceTime(3_000);
-    t.strictSame(avoided, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
+    t.strictSame(disconnectedNames, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
     const lostMs = context.world.clock.nowMs();
     simulation.crash('etcd-raft-0');
     await advanceTime(10_000);

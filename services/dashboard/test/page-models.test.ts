@@ -3,7 +3,7 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import t from 'tap';
-import { brokenLinks } from '../page/src/live/topology/broken-links.js';
+import { findBrokenLinks } from '../page/src/live/topology/broken-links.js';
 import { faultChoices, faultOf } from '../page/src/model/fault-fields.js';
 import { groupOf } from '../page/src/model/kinds.js';
 import { Playback } from '../page/src/model/playback.js';
@@ -134,8 +134,8 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
       ),
     ),
   ];
-  const ids = (closed: readonly string[] = []) =>
-    flattenTree(essentialSpans(tree), new Set(closed)).map((row) => `${row.depth}:${row.span.spanId}`);
+  const ids = (collapsedIds: readonly string[] = []) =>
+    flattenTree(essentialSpans(tree), new Set(collapsedIds)).map((row) => `${row.depth}:${row.span.spanId}`);
   t.strictSame(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
   t.strictSame(ids(['6']), ['0:1', '1:2', '1:6']);
   const { lanes, arrows } = sequenceOf(essentialSpans(tree));
@@ -155,20 +155,20 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
 });
 
 t.test("a span's subject is derived from its URL path or etcd key", async (t) => {
-  const about = (attributes: SpanRecord['attributes']) =>
+  const subjectOf = (attributes: SpanRecord['attributes']) =>
     spanSubject({ ...span('1', 'a', 'b', 0), attributes });
-  t.equal(about({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }), 'default/web');
-  t.equal(about({ 'url.path': '/api/v1/nodes/node-1?watch=true' }), 'node-1');
-  t.equal(about({ 'url.path': '/api/v1/namespaces/default/pods' }), 'default');
-  t.equal(about({ 'kubelab.store.key': '/registry/core/pods/default/web-0' }), 'default/web-0');
-  t.equal(about({ 'url.path': '/version' }), '/version');
-  t.equal(about({}), '');
+  t.equal(subjectOf({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }), 'default/web');
+  t.equal(subjectOf({ 'url.path': '/api/v1/nodes/node-1?watch=true' }), 'node-1');
+  t.equal(subjectOf({ 'url.path': '/api/v1/namespaces/default/pods' }), 'default');
+  t.equal(subjectOf({ 'kubelab.store.key': '/registry/core/pods/default/web-0' }), 'default/web-0');
+  t.equal(subjectOf({ 'url.path': '/version' }), '/version');
+  t.equal(subjectOf({}), '');
 });
 
 t.test('faults are shown at the links that they affect', async (t) => {
   const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2', 'apiserver-0', 'apiserver-1'];
-  const marked = (fault: Parameters<typeof brokenLinks>[0][number]['fault']) =>
-    [...brokenLinks([{ fault }], names)].sort();
+  const marked = (fault: Parameters<typeof findBrokenLinks>[0][number]['fault']) =>
+    [...findBrokenLinks([{ fault }], names)].sort();
   t.strictSame(marked({ kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']] }), [
     'etcd-raft-0|etcd-raft-1',
     'etcd-raft-0|etcd-raft-2',
@@ -182,7 +182,7 @@ t.test('faults are shown at the links that they affect', async (t) => {
   const fault = { kind: 'partition', groups: [['leader'], ['etcd-raft']] } as const;
   const targets = ['etcd-raft-2', 'etcd-raft-0', 'etcd-raft-1'];
   t.strictSame(
-    [...brokenLinks([{ fault, targets }], names)],
+    [...findBrokenLinks([{ fault, targets }], names)],
     ['etcd-raft-0|etcd-raft-2', 'etcd-raft-1|etcd-raft-2'],
   );
 });
@@ -341,6 +341,6 @@ t.test('a recording can be viewed at any moment', async (t) => {
   t.strictSame(playback.faults(19), []);
   t.equal(playback.faults(25)[0]?.state, 'active');
   t.equal(playback.faults(45)[0]?.state, 'healed');
-  t.equal(playback.raft.membersAt(playback.clock(16))[0]?.status?.role, 'leader');
+  t.equal(playback.raft.membersAt(playback.wallClockMs(16))[0]?.status?.role, 'leader');
   t.strictSame(playback.notes, [{ t: 50, text: 'over' }]);
 });

@@ -18,12 +18,12 @@ const memberNames = ['etcd-raft-0', 'etcd-raft-1'];
  */
 async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => object) {
   const simulation = createSimulation({ seed: 1 });
-  const contextOn = (name: string): WireContext => {
+  const createContext = (name: string): WireContext => {
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
   const serving = memberNames.map((name) => {
-    const context = contextOn(name);
+    const context = createContext(name);
     const debug = debugService({
       ...context,
       name,
@@ -38,7 +38,7 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
     const services = [debug, { unary: { 'debug.raft': handleRaftStatus } }];
     return serveWire(context, { address: { host: name, port: 1 }, tls, services });
   });
-  const context = contextOn('dashboard-0');
+  const context = createContext('dashboard-0');
   const clients = createComponentClients(
     context,
     tls,

@@ -3,10 +3,10 @@
 import type { Node } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
-import { Changing, createLinks, noBytes, serveWire } from '@kubelab/wire';
+import { LiveValue, createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { cardOf } from '../page/src/model/cards.js';
+import { buildCard } from '../page/src/model/cards.js';
 import { withPresentNames } from '../page/src/model/fault-fields.js';
 import { ActivityLog } from '../page/src/model/happenings.js';
 import { fittedLayout } from '../page/src/model/layout.js';
@@ -19,19 +19,19 @@ import { pollStatus } from '../src/live/status-polls.js';
 t.test('status polling tracks added and removed components; a new component shows as starting', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'test', organizations: [] } };
-  const contextOf = (name: string) => {
+  const createContext = (name: string) => {
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
   const unary = { 'debug.status': () => ({ head: { ready: true, uptimeMs: 1 }, payload: noBytes }) };
   const startComponent = (host: string) =>
-    void serveWire(contextOf(host), { address: { host, port: 1 }, tls, services: [{ unary }] });
+    void serveWire(createContext(host), { address: { host, port: 1 }, tls, services: [{ unary }] });
   const listOf = (...names: string[]): Record<string, Address> =>
     Object.fromEntries(names.map((host) => [host, { host, port: 1 }]));
-  const components = new Changing(listOf('node-1'));
-  const context = contextOf('dashboard-0');
+  const components = new LiveValue(listOf('node-1'));
+  const context = createContext('dashboard-0');
   const clients = createComponentClients(context, tls, components);
-  const polls = pollStatus(context, clients, { changed: () => {}, silent: () => {} });
+  const polls = pollStatus(context, clients, { onChange: () => {}, silent: () => {} });
   const statesAfter = async (seconds: number) => {
     await simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
     return polls.states().map(({ name, state }) => `${name} ${state}`);
@@ -68,7 +68,7 @@ t.test('the Raft view shows the membership at a given time, and counts voters fo
     ['joins as learner', 'was promoted to voter', 'was removed from the cluster'],
   );
   const state = { name: 'etcd-raft-3', state: 'running', role: 'learner', ready: true, restarts: 0 };
-  t.match(cardOf(state.name, state, []), { look: 'learner', statusText: 'learner · no vote' });
+  t.match(buildCard(state.name, state, []), { look: 'learner', statusText: 'learner · no vote' });
 });
 
 t.test('a removal is shown as one event, and not as a failure', async (t) => {
@@ -90,13 +90,13 @@ t.test('a removal is shown as one event, and not as a failure', async (t) => {
 });
 
 t.test('a node with an external kubelet gets a topology box that shows its zone and size', async (t) => {
-  const card = (name: string, labels: Record<string, string> = {}) => {
+  const buildNodeCard = (name: string, labels: Record<string, string> = {}) => {
     const status = { capacity: { cpu: '2', memory: '4Gi' } };
     const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status };
     return nodeCard(node, 'Ready');
   };
   const names = ['apiserver-0', 'node-3'];
-  const foreignNodes = foreignNodesOf([card('node-3'), card('real'), card('h', { type: 'hollow' })], names);
+  const foreignNodes = foreignNodesOf([buildNodeCard('node-3'), buildNodeCard('real'), buildNodeCard('h', { type: 'hollow' })], names);
   const { layout } = fittedLayout(
     { names, foreignNodes, rows: [], hasOtherNodes: true },
     { width: 1_000, height: 600 },
@@ -105,7 +105,7 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
     layout.machines.map(({ name }) => name),
     ['node-3', 'real', 'other nodes'],
   );
-  t.equal(nodeFacts(card('real', { 'topology.kubernetes.io/zone': 'a' })), 'zone a · 2 CPU · 4Gi');
+  t.equal(nodeFacts(buildNodeCard('real', { 'topology.kubernetes.io/zone': 'a' })), 'zone a · 2 CPU · 4Gi');
 });
 
 t.test('the fault form proposes components that exist', async (t) => {

@@ -4,7 +4,7 @@
 import type { Pod } from '@kubelab/api';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
-import { cardOf } from '../page/src/model/cards.js';
+import { buildCard } from '../page/src/model/cards.js';
 import { ActivityLog, incidentOf } from '../page/src/model/happenings.js';
 import { PodMoves } from '../page/src/model/pod-places.js';
 import { findingsOf } from '../page/src/objects/model/pod-findings.js';
@@ -26,12 +26,12 @@ t.test('a leader failure is listed before the election, even if it is reported l
   );
   activity.raft([{ name: 'etcd-raft-1', role: 'follower', term: 2, leader: 'etcd-raft-0' }], 0);
   activity.raft([{ name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' }], 0);
-  const both = [
+  const twoLeaders = [
     { name: 'etcd-raft-1', role: 'leader', term: 3, leader: 'etcd-raft-1' },
     { name: 'etcd-raft-0', role: 'leader', term: 2, leader: 'etcd-raft-0' },
   ];
   for (const atMs of [1_200, 1_400]) {
-    activity.raft(both, atMs);
+    activity.raft(twoLeaders, atMs);
     activity.look(
       [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'leader')],
       atMs,
@@ -48,7 +48,7 @@ t.test('a leader failure is listed before the election, even if it is reported l
     '3500 etcd-raft-0 is back after 2.5 s',
   ]);
   const step = { kind: 'raft.elected', instance: 'etcd-raft-1', timeMs: 1_042 } as IncidentStep;
-  activity.correct([step, { ...step, instance: 'etcd-raft-2', timeMs: 1_100 }]);
+  activity.correctTimes([step, { ...step, instance: 'etcd-raft-2', timeMs: 1_100 }]);
   t.match(linesOf(activity)[1], /^1042 etcd-raft-1/, 'the time that the member recorded');
 });
 
@@ -114,24 +114,24 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
     status: { role, term, leader },
   });
   const successor = member(1, 'leader', 3, 'etcd-raft-1');
-  const card = (state: State, role: string, status: ReturnType<typeof member>) =>
-    cardOf('etcd-raft-0', snapshot('etcd-raft-0', state, role), [status, successor]);
+  const cardOfFirstMember = (state: State, role: string, status: ReturnType<typeof member>) =>
+    buildCard('etcd-raft-0', snapshot('etcd-raft-0', state, role), [status, successor]);
   const stale = member(0, 'leader', 2, 'etcd-raft-0');
-  t.match(card('running', 'leader', stale), { leads: false, statusText: 'replaced' });
-  t.match(card('down', 'leader', stale), { leads: false, statusText: 'down' });
-  t.match(card('starting', 'preCandidate', member(0, 'preCandidate', 2, '')), { statusText: 'cut off' });
-  t.match(card('starting', '', stale), { statusText: 'starting' });
-  t.match(cardOf('etcd-raft-1', snapshot('etcd-raft-1', 'running', 'follower'), [stale, successor]), {
+  t.match(cardOfFirstMember('running', 'leader', stale), { leads: false, statusText: 'replaced' });
+  t.match(cardOfFirstMember('down', 'leader', stale), { leads: false, statusText: 'down' });
+  t.match(cardOfFirstMember('starting', 'preCandidate', member(0, 'preCandidate', 2, '')), { statusText: 'cut off' });
+  t.match(cardOfFirstMember('starting', '', stale), { statusText: 'starting' });
+  t.match(buildCard('etcd-raft-1', snapshot('etcd-raft-1', 'running', 'follower'), [stale, successor]), {
     leads: true,
     statusText: 'leader · term 3',
   });
-  t.match(cardOf('node-1', snapshot('node-1', 'running', 'serving'), []), {
+  t.match(buildCard('node-1', snapshot('node-1', 'running', 'serving'), []), {
     title: 'kubelet',
     statusText: 'runs pods',
   });
-  t.match(cardOf('node-1', snapshot('node-1', 'starting', 'serving'), []), { statusText: 'not ready' });
+  t.match(buildCard('node-1', snapshot('node-1', 'starting', 'serving'), []), { statusText: 'not ready' });
   const hosted = { ...snapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
-  t.match(cardOf('scheduler-2', hosted, []), { statusText: 'standby · kube-scheduler' });
+  t.match(buildCard('scheduler-2', hosted, []), { statusText: 'standby · kube-scheduler' });
 });
 
 function buildPod(name: string, nodeName: string, options: { uid?: string; deleted?: true } = {}): PodCell {
@@ -193,15 +193,15 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
     return `${finding?.tone} ${finding?.title}: ${finding?.text}`;
   };
   const main = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0 };
-  const crashing = {
+  const crashingStatus = {
     ...main,
     restartCount: 4,
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
   };
-  t.match(topFinding({ containerStatuses: [crashing] }), /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/);
-  const creating = { ...main, state: { waiting: { reason: 'PodInitializing' } } };
-  t.match(topFinding({ initContainerStatuses: [crashing], containerStatuses: [creating] }), /^bad CrashLoop/);
+  t.match(topFinding({ containerStatuses: [crashingStatus] }), /^bad CrashLoopBackOff: .*137.*OOMKilled.*4 times/);
+  const initializingStatus = { ...main, state: { waiting: { reason: 'PodInitializing' } } };
+  t.match(topFinding({ initContainerStatuses: [crashingStatus], containerStatuses: [initializingStatus] }), /^bad CrashLoop/);
   const unschedulableCondition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'no cpu' };
   t.equal(topFinding({ conditions: [unschedulableCondition] }), 'bad Unschedulable: no cpu');
   const probe = { reason: 'Unhealthy', message: 'Readiness probe failed: 500', count: 3 };
@@ -209,5 +209,5 @@ t.test('a failing pod is explained by its most severe reason', async (t) => {
   t.equal(topFinding(runningStatus, probe), 'bad Unhealthy: Readiness probe failed: 500 (3 times)');
   t.match(topFinding({ ...runningStatus, conditions: [{ type: 'Ready', status: 'True' }] }, probe), /^good Ready/);
   const mount = { reason: 'FailedMount', message: 'no such Secret', count: 1 };
-  t.equal(topFinding({ containerStatuses: [creating] }, mount), 'bad FailedMount: no such Secret');
+  t.equal(topFinding({ containerStatuses: [initializingStatus] }, mount), 'bad FailedMount: no such Secret');
 });

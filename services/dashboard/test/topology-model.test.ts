@@ -8,27 +8,27 @@ import { fittedLayout, type Layout } from '../page/src/model/layout.js';
 import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
 import { moveAlong, trackOf } from '../page/src/model/track.js';
 
-function clusterOf(topology: Partial<Topology>): string[] {
+function componentNamesOf(topology: Partial<Topology>): string[] {
   const defaults = { etcdMembers: 3, apiservers: 2, electedInstances: 2, nodes: 2, dnsServers: 2 };
   const names = instancesOf({ ...defaults, ...topology }).map(({ name }) => name);
   return names.filter((name) => name !== 'dashboard-0');
 }
 
-const processes = clusterOf({});
-const compose = clusterOf({ containers: true, nodePorts: { first: 30_000, last: 30_010 } });
+const processes = componentNamesOf({});
+const composeCluster = componentNamesOf({ containers: true, nodePorts: { first: 30_000, last: 30_010 } });
 const clusters = [
   processes,
-  compose,
-  clusterOf({ etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 0, hollowKubelets: 1 }),
-  clusterOf({ etcdMembers: 4, apiservers: 3, nodes: 5, containers: true }),
-  clusterOf({ etcdMembers: 6, nodes: 3, hollowKubelets: 1 }),
-  clusterOf({ etcdMembers: 9, nodes: 12 }),
-  clusterOf({
+  composeCluster,
+  componentNamesOf({ etcdMembers: 1, apiservers: 1, electedInstances: 1, nodes: 0, hollowKubelets: 1 }),
+  componentNamesOf({ etcdMembers: 4, apiservers: 3, nodes: 5, containers: true }),
+  componentNamesOf({ etcdMembers: 6, nodes: 3, hollowKubelets: 1 }),
+  componentNamesOf({ etcdMembers: 9, nodes: 12 }),
+  componentNamesOf({
     etcdMembers: 5,
     apiservers: 5,
     numbers: { kubelet: [2, 7], scheduler: [], dns: [], chaos: [] },
   }),
-  clusterOf({ apiservers: 10, nodes: 4, numbers: { 'etcd-raft': [3, 5, 8], 'kube-proxy': [] } }),
+  componentNamesOf({ apiservers: 10, nodes: 4, numbers: { 'etcd-raft': [3, 5, 8], 'kube-proxy': [] } }),
 ];
 /** The room for the diagram on a screen of 1280 x 720, next to a lab, and on a phone. */
 const frames = {
@@ -52,16 +52,16 @@ t.test("component cards do not overlap and fit within the frame's width", async 
       const { layout, scale } = fitted(names, frame);
       const cards = [...layout.places.values()];
       t.strictSame([...layout.places.keys()].sort(), ['client', ...names].sort());
-      const clashing = cards.filter((a) => cards.some((b) => a !== b && overlap(a, b)));
+      const overlappingCards = cards.filter((a) => cards.some((b) => a !== b && overlap(a, b)));
       const outside = [...cards, ...layout.machines].filter(
         ({ x, y, width, height }) => x < 0 || (x + width) * scale > frame.width || y + height > layout.height,
       );
-      t.strictSame([...clashing, ...outside], []);
+      t.strictSame([...overlappingCards, ...outside], []);
     }
 });
 
 t.test('the default clusters need no scrolling, and have their full size on a projector', async (t) => {
-  for (const names of [processes, compose]) {
+  for (const names of [processes, composeCluster]) {
     for (const frame of Object.values(frames)) {
       const { layout, scale } = fitted(names, frame);
       t.ok(layout.height * scale <= frame.height + 1, `${frame.width} pixels wide`);
@@ -81,15 +81,15 @@ t.test('a cloud-controller-manager is drawn in a machine only if it runs on one'
     const place = places.get(name);
     return machines.filter((box) => place !== undefined && overlap(box, place)).map((box) => box.name);
   };
-  t.strictSame(machinesOf(compose, 'cloud-controller-manager-1'), ['node-2']);
+  t.strictSame(machinesOf(composeCluster, 'cloud-controller-manager-1'), ['node-2']);
   t.strictSame(machinesOf(processes, 'cloud-controller-manager-0'), []);
   t.strictSame(machinesOf(processes, 'kube-proxy-1'), ['node-1']);
 });
 
 t.test('every component has links before its first message', async (t) => {
-  const links = plannedLinks(compose);
+  const links = plannedLinks(composeCluster);
   const linked = new Set([...links].flatMap((key) => key.split('|')));
-  t.strictSame([...linked].sort(), ['client', ...compose].sort());
+  t.strictSame([...linked].sort(), ['client', ...composeCluster].sort());
   for (const key of ['apiserver-1|node-1', 'apiserver-0|etcd-raft-2', 'etcd-raft-0|etcd-raft-1'])
     t.ok(links.has(key), key);
   t.notOk(links.has('etcd-raft-0|node-1'), 'a kubelet does not call the store');
@@ -128,7 +128,7 @@ t.test('a link connects its two cards without crossing another card', async (t) 
 });
 
 t.test("each client's link attaches to the apiserver card at a different point", async (t) => {
-  const { layout } = fitted(compose, frames.projector);
+  const { layout } = fitted(composeCluster, frames.projector);
   const ports = linksOf(layout)
     .filter(([a, b]) => a.name === 'apiserver-0' && b.zone !== 'store')
     .map(([a, b]) => Math.round((routeOf(a, b, layout)[0]?.x ?? 0) / 4));
@@ -142,9 +142,9 @@ t.test('a moving message is at the right position after a distance', async (t) =
     { x: 10, y: 0 },
     { x: 10, y: 20 },
   ]);
-  const positionAt = (distance: number, back = false, aside = 0) => {
+  const positionAt = (distance: number, isReversed = false, sideOffset = 0) => {
     const out = { x: 0, y: 0 };
-    moveAlong(track, { distance, back, aside }, out);
+    moveAlong(track, { distance, isReversed, sideOffset }, out);
     return [Math.round(out.x), Math.round(out.y)];
   };
   t.equal(track.length, 30);

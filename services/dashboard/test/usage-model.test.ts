@@ -10,28 +10,28 @@ import {
   queryOf,
   shiftPeriod,
 } from '../page/src/usage/model/address.js';
-import { chartsOf, isolatedPoints, marksOf, valuesAt, valueText } from '../page/src/usage/model/charts.js';
+import { buildCharts, isolatedPoints, marksOf, valuesAt, valueText } from '../page/src/usage/model/charts.js';
 
-const address = (query: string) => parseUsageViewState(new URLSearchParams(query));
+const parseState = (query: string) => parseUsageViewState(new URLSearchParams(query));
 
 t.test("URL parameters select the Usage view's scope, filters and period", async (t) => {
-  t.has(queryOf(address('node=node-1')), { scope: 'nodes', name: 'node-1' });
-  t.has(queryOf(address('component=etcd-raft-0')), { scope: 'components', name: 'etcd-raft-0' });
-  t.has(queryOf(address('namespace=shop&pod=web&node=n')), {
+  t.has(queryOf(parseState('node=node-1')), { scope: 'nodes', name: 'node-1' });
+  t.has(queryOf(parseState('component=etcd-raft-0')), { scope: 'components', name: 'etcd-raft-0' });
+  t.has(queryOf(parseState('namespace=shop&pod=web&node=n')), {
     scope: 'pods',
     namespace: 'shop',
     name: 'web',
     node: 'n',
   });
-  t.strictSame(periodOf(address('sinceMs=1000.5&untilMs=500000'), 1e9), {
+  t.strictSame(periodOf(parseState('sinceMs=1000.5&untilMs=500000'), 1e9), {
     sinceMs: 1_000.5,
     untilMs: 500_000,
   });
-  t.strictSame(periodOf(address('sinceMs=x&last=constructor'), 1e9), {
+  t.strictSame(periodOf(parseState('sinceMs=x&last=constructor'), 1e9), {
     sinceMs: 1e9 - 900_000,
     untilMs: 1e9,
   });
-  t.strictSame(periodOf(address('sinceMs=900000&untilMs=500000'), 1e9), {
+  t.strictSame(periodOf(parseState('sinceMs=900000&untilMs=500000'), 1e9), {
     sinceMs: 440_000,
     untilMs: 500_000,
   });
@@ -58,9 +58,9 @@ t.test('there is a chart for each measured metric, and a gap has no value', asyn
     { name: 'a', namespace: 'x', curves: { cpu: [1, null, 0], pods: [1, null, 1] } },
     { name: 'a', namespace: 'y', curves: { cpu: [2, 2, null], sent: [5, 5, null] } },
   ];
-  const charts = chartsOf(
+  const charts = buildCharts(
     { startMs: 0, stepMs: 10_000, points: 3, isLimited: false, series },
-    address('of=pods'),
+    parseState('of=pods'),
   );
   const labelsAt = (point: number) =>
     charts.map((chart) => valuesAt(chart, point).map(({ line }) => line.label));

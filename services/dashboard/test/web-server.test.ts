@@ -59,7 +59,7 @@ async function startWebServer() {
           message: () => {
             throw new TypeError('Cannot convert object to primitive value');
           },
-          closed: () => undefined,
+          onClose: () => undefined,
         }),
     },
     log: silentTelemetry(world, 'dashboard', 'dashboard-0').log,
@@ -98,8 +98,8 @@ t.test(
     });
     t.equal((await getSession({})).status, 401);
     t.equal((await signIn(token)).status, 403, 'the link works once');
-    const again = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
-    t.match([again.status, await again.text()], [403, /This link has already been used/]);
+    const reusedLinkResponse = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
+    t.match([reusedLinkResponse.status, await reusedLinkResponse.text()], [403, /This link has already been used/]);
     for (const body of ['', '{', 'null', '{"token":{}}']) {
       const malformed = await fetch(`${origin}/dashboard/login`, {
         method: 'POST',

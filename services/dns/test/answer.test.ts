@@ -1,6 +1,6 @@
 import type { Answer as ResourceRecord } from 'dns-packet';
 import t from 'tap';
-import { answerOf } from '../src/zone/answer.js';
+import { answerQuestion } from '../src/zone/answer.js';
 import { createClusterObjects, shop } from './cluster.js';
 
 const objects = createClusterObjects(shop);
@@ -11,7 +11,7 @@ const objects = createClusterObjects(shop);
  */
 function query(name: string, type: string): string {
   const labels = name.replaceAll('ZONE', 'cluster.local').split('.');
-  const answer = answerOf(objects, 'cluster.local', { labels, type });
+  const answer = answerQuestion(objects, 'cluster.local', { labels, type });
   if (answer.kind === 'noData' || answer.kind === 'noName' || answer.kind === 'outside') return answer.kind;
   const extraLines = answer.kind === 'alias' ? [`-> ${answer.target}`] : answer.additionals.map(format);
   return [...answer.answers.map(format), ...extraLines.map((line) => `+ ${line}`)].join('\n');

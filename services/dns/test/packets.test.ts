@@ -41,7 +41,7 @@ function query(message: Buffer): Query {
 
 type Sections = Pick<Response, 'answers' | 'authorities' | 'additionals'>;
 const none: Sections = { answers: [], authorities: [], additionals: [] };
-const addresses = (name: string, count: number): ResourceRecord[] =>
+const buildARecords = (name: string, count: number): ResourceRecord[] =>
   Array.from({ length: count }, (_, index) => ({
     type: 'A',
     name,
@@ -62,7 +62,7 @@ t.test('a DNS response repeats the id, the flags and the question in its origina
   const parsed = query(encodeQuery('wEb.Shop.svc.cluster.local'));
   t.strictSame(parsed.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
   const packet = roundTrip(encodeQuery('wEb.Shop.svc.cluster.local'), {
-    answers: addresses('web.shop.svc.cluster.local', 1),
+    answers: buildARecords('web.shop.svc.cluster.local', 1),
   });
   t.match(packet, { id: 7, flag_qr: true, flag_aa: true, flag_ra: true, flag_rd: true, flag_cd: true });
   t.equal(packet.questions?.[0]?.name, 'wEb.Shop.svc.cluster.local');
@@ -80,17 +80,17 @@ t.test(
       [800, 800],
       [4_096, 1_232],
     ] as const;
-    for (const [accepted, bytes] of cases) {
-      const message = encodeQuery(name, accepted);
+    for (const [clientBytesMax, bytes] of cases) {
+      const message = encodeQuery(name, clientBytesMax);
       t.equal(udpLimit(query(message)), bytes);
-      const packet = roundTrip(message, { answers: addresses(name, 100) });
+      const packet = roundTrip(message, { answers: buildARecords(name, 100) });
       t.equal(packet.flag_tc, true);
-      const option = accepted === undefined ? 0 : 11;
+      const option = clientBytesMax === undefined ? 0 : 11;
       // Subtract the header (12 bytes), the question's name, its type and class (4) and the OPT record.
       const room = bytes - 12 - (name.length + 2) - 4 - option;
       t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
     }
-    const whole = roundTrip(encodeQuery(name), { answers: addresses(name, 100) }, tcpBytesMax);
+    const whole = roundTrip(encodeQuery(name), { answers: buildARecords(name, 100) }, tcpBytesMax);
     t.match(whole, { flag_tc: false });
     t.equal(whole.answers?.length, 100);
   },
@@ -99,8 +99,8 @@ t.test(
 t.test('optional DNS records that do not fit are omitted silently', async (t) => {
   const name = 'db.shop.svc.cluster.local';
   const packet = roundTrip(encodeQuery(name), {
-    answers: addresses(name, 1),
-    additionals: addresses('other.shop.svc.cluster.local', 100),
+    answers: buildARecords(name, 1),
+    additionals: buildARecords('other.shop.svc.cluster.local', 100),
   });
   t.equal(packet.flag_tc, false);
   t.equal(packet.answers?.length, 1);
@@ -112,7 +112,7 @@ t.test('repeated names decode correctly after name compression', async (t) => {
   const data = { priority: 0, weight: 100, port: 80, target };
   const packet = roundTrip(message, {
     answers: [{ type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local', ttl: 5, data }],
-    additionals: addresses(target, 2),
+    additionals: buildARecords(target, 2),
   });
   t.strictSame(packet.answers?.[0], {
     type: 'SRV',
@@ -130,21 +130,21 @@ t.test('repeated names decode correctly after name compression', async (t) => {
 
 t.test('non-requests are ignored, and malformed or unsupported requests get an error code', async (t) => {
   const good = encodeQuery('a.b');
-  const changed = (index: number, value: number) => {
+  const withUint16 = (index: number, value: number) => {
     const copy = Buffer.from(good);
     copy.writeUInt16BE(value, index);
     return copy;
   };
-  const broken = (rcode: number) => ({ kind: 'broken', id: 7, rcode });
+  const expectedError = (rcode: number) => ({ kind: 'broken', id: 7, rcode });
   t.equal(readQuery(Buffer.alloc(11)), undefined, 'too short');
-  t.equal(readQuery(changed(2, 0x8000)), undefined, 'a response, which must be ignored');
-  t.match(readQuery(changed(2, 0x2800)), broken(rcodes.notImplemented), 'an update');
-  t.match(readQuery(changed(4, 2)), broken(rcodes.formatError), 'two questions');
-  t.match(readQuery(changed(6, 0xffff)), broken(rcodes.formatError), 'answers');
-  t.match(readQuery(changed(10, 0xffff)), broken(rcodes.formatError), 'many additional records');
-  t.match(readQuery(changed(12, 0xc00c)), broken(rcodes.formatError), 'a name that points to itself');
-  t.match(readQuery(good.subarray(0, -1)), broken(rcodes.formatError), 'an incomplete question');
-  t.match(readQuery(changed(good.length - 2, 3)), broken(rcodes.refused), 'the class CHAOS');
+  t.equal(readQuery(withUint16(2, 0x8000)), undefined, 'a response, which must be ignored');
+  t.match(readQuery(withUint16(2, 0x2800)), expectedError(rcodes.notImplemented), 'an update');
+  t.match(readQuery(withUint16(4, 2)), expectedError(rcodes.formatError), 'two questions');
+  t.match(readQuery(withUint16(6, 0xffff)), expectedError(rcodes.formatError), 'answers');
+  t.match(readQuery(withUint16(10, 0xffff)), expectedError(rcodes.formatError), 'many additional records');
+  t.match(readQuery(withUint16(12, 0xc00c)), expectedError(rcodes.formatError), 'a name that points to itself');
+  t.match(readQuery(good.subarray(0, -1)), expectedError(rcodes.formatError), 'an incomplete question');
+  t.match(readQuery(withUint16(good.length - 2, 3)), expectedError(rcodes.refused), 'the class CHAOS');
   const error = decode(writeError({ id: 7, flags: 0, rcode: rcodes.formatError }));
   t.match(error, { id: 7, flag_qr: true, rcode: 'FORMERR', questions: { length: 0 } });
 });
@@ -157,22 +157,22 @@ t.test('a DNS label that contains a dot stays one label', async (t) => {
 
 t.test('random bytes never throw', async () => {
   const validQuery = encodeQuery('web.shop.svc.cluster.local', 1_232);
-  const check = (message: Buffer) => {
+  const survivesParsing = (message: Buffer) => {
     const received = readQuery(message);
     if (received?.kind !== 'query') return true;
     const name = received.query.question.labels.join('.');
-    const records = { ...none, answers: addresses(name, 3) };
+    const records = { ...none, answers: buildARecords(name, 3) };
     const response = { rcode: rcodes.noError, isAuthoritative: true, ...records };
     return writeResponse(received.query, response, udpLimit(received.query)).length > 0;
   };
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => check(Buffer.from(bytes))));
+  fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => survivesParsing(Buffer.from(bytes))));
   // Also mutate a valid query, so that the parser gets beyond the header.
   const byteEdits = fc.array(fc.tuple(fc.nat(validQuery.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
   fc.assert(
     fc.property(byteEdits, fc.uint8Array({ maxLength: 100 }), (edits, extraBytes) => {
       const copy = Buffer.concat([validQuery, extraBytes]);
       for (const [index, value] of edits) copy[index] = value;
-      return check(copy);
+      return survivesParsing(copy);
     }),
     { numRuns: 2_000 },
   );

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { Client, type InformerHandlers, type WatchProcess } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { Changing, type MayChange } from '@kubelab/wire';
+import { LiveValue, type MayChange } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { Publisher } from '../src/publish/publisher.js';
@@ -70,7 +70,7 @@ function response(code: number, value: object) {
 }
 
 const simulation = createSimulation({ seed: 1 });
-const advance = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
+const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
 /** Starts two servers. `exitCallbacks` maps the name of a server to a function that reports its exit to its peer. */
 async function startBoth(api = new FakeApi()) {
@@ -88,7 +88,7 @@ async function startBoth(api = new FakeApi()) {
       close: () => {},
     };
   };
-  const peersOfDns0 = new Changing<Record<string, Address>>({ 'dns-1': { host: 'dns-1', port: 1 } });
+  const peersOfDns0 = new LiveValue<Record<string, Address>>({ 'dns-1': { host: 'dns-1', port: 1 } });
   const startPublisher = (name: string, peers: MayChange<Record<string, Address>>) => {
     const world = simulation.world(name);
     const { client, services, slices } = api;
@@ -111,7 +111,7 @@ async function startBoth(api = new FakeApi()) {
     startPublisher('dns-0', peersOfDns0),
     startPublisher('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
   ] as const;
-  await advance(10);
+  await advanceTime(10);
   return { api, servers, exitCallbacks, silent, peersOfDns0 };
 }
 
@@ -127,11 +127,11 @@ t.test('a running server that is wrongly reported as exited ends up ready again'
   const { api, exitCallbacks } = await startBoth();
   const originalSlice = api.slicesByName.get('kube-dns-dns-1');
   exitCallbacks.get('dns-0')?.();
-  await advance(0);
+  await advanceTime(0);
   // The exit report was false: dns-0 still runs, and marks itself ready again when its informer shows the
   // change.
   t.ok(api.readyServers().includes('dns-1'));
-  await advance(10);
+  await advanceTime(10);
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
   t.equal(api.slicesByName.get('kube-dns-dns-1'), originalSlice, 'the slice of dns-1 is unchanged');
 });
@@ -141,20 +141,20 @@ t.test('an unresponsive server is removed, but is not removed again after it add
   const written: unknown[] = [];
   api.slices.handle({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
   silent.add('dns-1');
-  await advance(60_000);
+  await advanceTime(60_000);
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
   t.strictSame(written, [false, true], 'dns-1 was removed, and added itself again');
 
   silent.clear();
-  await advance(2_000);
+  await advanceTime(2_000);
   // The machine of dns-1 fails: the server is gone, and its slice stays ready.
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.writeSlice(slice);
   silent.add('dns-1');
-  await advance(3_000);
+  await advanceTime(3_000);
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
-  await advance(4_000);
+  await advanceTime(4_000);
   t.strictSame(api.readyServers(), ['dns-0']);
 });
 
@@ -163,9 +163,9 @@ t.test('a removed peer is taken out of the endpoints, and a new peer is watched'
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.writeSlice(slice);
-  await advance(10);
+  await advanceTime(10);
   peersOfDns0.set({ 'dns-2': { host: 'dns-2', port: 1 } });
-  await advance(10);
+  await advanceTime(10);
   t.strictSame(api.readyServers(), ['dns-0']);
   t.ok(exitCallbacks.has('dns-2'));
 });

@@ -49,8 +49,8 @@ async function startServer(
     timers: world.timers,
     faults: () => faults,
   });
-  const listener = await listenForQueries(world, { host: '127.0.0.1', port: 0 }, (message, by) =>
-    responder.handle(message, by),
+  const listener = await listenForQueries(world, { host: '127.0.0.1', port: 0 }, (message, transport) =>
+    responder.handle(message, transport),
   );
   t.teardown(() => listener.close());
   return { address: listener.address, telemetry, responder };
@@ -111,8 +111,8 @@ t.test('cluster names are resolved over UDP and TCP', async (t) => {
   });
   t.equal(telemetry.messages.recent().at(-1)?.key, 'web.shop.svc.cluster.local NODATA');
   const pipelined = [query('web.shop.svc.ZONE', 'A', 1), query('kube-dns.kube-system.svc.ZONE', 'A', 2)];
-  const both = await queryTcp(address, pipelined, 5);
-  t.strictSame(both.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
+  const tcpResponses = await queryTcp(address, pipelined, 5);
+  t.strictSame(tcpResponses.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
   t.match(telemetry.messages.recent()[0], {
     from: 'client',
     to: 'dns-0',
@@ -157,7 +157,7 @@ t.test('external names are forwarded and cached, and cluster names are never for
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
   t.match(await queryUdp(address, query('nothing.example.com')), { rcode: 'NXDOMAIN' });
   await queryUdp(address, query('example.com.shop.svc.ZONE'));
-  t.strictSame(upstream.asked, ['example.com A', 'nothing.example.com A']);
+  t.strictSame(upstream.queries, ['example.com A', 'nothing.example.com A']);
   const external = await queryUdp(address, query('out.shop.svc.ZONE'));
   t.strictSame(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
 });
@@ -207,11 +207,11 @@ t.test('DNS faults affect only the selected names', async (t) => {
   t.match(await queryUdp((await startWithFault({ answer: 'SERVFAIL' })).address, message), {
     rcode: 'SERVFAIL',
   });
-  const beforeMs = world.clock.monotonicMs();
+  const startedAtMs = world.clock.monotonicMs();
   t.strictSame(dataOf(await queryUdp((await startWithFault({ delayMs: 100 })).address, message)), [
     '10.96.0.20',
   ]);
-  t.ok(world.clock.monotonicMs() - beforeMs >= 99);
+  t.ok(world.clock.monotonicMs() - startedAtMs >= 99);
   const unresponsive = await startWithFault({ answer: 'none' });
   const raceResult = await Promise.race([
     queryUdp(unresponsive.address, message),
@@ -261,9 +261,9 @@ t.test('a randomly corrupted DNS query never makes the responder throw', async (
 });
 
 t.test('packets that are not queries do not affect other clients', async (t) => {
-  const bound = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
+  const bindCalls = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
   const { address } = await startServer(t);
-  const [server] = bound().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
+  const [server] = bindCalls().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
   // Emit a packet from source port 0 as an event, because sending a real one requires root.
   const sender = { address: '127.0.0.1', port: 0, family: 'IPv4', size: 1 };
   server?.emit('message', query('web.shop.svc.ZONE'), sender);

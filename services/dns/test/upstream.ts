@@ -31,8 +31,8 @@ export async function startUpstream(
   t: Test,
   addressesByName: Readonly<Record<string, string>>,
   { wrongFirst = false, rcode, damaged = false }: Faults = {},
-): Promise<{ readonly address: Address; readonly asked: readonly string[] }> {
-  const asked: string[] = [];
+): Promise<{ readonly address: Address; readonly queries: readonly string[] }> {
+  const queries: string[] = [];
   const respond = (message: Buffer, forgery: { id?: number; address?: string } = {}): Buffer => {
     const { id = 0, questions = [] } = decode(message);
     const name = questions[0]?.name ?? '';
@@ -49,7 +49,7 @@ export async function startUpstream(
   };
   const recordQuery = (message: Buffer) => {
     const [question] = decode(message).questions ?? [];
-    asked.push(`${question?.name.toLowerCase()} ${question?.type}`);
+    queries.push(`${question?.name.toLowerCase()} ${question?.type}`);
   };
   const { udp, tcp, port } = await listenOnBoth();
   udp.on('message', (message, { port, address }) => {
@@ -69,7 +69,7 @@ export async function startUpstream(
     udp.close();
     tcp.close();
   });
-  return { address: { host: '127.0.0.1', port }, asked };
+  return { address: { host: '127.0.0.1', port }, queries };
 }
 
 /**

@@ -128,7 +128,7 @@ export interface WatchSink {
   }): boolean;
   writable(): Promise<void>;
   /** The store canceled the watch: its revision was compacted, or this member is stopping. */
-  canceled(reason: { readonly compactRevision: number; readonly message: string }): void;
+  onCanceled(reason: { readonly compactRevision: number; readonly message: string }): void;
 }
 
 export interface ServerWatch {

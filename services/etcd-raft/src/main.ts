@@ -107,7 +107,7 @@ void runComponent({
       remoteRestore: flags['remote-restore'],
       listenClient: oneAddress('listen-client', flags['listen-client']),
       advertiseClient: oneAddress('advertise-client', flags['advertise-client']),
-      openBackend: backendOpener(world, flags.backend),
+      openBackend: createBackendOpener(world, flags.backend),
       electionTimeoutMs: flags['election-timeout'],
       electOnDisconnect: parseBoolean('elect-on-disconnect', flags['elect-on-disconnect']),
       heartbeatIntervalMs: flags['heartbeat-interval'],
@@ -145,7 +145,7 @@ function parseDurationMs(flag: string, text: string): number {
   return ms;
 }
 
-function backendOpener(world: World, kind: string): ((directory: string) => Promise<Backend>) | undefined {
+function createBackendOpener(world: World, kind: string): ((directory: string) => Promise<Backend>) | undefined {
   if (kind === 'memory') return undefined;
   if (kind !== 'lmdb') throw new Error(`--backend must be memory or lmdb, not '${kind}'`);
   return async (directory) => {

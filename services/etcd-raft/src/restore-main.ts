@@ -32,14 +32,14 @@ const flags = {
 } as const;
 
 const command = 'node dist/etcd-raft-restore.mjs';
-const about =
+const description =
   'Makes the data directory of a member of a new cluster from a saved snapshot of kubelab or of etcd. Once for each ' +
   'member, each with the same file and the same --initial-cluster, before any is started (with these flags too).';
 const example =
   '--snapshot saved.db --name etcd-raft-0 --data-dir data --initial-cluster etcd-raft-0=127.0.0.1:7000';
 
 const args = process.argv.slice(2);
-if (args.includes('--help')) process.stdout.write(helpText(command, about, flags, example));
+if (args.includes('--help')) process.stdout.write(helpText(command, description, flags, example));
 else
   try {
     const options = parseFlags(flags, args);

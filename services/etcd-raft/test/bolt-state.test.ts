@@ -23,7 +23,7 @@ function newState(): StoreState {
 
 let index = 0;
 
-function apply(state: StoreState, operations: readonly Operation[], trace?: string): void {
+function commitTxn(state: StoreState, operations: readonly Operation[], trace?: string): void {
   state.store.txn({ compare: [], success: operations, failure: [] }, trace);
   index += 1;
   state.finishBatch(index);
@@ -107,7 +107,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
         (state) => {
           const leaseId = state.lessor.exists(lease) ? lease : 0n;
           const trace = traced ? '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' : undefined;
-          apply(state, [put(latin1(key), latin1(value), leaseId)], trace);
+          commitTxn(state, [put(latin1(key), latin1(value), leaseId)], trace);
         },
     ),
   },
@@ -117,7 +117,7 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
       (key): Step =>
         (state) => {
           const range = { type: 'deleteRange', key: bytes(latin1(key)), rangeEnd: bytes('\0') } as const;
-          apply(state, [range, put('after', 'a delete')]);
+          commitTxn(state, [range, put('after', 'a delete')]);
         },
     ),
   },
@@ -126,16 +126,16 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: keyArbitrary.map(
       (key): Step =>
         (state) =>
-          apply(state, [{ type: 'deleteRange', key: bytes(latin1(key)) }]),
+          commitTxn(state, [{ type: 'deleteRange', key: bytes(latin1(key)) }]),
     ),
   },
   {
     weight: 2,
     arbitrary: fc.integer({ min: 0, max: 6 }).map(
-      (behind): Step =>
+      (revisionsBack): Step =>
         (state) => {
-          state.store.compact(state.store.revision - behind);
-          apply(state, []);
+          state.store.compact(state.store.revision - revisionsBack);
+          commitTxn(state, []);
         },
     ),
   },
@@ -182,29 +182,29 @@ t.test('a snapshot restores every revision, history, leases, users and alarms', 
 
 t.test('writes and compactions do not affect a snapshot that is being read', async (t) => {
   const state = newState();
-  for (let i = 0; i < 3_000; i += 1) apply(state, [put(`k${i % 500}`, `${i}`.repeat(40))]);
+  for (let i = 0; i < 3_000; i += 1) commitTxn(state, [put(`k${i % 500}`, `${i}`.repeat(40))]);
   const whole = await concatChunks((await saveState(state, nextTurn)).chunks);
   const { chunks } = await saveState(state, nextTurn);
   const firstChunk = Buffer.from((await chunks.next()).value ?? new Uint8Array(0));
   state.store.compact(state.store.revision);
-  apply(state, [put('later', 'x')]);
-  const compacted = state.store.physicallyCompacted();
+  commitTxn(state, [put('later', 'x')]);
+  const compaction = state.store.physicallyCompacted();
   await nextTurn();
   const { versions } = state.store.counts;
   t.equal(versions, 3_001, 'nothing is freed while the snapshot is read');
   const remainingBytes = await concatChunks(chunks);
   t.ok(Buffer.concat([firstChunk, remainingBytes]).equals(whole));
-  await compacted;
+  await compaction;
   t.equal(state.store.counts.versions, 501);
 });
 
 t.test('an abandoned snapshot does not block compaction, whether or not reading has started', async (t) => {
   const state = newState();
-  for (let i = 0; i < 2_000; i += 1) apply(state, [put('k', 'v'.repeat(400))]);
+  for (let i = 0; i < 2_000; i += 1) commitTxn(state, [put('k', 'v'.repeat(400))]);
   const [started, unstarted] = [await saveState(state, nextTurn), await saveState(state, nextTurn)];
   await started.chunks.next();
   state.store.compact(state.store.revision);
-  apply(state, []);
+  commitTxn(state, []);
   await started.chunks.return?.();
   await unstarted.chunks.return?.();
   await state.store.physicallyCompacted();
@@ -214,7 +214,7 @@ t.test('an abandoned snapshot does not block compaction, whether or not reading 
 
 t.test('replacing the state aborts all reads of the old state', async (t) => {
   const state = newState();
-  for (let i = 0; i < 2_000; i += 1) apply(state, [put(`k${i}`, 'v'.repeat(400))]);
+  for (let i = 0; i < 2_000; i += 1) commitTxn(state, [put(`k${i}`, 'v'.repeat(400))]);
   const emptyState = newState();
   const { chunks } = await saveState(state, nextTurn);
   await chunks.next();
@@ -224,14 +224,14 @@ t.test('replacing the state aborts all reads of the old state', async (t) => {
 
 t.test('incomplete or corrupted snapshot data is rejected', async (t) => {
   const state = newState();
-  apply(state, [put('a', '1')]);
+  commitTxn(state, [put('a', '1')]);
   const database = await concatChunks((await saveState(state, nextTurn)).chunks);
   const whole = appendHash(database);
   await t.rejects(loadState(readOnlyFile(database), options), /no hash at its end/);
   await t.rejects(loadState(readOnlyFile(whole.subarray(0, whole.byteLength - 512)), options), /is damaged/);
-  const corrupted = Buffer.from(whole);
-  corrupted.writeUInt8(corrupted.readUInt8(9_000) ^ 1, 9_000);
-  await t.rejects(loadState(readOnlyFile(corrupted), options), /is damaged/);
+  const corruptSnapshot = Buffer.from(whole);
+  corruptSnapshot.writeUInt8(corruptSnapshot.readUInt8(9_000) ^ 1, 9_000);
+  await t.rejects(loadState(readOnlyFile(corruptSnapshot), options), /is damaged/);
   const loaded = await loadState(readOnlyFile(database), { ...options, skipHashCheck: true });
   t.equal(loaded.state.store.revision, 2);
   await t.rejects(loadState(readOnlyFile(Buffer.alloc(0)), options), /no hash at its end/);
@@ -244,11 +244,11 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
   const saved = readOnlyFile(appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)));
   const loaded = await loadState(saved, options);
-  const again = await loadState(saved, options);
+  const secondLoad = await loadState(saved, options);
   const otherClusterLoad = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
   t.strictSame(loaded.foreignPasswords, ['root']);
   t.equal(loaded.state.auth.enabled, true);
-  t.strictSame(loaded.state.auth.tokenKey, again.state.auth.tokenKey, 'each member has the same key');
+  t.strictSame(loaded.state.auth.tokenKey, secondLoad.state.auth.tokenKey, 'each member has the same key');
   t.notSame(loaded.state.auth.tokenKey, state.auth.tokenKey);
   t.notSame(loaded.state.auth.tokenKey, otherClusterLoad.state.auth.tokenKey);
 });

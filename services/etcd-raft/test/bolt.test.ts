@@ -8,12 +8,12 @@ import t from 'tap';
 import { fnv64a, pageBytes, readMeta, writePageHeader } from '../src/bolt/format.js';
 import type { BoltBucket } from '../src/bolt/layout.js';
 import { openBolt } from '../src/bolt/reader.js';
-import { bucketOf } from '../src/bolt/save-state.js';
+import { buildBucket } from '../src/bolt/save-state.js';
 import { planBolt, writeBolt } from '../src/bolt/writer.js';
 
 fc.configureGlobal({ seed: 1 });
 
-type Content = Readonly<Record<string, readonly (readonly [string, string])[]>>;
+type BucketContents = Readonly<Record<string, readonly (readonly [string, string])[]>>;
 
 const noTurn = async () => undefined;
 
@@ -30,7 +30,7 @@ const inMemoryFile = (bytes: Buffer): Pick<DiskFile, 'path' | 'read'> => ({
   read: async (position, length) => new Uint8Array(bytes.subarray(position, position + length)),
 });
 
-async function readDatabase(bytes: Buffer): Promise<Content> {
+async function readDatabase(bytes: Buffer): Promise<BucketContents> {
   const database = await openBolt(inMemoryFile(bytes), bytes.byteLength);
   const content: Record<string, (readonly [string, string])[]> = {};
   for (const name of await database.bucketNames()) {
@@ -42,17 +42,17 @@ async function readDatabase(bytes: Buffer): Promise<Content> {
   return content;
 }
 
-function buckets(content: Content): readonly BoltBucket[] {
+function buildBuckets(content: BucketContents): readonly BoltBucket[] {
   return Object.entries(content).map(([name, entries]) =>
-    bucketOf(
+    buildBucket(
       name,
       entries.map(([key, value]) => [Buffer.from(key, 'latin1'), Buffer.from(value, 'latin1')]),
     ),
   );
 }
 
-async function roundTrip(content: Content): Promise<Content> {
-  return readDatabase(await writeDatabase(buckets(content)));
+async function roundTrip(content: BucketContents): Promise<BucketContents> {
+  return readDatabase(await writeDatabase(buildBuckets(content)));
 }
 
 t.test('empty buckets and a file without buckets survive a round trip', async (t) => {
@@ -85,10 +85,10 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
     { length: 3_000 },
     (_, index) => [`${index}`.padStart(40, '0'), 'v'.repeat(index % 300)] as const,
   );
-  const bytes = await writeDatabase(buckets({ many, none: [] }));
+  const bytes = await writeDatabase(buildBuckets({ many, none: [] }));
   // Skip the two meta pages and the freelist. Kind 1 is a branch page.
   let page = 3;
-  const children = new Set<number>();
+  const childPages = new Set<number>();
   const kinds = new Map<number, number>();
   while (page * pageBytes < bytes.byteLength) {
     const pageOffset = page * pageBytes;
@@ -100,15 +100,15 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
       t.ok(elements >= 2, 'no branch with a single child: bbolt would not merge it');
       for (let index = 0; index < elements; index += 1) {
         const child = Number(bytes.readBigUInt64LE(pageOffset + 16 + index * 16 + 8));
-        t.notOk(children.has(child));
-        children.add(child);
+        t.notOk(childPages.has(child));
+        childPages.add(child);
       }
     }
     page += 1 + bytes.readUInt32LE(pageOffset + 12);
   }
   t.equal(page * pageBytes, bytes.byteLength);
   // Only three pages have no parent: the root pages of the two buckets and of the root bucket.
-  t.equal([...kinds.keys()].filter((page) => !children.has(page)).length, 3);
+  t.equal([...kinds.keys()].filter((page) => !childPages.has(page)).length, 3);
 });
 
 t.test('random buckets survive a round trip', async (t) => {
@@ -139,7 +139,7 @@ t.test('random buckets survive a round trip', async (t) => {
 
 t.test('truncated and corrupted files are rejected; one valid meta page is enough', async (t) => {
   const many = Array.from({ length: 400 }, (_, index) => [`${index}`.padStart(17, '0'), 'v'.repeat(50)] as const);
-  const good = await writeDatabase(buckets({ many }));
+  const good = await writeDatabase(buildBuckets({ many }));
   const readCorrupted = (corrupt: (bytes: Buffer) => void) => {
     const copy = Buffer.from(good);
     corrupt(copy);
@@ -190,9 +190,9 @@ t.test('truncated and corrupted files are rejected; one valid meta page is enoug
   );
   // Make a branch its own child.
   const meta = readMeta(good.subarray(16));
-  const branch = (meta?.root ?? 0) - 1;
+  const branchPage = (meta?.root ?? 0) - 1;
   await t.rejects(
-    readCorrupted((bytes) => bytes.writeUInt32LE(branch, branch * pageBytes + 16 + 8)),
+    readCorrupted((bytes) => bytes.writeUInt32LE(branchPage, branchPage * pageBytes + 16 + 8)),
     /lies deeper than/,
   );
 });
@@ -204,14 +204,14 @@ t.test('checksums, page headers and the key size limit match bbolt; output is de
   writePageHeader(header, 0, { page: 2 ** 33 + 1, kind: 2, elements: 3, overflow: 4 });
   t.equal(header.toString('hex'), '01000000020000000200030004000000');
   await t.rejects(
-    writeDatabase([bucketOf('b', [['k'.repeat(32_769), Buffer.alloc(0)]])]),
+    writeDatabase([buildBucket('b', [['k'.repeat(32_769), Buffer.alloc(0)]])]),
     /a key of 32769 bytes/,
   );
   const once = createHash('sha256')
-    .update(await writeDatabase(buckets({ a: [['k', 'v']] })))
+    .update(await writeDatabase(buildBuckets({ a: [['k', 'v']] })))
     .digest('hex');
-  const again = createHash('sha256')
-    .update(await writeDatabase(buckets({ a: [['k', 'v']] })))
+  const secondHash = createHash('sha256')
+    .update(await writeDatabase(buildBuckets({ a: [['k', 'v']] })))
     .digest('hex');
-  t.equal(once, again);
+  t.equal(once, secondHash);
 });

@@ -20,7 +20,7 @@ function packedLog(recovered: readonly Entry[]) {
    * Appends and applies `addedKib` entries, runs the compressor once, and returns the index of the last
    * compressed entry.
    */
-  const check = (addedKib: number) => {
+  const appendAndCompress = (addedKib: number) => {
     log.append(kibEntries(log.lastIndex + 1, addedKib));
     log.commit = log.lastIndex;
     log.applied = log.lastIndex;
@@ -28,43 +28,43 @@ function packedLog(recovered: readonly Entry[]) {
     packer.maybePack();
     return log.packedIndex;
   };
-  return { log, check };
+  return { log, appendAndCompress };
 }
 
 t.test('recovered entries are compressed block by block, until none refers to the WAL segment', async (t) => {
   const recovered = kibEntries(1, 1_030);
-  const { log, check } = packedLog(recovered);
-  t.strictSame([0, 0, 0, 0].map(check), [512, 1_024, 1_030, 1_030]);
-  const entries = log.between(1, log.lastIndex);
+  const { log, appendAndCompress } = packedLog(recovered);
+  t.strictSame([0, 0, 0, 0].map(appendAndCompress), [512, 1_024, 1_030, 1_030]);
+  const entries = log.entriesBetween(1, log.lastIndex);
   t.notOk(entries.some(({ data }) => data.buffer === recovered[0]?.data.buffer));
   t.ok(Buffer.concat(encodedRuns(entries)).equals(Buffer.concat(encodedRuns(recovered))));
 });
 
 t.test('new entries are compressed once they fill a block, but not under load', async (t) => {
-  const { check } = packedLog([]);
-  t.strictSame([100, 0, 100, 10].map(check), [0, 0, 0, 200]);
-  t.strictSame([300, 300, 0].map(check), [200, 200, 712]);
+  const { appendAndCompress } = packedLog([]);
+  t.strictSame([100, 0, 100, 10].map(appendAndCompress), [0, 0, 0, 200]);
+  t.strictSame([300, 300, 0].map(appendAndCompress), [200, 200, 712]);
 });
 
 t.test('a compressed log returns the same results as an uncompressed log', async (t) => {
   const { random } = createSimulation({ seed: 1 }).world('a');
   const [plain, packed] = [new RaftLog(logBase, [], 0), new RaftLog(logBase, [], 0)] as const;
-  const between = (low: number, high: number) => low + random.int(high - low + 1);
+  const randomBetween = (low: number, high: number) => low + random.int(high - low + 1);
   let packedSteps = 0;
   for (let term = 1; term <= 200; term += 1) {
     const data = Array.from({ length: 4 }, () => new Uint8Array(random.int(20)).fill(random.int(256)));
-    const firstIndex = between(plain.commit, plain.lastIndex) + 1;
+    const firstIndex = randomBetween(plain.commit, plain.lastIndex) + 1;
     const entries = makeEntries(firstIndex, term, data).map((entry) =>
       random.int(4) === 0 ? { ...entry, headBytes: 0 } : entry,
     );
-    const applied = between(plain.applied, firstIndex + 3);
-    const compacted = between(plain.snapshot.index, applied);
+    const appliedIndex = randomBetween(plain.applied, firstIndex + 3);
+    const compactIndex = randomBetween(plain.snapshot.index, appliedIndex);
     for (const log of [plain, packed]) {
       log.merge(entries);
-      log.commit = applied;
-      log.applied = applied;
-      if (term % 5 === 0) log.compact(compacted);
-      if (term % 50 === 0) log.reset({ index: applied + 2, term });
+      log.commit = appliedIndex;
+      log.applied = appliedIndex;
+      if (term % 5 === 0) log.compact(compactIndex);
+      if (term % 50 === 0) log.reset({ index: appliedIndex + 2, term });
     }
     const bytesMax = random.int(100);
     const bounds = { through: plain.lastIndex, bytesMin: 10, bytesMax };
@@ -88,12 +88,12 @@ t.test('a follower catches up from compressed entries', async (t) => {
     await cluster.startAll(memberNames);
     const follower = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     cluster.crash(follower);
-    await cluster.client('client').txn({ compare: [], success: [put('key', value)], failure: [] });
+    await cluster.connectClient('client').txn({ compare: [], success: [put('key', value)], failure: [] });
     await cluster.wait(1_000);
     await cluster.start(follower, memberNames);
     for (const name of memberNames) if (name !== follower) cluster.members.delete(name);
     // This client only knows the follower.
-    const { kvs } = await cluster.client('reader').range({ key: bytes('key') });
+    const { kvs } = await cluster.connectClient('reader').range({ key: bytes('key') });
     t.ok(text(kvs[0]?.value) === value);
     t.ok(unpackCalls().length > 0, 'the leader has compressed the entry');
   });

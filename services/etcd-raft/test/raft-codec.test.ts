@@ -4,20 +4,20 @@ import type { MessageBody } from '../src/raft/core.js';
 import { decodeEntries, encodedRuns, makeEntries } from '../src/raft/entries.js';
 import { bytes } from './raft-group.js';
 
-const append = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;
+const appendFields = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } as const;
 const lastLogEntry = { lastIndex: 300, lastTerm: 2 };
-const batch = () => makeEntries(17, 3, ['x', 'yy', ''].map(bytes));
+const makeBatch = () => makeEntries(17, 3, ['x', 'yy', ''].map(bytes));
 
 t.test('each Raft message survives encoding and decoding, and has a label for traces', async (t) => {
-  const entries = [...batch(), ...makeEntries(20, 3, [bytes('z')], 'configuration')];
+  const entries = [...makeBatch(), ...makeEntries(20, 3, [bytes('z')], 'configuration')];
   const cases: [MessageBody, string][] = [
     [{ type: 'preVote', ...lastLogEntry }, 'PreVote term 3'],
     [{ type: 'preVoteReply', granted: true }, 'PreVoteReply term 3 granted'],
     [{ type: 'requestVote', transfer: true, ...lastLogEntry }, 'RequestVote term 3'],
     [{ type: 'requestVote', transfer: false, ...lastLogEntry }, 'RequestVote term 3'],
     [{ type: 'requestVoteReply', granted: false }, 'RequestVoteReply term 3 refused'],
-    [{ entries, ...append }, 'AppendEntries term 3 idx 17..20'],
-    [{ entries: [], ...append }, 'AppendEntries term 3 commit 9'],
+    [{ entries, ...appendFields }, 'AppendEntries term 3 idx 17..20'],
+    [{ entries: [], ...appendFields }, 'AppendEntries term 3 commit 9'],
     [{ type: 'appendReply', ok: true, matchIndex: 20 }, 'AppendEntriesReply term 3 match 20'],
     [
       { type: 'appendReply', ok: false, rejectedIndex: 16, hintIndex: 5, hintTerm: 1 },
@@ -40,9 +40,9 @@ t.test('each Raft message survives encoding and decoding, and has a label for tr
 });
 
 t.test('adjacent entries are sent as one view of their buffer', async (t) => {
-  const entries = batch();
+  const entries = makeBatch();
   t.equal(
-    encodeMessage({ from: 'a', to: 'b', term: 3, entries, ...append }).entries.buffer,
+    encodeMessage({ from: 'a', to: 'b', term: 3, entries, ...appendFields }).entries.buffer,
     entries[0]?.data.buffer,
   );
   // Leaving out entry 18 splits the buffer into two runs. The bytes of each entry are its type, index, term,
@@ -53,7 +53,7 @@ t.test('adjacent entries are sent as one view of their buffer', async (t) => {
     ['0,17,3,1,120', '0,19,3,0'],
   );
   t.equal(
-    encodedRuns([...entries.slice(0, 1), ...batch().slice(1)]).length,
+    encodedRuns([...entries.slice(0, 1), ...makeBatch().slice(1)]).length,
     2,
     'entries from two buffers are sent as two runs',
   );

@@ -37,7 +37,7 @@ t.test('displayed entries hide credentials, compared values and non-Kubernetes v
 t.test('a snapshot shows its term, index and size, and none of its bytes', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const contents: unknown[] = [];
-  const contextOn = (name: string) => {
+  const createContext = (name: string) => {
     const world = simulation.world(name);
     const telemetry = silentTelemetry(world, 'etcd-raft', name);
     telemetry.messages.follow((_record, readContent) => contents.push(readContent?.()), { wantsContents: true });
@@ -55,14 +55,14 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
     offset: 0,
     write: async (piece: Uint8Array) => void received.push(piece),
     finish: async () => {},
-    abandon: async () => {},
+    abort: async () => {},
   };
-  const serving = serveWire(contextOn('b'), {
+  const serving = serveWire(createContext('b'), {
     address,
     tls,
     services: [raftService({ message: () => {}, snapshot: async () => sink })],
   });
-  const transport = createRaftTransport(contextOn('a'), { id: 'a', tls });
+  const transport = createRaftTransport(createContext('a'), { id: 'a', tls });
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
   const body = { term: 2, index: 9, bytes: secret.length };
   const sending = transport.sendSnapshot('b', { from: 'a', checksum: 1, ...body }, async function* () {

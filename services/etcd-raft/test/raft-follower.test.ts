@@ -9,7 +9,7 @@ import { entriesOf, entry, member, members, receive, sentBy, tick, votersOf } fr
 const heartbeat = { type: 'heartbeat', commit: 0, round: 1 } as const;
 const preVote = { type: 'preVote', lastIndex: 3, lastTerm: 2 } as const;
 const vote = { ...preVote, type: 'requestVote', transfer: false } as const;
-const append = (prevIndex: number, prevTerm: number, entries: Entry[] = [], commit = 0) =>
+const appendMessage = (prevIndex: number, prevTerm: number, entries: Entry[] = [], commit = 0) =>
   ({ type: 'appendEntries', prevIndex, prevTerm, entries, commit }) as const;
 
 /**
@@ -33,7 +33,7 @@ function preCandidate(): Raft {
   return raft;
 }
 
-function candidate(): Raft {
+function createCandidate(): Raft {
   const raft = following();
   receive(raft, 'a', { type: 'timeoutNow' });
   return raft;
@@ -87,15 +87,15 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
     'follower 2 a',
     'requestVoteReply term=2 refused',
   ],
-  ['a candidate has voted for itself', candidate, vote, 'candidate 3', 'requestVoteReply term=3 refused'],
-  ['a candidate follows the winner', candidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
+  ['a candidate has voted for itself', createCandidate, vote, 'candidate 3', 'requestVoteReply term=3 refused'],
+  ['a candidate follows the winner', createCandidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
   ['an old request for votes is ignored', restarted, { ...vote, term: 1 }, 'follower 2'],
   ['a follower stays with a live leader', following, { ...vote, term: 3 }, 'follower 2 a'],
   ['a commit names the leader', restarted, { type: 'commit', commit: 1 }, 'follower 2 c'],
-  ['a pre-vote does not count as a vote', candidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
+  ['a pre-vote does not count as a vote', createCandidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
   [
     'a pre-vote for the next term does not count as a vote',
-    candidate,
+    createCandidate,
     { type: 'preVoteReply', granted: true, term: 4 },
     'candidate 3',
   ],
@@ -117,8 +117,8 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
     { type: 'preVoteReply', granted: false, term: 7 },
     'follower 7',
   ],
-  ['one refusal decides nothing', candidate, { type: 'requestVoteReply', granted: false }, 'candidate 3'],
-  ['a candidate ignores TimeoutNow', candidate, { type: 'timeoutNow' }, 'candidate 3'],
+  ['one refusal decides nothing', createCandidate, { type: 'requestVoteReply', granted: false }, 'candidate 3'],
+  ['a candidate ignores TimeoutNow', createCandidate, { type: 'timeoutNow' }, 'candidate 3'],
 ];
 for (const [title, setUp, message, state, reply] of cases)
   t.test(title, async (t) => {
@@ -181,11 +181,11 @@ t.test(
   async (t) => {
     const raft = following();
     for (const [message, commit, reply] of [
-      [append(1, 1, [], 3), 1, 'match=1'],
-      [append(3, 1, [], 3), 1, 'rejected=3 hint=1@1'],
-      [append(2, 2, [], 0), 1, 'match=2'],
-      [append(3, 2, [], 2), 2, 'match=3'],
-      [append(0, 0, entriesOf(1), 1), 2, 'match=2'],
+      [appendMessage(1, 1, [], 3), 1, 'match=1'],
+      [appendMessage(3, 1, [], 3), 1, 'rejected=3 hint=1@1'],
+      [appendMessage(2, 2, [], 0), 1, 'match=2'],
+      [appendMessage(3, 2, [], 2), 2, 'match=3'],
+      [appendMessage(0, 0, entriesOf(1), 1), 2, 'match=2'],
     ] as const)
       t.strictSame(
         [receive(raft, 'a', message), raft.log.commit],
@@ -201,9 +201,9 @@ t.test(
 
 t.test('an entry that is replaced during its write is written again before it is applied', async (t) => {
   const raft = following();
-  raft.step({ from: 'a', to: 'b', term: 2, ...append(3, 2, [entry(4, 2, 'old')]) });
+  raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [entry(4, 2, 'old')]) });
   const writing = raft.takeReady(true);
-  raft.step({ from: 'c', to: 'b', term: 3, ...append(3, 2, [entry(4, 3, 'new')], 4) });
+  raft.step({ from: 'c', to: 'b', term: 3, ...appendMessage(3, 2, [entry(4, 3, 'new')], 4) });
   raft.step({ from: 'c', to: 'b', term: 3, ...heartbeat });
   raft.persisted(writing);
   const { messages, committed, entries } = raft.takeReady(false);
@@ -223,8 +223,8 @@ t.test('the commit index is written with entries, a term or a configuration, but
     return raft.takeReady(true).hardState?.commit;
   };
   t.equal(writtenAfter({ type: 'commit', commit: 1 }), undefined);
-  t.equal(writtenAfter(append(0, 0)), undefined);
-  t.equal(writtenAfter(append(3, 2, [entry(4, 2, '')])), 1);
+  t.equal(writtenAfter(appendMessage(0, 0)), undefined);
+  t.equal(writtenAfter(appendMessage(3, 2, [entry(4, 2, '')])), 1);
   t.equal(writtenAfter({ type: 'commit', commit: 2 }, 3), 2);
   raft.applyConfiguration(votersOf('a', 'b'));
   t.equal(raft.takeReady(true).hardState?.commit, 2);
@@ -232,25 +232,25 @@ t.test('the commit index is written with entries, a term or a configuration, but
 
 t.test('while a snapshot is restored, a member neither writes, applies nor campaigns', async (t) => {
   const raft = following();
-  raft.step({ from: 'a', to: 'b', term: 2, ...append(3, 2, [entry(4, 2, '')], 1) });
+  raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [entry(4, 2, '')], 1) });
   t.strictSame([raft.leaderHeard('c', 1), raft.leaderHeard('c', 3)], [false, true]);
   raft.beginRestore();
   const { entries, committed } = raft.takeReady(true);
   t.strictSame([entries, committed], [[], []]);
-  for (const message of [append(4, 2), { type: 'commit', commit: 3 }, { type: 'timeoutNow' }] as const)
+  for (const message of [appendMessage(4, 2), { type: 'commit', commit: 3 }, { type: 'timeoutNow' }] as const)
     t.strictSame(receive(raft, 'c', message), []);
   t.strictSame([tick(raft, 15), raft.log.commit, raft.ticksUntilDue], [[], 1, 10]);
   const configuration = votersOf(...members, 'd');
   raft.restored({ index: 9, term: 3, configuration });
   t.strictSame([raft.hasReady(true), raft.configuration, raft.ticksUntilDue], [false, configuration, 1]);
   raft.leaderHeard('c', 3);
-  raft.acknowledge(9);
+  raft.acknowledgeSnapshot(9);
   t.strictSame([sentBy(raft), raft.ticksUntilDue], [['b -> c appendReply term=3 match=9'], 15]);
 });
 
 t.test('a member without a leader refuses reads and transfers, and sends nothing', async (t) => {
   const raft = restarted();
-  raft.acknowledge(3);
+  raft.acknowledgeSnapshot(3);
   t.strictSame(
     [raft.readIndex(1), raft.transferLeadership('a'), raft.isSpare('a')],
     [false, 'notLeader', false],

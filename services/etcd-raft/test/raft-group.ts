@@ -66,8 +66,8 @@ export function processReady(raft: Raft) {
     raft.persisted(ready);
     for (const { type, data } of ready.committed)
       if (type === 'configuration') raft.applyConfiguration(decodeConfigurationData(data).configuration);
-    const applied = ready.committed.at(-1);
-    if (applied !== undefined) raft.appliedTo(applied.index);
+    const lastEntry = ready.committed.at(-1);
+    if (lastEntry !== undefined) raft.appliedTo(lastEntry.index);
     messages.push(...ready.messages, ...ready.messagesAfterPersist);
     readStates.push(...ready.readStates);
     snapshotsWanted.push(...ready.snapshotsWanted);

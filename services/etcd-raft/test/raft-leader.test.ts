@@ -54,13 +54,13 @@ t.test('a membership change is refused if members needed for the new quorum do n
       isAccepted ? { first: 2, term: 1 } : 'unhealthy',
       `${type} ${id} with ${responding}`,
     );
-  const addE = { type: 'addVoter', id: 'e' } as const;
+  const addVoterE = { type: 'addVoter', id: 'e' } as const;
   t.match(
-    proposeChange(leader('b'), addE, { type: 'remove', id: 'c' }),
+    proposeChange(leader('b'), addVoterE, { type: 'remove', id: 'c' }),
     { first: 2 },
     'an unresponsive voter is replaced',
   );
-  t.equal(proposeChange(leader('b'), addE, { type: 'remove', id: 'd' }), 'unhealthy');
+  t.equal(proposeChange(leader('b'), addVoterE, { type: 'remove', id: 'd' }), 'unhealthy');
   t.equal(proposeChange(leader('b'), { type: 'remove', id: 'b' }, { type: 'remove', id: 'd' }), 'unhealthy');
 });
 
@@ -156,21 +156,21 @@ t.test('a commit can omit a follower if enough other voters are at least as up t
 t.test('a read needs a commit of this term, and a heartbeat sent after it (dissertation, 6.4)', async (t) => {
   const raft = leader('');
   const requestRead = (context: number) => receive(raft, 'c', { type: 'readIndex', context });
-  const confirm = (round: number) => receive(raft, 'b', { type: 'heartbeatReply', round });
+  const confirmRound = (round: number) => receive(raft, 'b', { type: 'heartbeatReply', round });
   t.strictSame(requestRead(1), []);
   acknowledge(raft, 'b', 1);
   propose(raft);
   acknowledge(raft, 'b', 2);
   requestRead(2);
-  t.strictSame(confirm(1), ['a -> c readIndexReply term=1 read=1 index=1']);
-  t.strictSame(confirm(1), []);
-  t.strictSame(confirm(2), ['a -> c readIndexReply term=1 read=2 index=2']);
+  t.strictSame(confirmRound(1), ['a -> c readIndexReply term=1 read=1 index=1']);
+  t.strictSame(confirmRound(1), []);
+  t.strictSame(confirmRound(2), ['a -> c readIndexReply term=1 read=2 index=2']);
 });
 
 t.test('the number of waiting reads is limited', async (t) => {
   const raft = leader('');
-  const accepted = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, context) => raft.readIndex(context));
-  t.equal(accepted.indexOf(false), raftLimits.pendingReadsMax);
+  const results = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, context) => raft.readIndex(context));
+  t.equal(results.indexOf(false), raftLimits.pendingReadsMax);
 });
 
 t.test('a lease starts when the confirmed heartbeat was sent, and a transfer invalidates it', async (t) => {

@@ -17,7 +17,7 @@ t.test('a conflict removes the rest of the log, and a late message removes nothi
     const log = new RaftLog(emptyBase, entriesOf(1, 1, 2), 1);
     const firstNew = log.merge(entriesOf(...received));
     const terms = log
-      .between(1, log.lastIndex)
+      .entriesBetween(1, log.lastIndex)
       .map(({ term }) => term)
       .join();
     t.strictSame({ terms, firstNew, stable: log.stable, bytes: log.bytes }, expected);

@@ -182,7 +182,7 @@ t.test('a member with a committed but unapplied configuration does not campaign'
   t.strictSame(configurationOf(b).voters, 'ab');
   const late = member('b', {
     hardState: { term: 1, votedFor: undefined, commit: 2 },
-    entries: [...b.log.between(1, 2)],
+    entries: [...b.log.entriesBetween(1, 2)],
   });
   late.step({ type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 2, round: 1 });
   for (let tick = 0; tick < 30; tick += 1) late.tick();

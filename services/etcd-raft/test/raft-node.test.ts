@@ -155,7 +155,7 @@ class Group {
   }
 
   /** Blocks all messages between `id` and the other members. */
-  cutOff(id: string): void {
+  isolate(id: string): void {
     for (const peerId of this.runningMembers.keys()) {
       this.simulation.network.setFaults(id, peerId, { blocked: true });
       this.simulation.network.setFaults(peerId, id, { blocked: true });
@@ -339,7 +339,7 @@ t.test('timeouts can be changed at any time; impossible ones are refused', async
   for (const { node: each } of group.runningMembers.values())
     each.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
   const startedAtMs = group.simulation.nowMs;
-  group.cutOff(node.status().id);
+  group.isolate(node.status().id);
   await group.run(() => group.waitUntil(() => group.hasLeader()));
   t.ok(group.simulation.nowMs - startedAtMs >= 2_500, 'the followers waited for the new timeout');
 });

@@ -8,7 +8,7 @@ import { raftLimits } from '../src/raft/types.js';
  */
 function replicating(messages: number, bytes = 1): Progress {
   const progress = new Progress(6, true);
-  progress.acknowledged(5);
+  progress.recordAck(5);
   for (let count = 0; count < messages; count += 1) progress.sent(progress.next, 1, bytes);
   return progress;
 }
@@ -22,7 +22,7 @@ t.test('a full in-flight window pauses replication until the follower replies', 
   ] as const) {
     const progress = replicating(messages, bytes);
     t.ok(progress.paused);
-    progress.acknowledged(6);
+    progress.recordAck(6);
     t.notOk(progress.paused);
     progress.sent(progress.next, 1, bytes);
     progress.heartbeatAcknowledged();
@@ -30,18 +30,18 @@ t.test('a full in-flight window pauses replication until the follower replies', 
     t.strictSame([progress.paused, progress.inflight], [false, messages - 1], 'room for one message');
     progress.sent(progress.next, 1, bytes);
     progress.rejected(9, 6);
-    progress.acknowledged(6);
+    progress.recordAck(6);
     t.equal(stateOf(progress), 'replicate match=6 next=7 inflight=0', 'a rejection empties the window');
   }
 });
 
 t.test('late replies and empty messages change nothing', async (t) => {
   const progress = replicating(2);
-  t.strictSame([progress.acknowledged(4), progress.acknowledged(5)], [false, false]);
+  t.strictSame([progress.recordAck(4), progress.recordAck(5)], [false, false]);
   progress.rejected(5, 1);
   progress.sent(7, 0, 0);
   t.equal(stateOf(progress), 'replicate match=5 next=8 inflight=2');
-  progress.acknowledged(8);
+  progress.recordAck(8);
   t.equal(stateOf(progress), 'replicate match=8 next=9 inflight=0');
 });
 
@@ -64,9 +64,9 @@ t.test('during a snapshot, only a new acknowledgement resumes replication', asyn
   const progress = replicating(1);
   progress.becomeSnapshot();
   progress.heartbeatAcknowledged();
-  progress.acknowledged(5);
+  progress.recordAck(5);
   t.equal(stateOf(progress), 'snapshot match=5 next=7 inflight=0 paused');
-  progress.acknowledged(20);
+  progress.recordAck(20);
   t.equal(stateOf(progress), 'replicate match=20 next=21 inflight=0');
 });
 

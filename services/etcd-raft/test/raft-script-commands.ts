@@ -29,11 +29,11 @@ const commands: Readonly<Record<string, Command>> = {
   },
   tick(group, ids, { times = '1' }) {
     for (const id of ids)
-      for (let tick = 0; tick < Number(times); tick += 1) group.act(id, (raft) => raft.tick());
+      for (let tick = 0; tick < Number(times); tick += 1) group.applyInput(id, (raft) => raft.tick());
   },
   timeout(group, ids) {
     for (const id of ids)
-      group.act(id, (raft) => {
+      group.applyInput(id, (raft) => {
         for (let tick = 0; tick < timeoutTicksMax && !raft.hasReady(true); tick += 1) raft.tick();
       });
   },
@@ -48,30 +48,30 @@ const commands: Readonly<Record<string, Command>> = {
     group.partitioned = [];
   },
   propose(group, [id = '', ...values]) {
-    group.act(id, (raft) => printRefusal(group, raft.append(values.map(bytes))));
+    group.applyInput(id, (raft) => printRefusal(group, raft.append(values.map(bytes))));
   },
-  'add-learner': changeOf('addLearner'),
-  promote: changeOf('promote'),
-  remove: changeOf('remove'),
+  'add-learner': membershipCommand('addLearner'),
+  promote: membershipCommand('promote'),
+  remove: membershipCommand('remove'),
   transfer(group, [id = '', to = '']) {
-    group.act(id, (raft) => printRefusal(group, raft.transferLeadership(to)));
+    group.applyInput(id, (raft) => printRefusal(group, raft.transferLeadership(to)));
   },
   read(group, [id = '', context]) {
-    group.act(id, (raft) => {
+    group.applyInput(id, (raft) => {
       if (!raft.readIndex(Number(context))) group.print('refused');
     });
   },
   compact(group, [id = '']) {
-    group.act(id, ({ log }) => log.compact(log.applied));
+    group.applyInput(id, ({ log }) => log.compact(log.applied));
   },
   status(group, ids) {
     for (const id of ids) group.print(`${id}: ${describeState(memberById(group.rafts, id)).join(' ')}`);
   },
 };
 
-function changeOf(type: MembershipChange['type']): Command {
+function membershipCommand(type: MembershipChange['type']): Command {
   return (group, [leader = '', id = '']) =>
-    group.act(leader, (raft) => printRefusal(group, proposeChange(raft, { type, id })));
+    group.applyInput(leader, (raft) => printRefusal(group, proposeChange(raft, { type, id })));
 }
 
 function printRefusal(group: ScriptGroup, outcome: MembershipOutcome | 'ok' | 'badTransferee'): void {

@@ -31,7 +31,7 @@ export class ScriptGroup {
   }
 
   /** Gives a member an input, processes its Ready, and prints how its state changed. */
-  act(id: string, input: (raft: Raft) => void): void {
+  applyInput(id: string, input: (raft: Raft) => void): void {
     const raft = memberById(this.rafts, id);
     const previousState = describeState(raft);
     input(raft);
@@ -54,23 +54,23 @@ export class ScriptGroup {
       const text = message.type === 'snapshot' ? describeSnapshot(message) : describeMessage(message);
       this.print(isLost ? `${text} (lost)` : text);
       if (message.type === 'snapshot') this.#deliverSnapshot(message, isLost);
-      else if (!isLost) this.act(message.to, (raft) => raft.step(message));
+      else if (!isLost) this.applyInput(message.to, (raft) => raft.step(message));
     }
   }
 
   /** Makes the same calls as src/server/replication/snapshots.ts on both members. */
   #deliverSnapshot({ from, to, term, metadata }: SnapshotMessage, isLost: boolean): void {
     let receivedIndex: number | undefined;
-    this.act(to, (raft) => {
+    this.applyInput(to, (raft) => {
       if (isLost || !raft.leaderHeard(from, term)) return;
       if (metadata.index > raft.log.commit) {
         raft.beginRestore();
         raft.restored(metadata);
       }
-      raft.acknowledge(raft.log.commit);
+      raft.acknowledgeSnapshot(raft.log.commit);
       receivedIndex = metadata.index;
     });
-    this.act(from, (raft) => raft.snapshotSent(to, receivedIndex));
+    this.applyInput(from, (raft) => raft.snapshotSent(to, receivedIndex));
   }
 }
 

@@ -55,7 +55,7 @@ function fieldsOf(message: RaftMessage): string {
  */
 export function describeState({ role, term, log, configuration }: Raft): string[] {
   const snapshot = log.snapshot.index === 0 ? [] : [`..${position(log.snapshot.index, log.snapshot.term)}`];
-  const entries = listOf(log.between(log.firstIndex, log.lastIndex));
+  const entries = listOf(log.entriesBetween(log.firstIndex, log.lastIndex));
   return [
     `${role} term=${term}`,
     `log=[${[...snapshot, ...entries].join(' ')}]`,

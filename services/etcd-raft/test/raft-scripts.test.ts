@@ -24,7 +24,7 @@ for (const name of readdirSync(folder).filter((file) => file.endsWith('.txt')))
     const script = readFileSync(path, 'utf8');
     const group = new ScriptGroup();
     const blocks = script.trimEnd().split('\n\n');
-    const actual = `${blocks.map((block) => runBlock(group, block)).join('\n\n')}\n`;
-    if (process.argv.includes('--update')) writeFileSync(path, actual);
-    else t.equal(actual, script);
+    const actualScript = `${blocks.map((block) => runBlock(group, block)).join('\n\n')}\n`;
+    if (process.argv.includes('--update')) writeFileSync(path, actualScript);
+    else t.equal(actualScript, script);
   });

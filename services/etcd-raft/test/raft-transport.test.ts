@@ -6,13 +6,13 @@ import { createRaftTransport } from '../src/server/peers/raft-transport.js';
 
 t.test('a partition after a member has crashed is not reported as another crash', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const contextOf = (host: string) => {
+  const createContext = (host: string) => {
     const world = simulation.world(host);
     return { world, telemetry: silentTelemetry(world, 'etcd-raft', host), links: createLinks() };
   };
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'member', organizations: [] } };
   const address = { host: 'b', port: 2_380 };
-  const transport = createRaftTransport(contextOf('a'), { id: 'a', tls });
+  const transport = createRaftTransport(createContext('a'), { id: 'a', tls });
   let crashReports = 0;
   transport.onRefused(() => {
     crashReports += 1;
@@ -24,7 +24,7 @@ t.test('a partition after a member has crashed is not reported as another crash'
   };
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
   t.ok((await reportsWithin(2_000)) > 1, 'each refused connection is reported while b is not listening');
-  const serving = serveWire(contextOf('b'), { address, tls, services: [] });
+  const serving = serveWire(createContext('b'), { address, tls, services: [] });
   t.equal(await reportsWithin(5_000), 0);
   await serving;
   simulation.crash('b');

@@ -151,7 +151,7 @@ t.test('conflicting entries are replaced by those of the leader (5.3)', async (t
   t.strictSame([a.role, a.term], ['leader', 3]);
   const noOp = '';
   t.strictSame(
-    c.log.between(1, c.log.lastIndex).map(({ term, data }) => [term, Buffer.from(data).toString()]),
+    c.log.entriesBetween(1, c.log.lastIndex).map(({ term, data }) => [term, Buffer.from(data).toString()]),
     [
       [1, 'shared'],
       [2, 'kept'],
@@ -271,7 +271,7 @@ t.test('during a disk write, a follower replies to heartbeats and delays acknowl
   const rafts = electedGroup();
   const b = memberById(rafts, 'b');
   const heartbeat = { type: 'heartbeat' as const, from: 'a', to: 'b', term: 1, commit: 1, round: 9 };
-  const append = {
+  const appendMessage = {
     type: 'appendEntries' as const,
     from: 'a',
     to: 'b',
@@ -280,7 +280,7 @@ t.test('during a disk write, a follower replies to heartbeats and delays acknowl
     prevTerm: 1,
     commit: 1,
   };
-  b.step({ ...append, entries: [entry(2, 1, 'x')] });
+  b.step({ ...appendMessage, entries: [entry(2, 1, 'x')] });
   b.step(heartbeat);
   const ready = b.takeReady(false);
   t.strictSame([ready.entries, ready.hardState, ready.messagesAfterPersist], [[], undefined, []]);

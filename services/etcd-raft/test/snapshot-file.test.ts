@@ -13,10 +13,10 @@ t.test(
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('a');
     const store = () => new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
-    const attempts: string[][] = [];
+    const chunksPerAttempt: string[][] = [];
     const recordChunks = async (chunks: AsyncIterable<Uint8Array>) => {
       const received: string[] = [];
-      attempts.push(received);
+      chunksPerAttempt.push(received);
       for await (const chunk of chunks) received.push(text(chunk));
     };
     const work = async () => {
@@ -32,16 +32,16 @@ t.test(
         metadata: { index: 20, term: 1, configuration },
         checksum: written.latest?.checksum,
       });
-      t.strictSame(attempts, [['one of 20', 'two of 20']]);
+      t.strictSame(chunksPerAttempt, [['one of 20', 'two of 20']]);
 
       const path = loaded?.path ?? '';
       const file = await world.disk.open(path);
       const bytes = Buffer.from(await world.disk.readFile(path));
       await file.write(bytes.indexOf('two'), [Buffer.from('owt')]);
-      attempts.length = 0;
+      chunksPerAttempt.length = 0;
       const restarted = store();
       t.equal((await restarted.load(recordChunks))?.metadata.index, 10);
-      t.strictSame(attempts, [['one of 20'], ['one of 10', 'two of 10']]);
+      t.strictSame(chunksPerAttempt, [['one of 20'], ['one of 10', 'two of 10']]);
       t.equal(restarted.latest?.metadata.index, 10);
       t.equal((await restarted.newest())?.metadata.index, 10);
     };

@@ -72,11 +72,11 @@ async function writtenBytes(world: World): Promise<number> {
 }
 
 t.test('the incomplete end of a log after a crash is removed, and appending continues', async (t) => {
-  for (const cut of [1, 23, 24, 60, 200]) {
-    const contents = await simulated(cut, async (world) => {
+  for (const removedBytes of [1, 23, 24, 60, 200]) {
+    const contents = await simulated(removedBytes, async (world) => {
       await fill(world, 3);
       const file = await world.disk.open(segment);
-      await file.truncate((await writtenBytes(world)) - cut);
+      await file.truncate((await writtenBytes(world)) - removedBytes);
       const { wal } = await openWal(world);
       await wal.append({ entries: [entry(3, 2)] });
       return (await openWal(world)).contents;
@@ -88,7 +88,7 @@ t.test('the incomplete end of a log after a crash is removed, and appending cont
         [2, 1],
         [3, 2],
       ],
-      `cut by ${cut}`,
+      `cut by ${removedBytes}`,
     );
   }
 });
@@ -132,12 +132,12 @@ t.test('a damaged record before an intact one is refused, with file, offset and 
 t.test('after a crash during an unsynced write, all acknowledged data are found', async (t) => {
   for (let seed = 1; seed <= 60; seed += 1) {
     const simulation = createSimulation({ seed });
-    let acknowledged = 0;
+    let acknowledgedCount = 0;
     const appendForever = async () => {
       const { wal } = await openWal(simulation.world('host'));
       for (let index = 1; ; index += 1) {
         await wal.append({ hardState, entries: [entry(index), entry(index + 1)].slice(0, 1) });
-        acknowledged = index;
+        acknowledgedCount = index;
       }
     };
     void appendForever();
@@ -148,7 +148,7 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
       recoveredCount = contents.entries.length;
     });
     await simulation.run({ untilMs: 10_000, until: () => recoveredCount >= 0 });
-    t.ok(recoveredCount >= acknowledged, `seed ${seed}: ${recoveredCount} found, ${acknowledged} acknowledged`);
+    t.ok(recoveredCount >= acknowledgedCount, `seed ${seed}: ${recoveredCount} found, ${acknowledgedCount} acknowledged`);
   }
 });
 
@@ -171,9 +171,9 @@ t.test('a vote survives the removal of old segments, even after a crash during r
     // A segment without a header: the process crashed right after it created the file.
     await (await world.disk.open(segment)).truncate(await writtenBytes(world));
     await (await world.disk.open('/wal/0000000000000002.wal', { create: true })).close();
-    const again = (await openWal(world)).wal;
-    await again.append({ entries: [entry(2)] });
-    await again.releaseTo(1);
+    const reopenedWal = (await openWal(world)).wal;
+    await reopenedWal.append({ entries: [entry(2)] });
+    await reopenedWal.releaseTo(1);
     return { fileNames: await world.disk.list('/wal'), contents: (await openWal(world)).contents };
   });
   t.strictSame(result.fileNames, ['0000000000000002.wal']);

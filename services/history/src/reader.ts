@@ -44,11 +44,11 @@ export interface Reader {
 }
 
 /**
- * Creates the `Reader` for an authenticated peer. `as` is the user that the dashboard server impersonates, if
+ * Creates the `Reader` for an authenticated peer. `impersonation` is the user that the dashboard server impersonates, if
  * any.
  */
-export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader {
-  const { commonName: user, organizations } = as === undefined ? peer : impersonated(peer, as);
+export function readerOf(api: ApiTransport, peer: Identity, impersonation: unknown): Reader {
+  const { commonName: user, organizations } = impersonation === undefined ? peer : impersonated(peer, impersonation);
   const isOperator = organizations.includes(groups.operators);
   const verdicts = new Map<string, Promise<boolean>>();
   const may = async (permission: Permission) => {
@@ -73,10 +73,10 @@ export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader
   };
 }
 
-function impersonated(peer: Identity, as: unknown): Identity {
+function impersonated(peer: Identity, impersonation: unknown): Identity {
   if (peer.commonName !== impersonator)
     throw new WireError('permissionDenied', `${peer.commonName} may not impersonate other users`);
-  const { commonName, organizations } = isObject(as) ? as : {};
+  const { commonName, organizations } = isObject(impersonation) ? impersonation : {};
   if (typeof commonName === 'string' && Array.isArray(organizations))
     return { commonName, organizations: organizations.map(String) };
   throw new WireError('invalidArgument', 'expected as: { commonName, organizations }');

@@ -12,7 +12,7 @@ import type { Address, World } from '@kubelab/world';
 import { recordDecisions } from './changes/decisions.js';
 import { recordLastKnown } from './changes/last-known.js';
 import { recordChanges } from './changes/recorder.js';
-import { collect } from './collect/collector.js';
+import { collectJournal } from './collect/collector.js';
 import { CollectionProgress } from './collect/progress.js';
 import { dialSources } from './collect/source.js';
 import { recordIncidents } from './incidents/recorder.js';
@@ -90,13 +90,13 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const services = [config.debug, historyService(api, started)];
   const server = await serveWire(wire, { address: config.listen, tls, services });
   const sinks = Object.assign({}, ...started.map(({ lanes }) => lanes));
-  const collecting = sources.each((source) => collect({ ...context, sinks }, source));
+  const collectionTask = sources.each((source) => collectJournal({ ...context, sinks }, source));
   const tidyTimer = world.timers.setInterval(() => void folder.tidy(), tidyEveryMs);
   let stopped: Promise<void> | undefined;
   const shutDown = async () => {
     stop.abort();
     tidyTimer.cancel();
-    await Promise.all([collecting, server.close(0), api.close()]);
+    await Promise.all([collectionTask, server.close(0), api.close()]);
     for (const recorder of started) await recorder.close?.();
     await folder.close();
   };
@@ -127,7 +127,7 @@ function recordStatus({ folder, gaps, sources, telemetry: { metrics } }: Recorde
   const size = metrics.gauge('kubelab_history_bytes', 'Disk space used by each part of the history.', [
     'part',
   ]);
-  metrics.collect(() => {
+  metrics.onCollect(() => {
     for (const { name, bytes } of folder.status()) size.set({ part: name }, bytes);
   });
   return {

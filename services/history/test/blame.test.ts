@@ -37,7 +37,7 @@ function createChange(revision: number, args: string, readyReplicas?: number): C
   };
 }
 
-async function blamed(...records: ChangeRecord[]): Promise<string[]> {
+async function findBlamedFields(...records: ChangeRecord[]): Promise<string[]> {
   const nowMs = 600_000;
   const evidence = evidenceOf([], { nowMs, edits: async () => toEdits(records, nowMs) });
   return (await blame(evidence, { ...webDeployment, fields: /args/ })).flatMap(formatFieldChanges);
@@ -45,14 +45,14 @@ async function blamed(...records: ChangeRecord[]): Promise<string[]> {
 
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {
   const past = [createChange(1, 'a'), createChange(2, 'a', 1), createChange(3, 'b')];
-  t.strictSame(await blamed(...past, createChange(4, 'b', 0)), ['spec.args: "a" -> "b"']);
+  t.strictSame(await findBlamedFields(...past, createChange(4, 'b', 0)), ['spec.args: "a" -> "b"']);
   t.strictSame(
-    await blamed(...past, createChange(4, 'b', 1), createChange(5, 'b', 0)),
+    await findBlamedFields(...past, createChange(4, 'b', 1), createChange(5, 'b', 0)),
     [],
     'the Deployment was ready after the edit',
   );
-  t.strictSame(await blamed(...past, createChange(5, 'c')), [], 'the state before the last edit is lost');
-  t.strictSame(await blamed(...past, createChange(5, 'c', 0)), [], 'the last edit is lost');
+  t.strictSame(await findBlamedFields(...past, createChange(5, 'c')), [], 'the state before the last edit is lost');
+  t.strictSame(await findBlamedFields(...past, createChange(5, 'c', 0)), [], 'the last edit is lost');
 });
 
 t.test('values that may contain a password are redacted entirely', async (t) => {
@@ -64,5 +64,5 @@ t.test('values that may contain a password are redacted entirely', async (t) => 
     'password = x',
     'SECRET_KEY=x',
   ])
-    t.strictSame(await blamed(createChange(1, 'a'), createChange(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
+    t.strictSame(await findBlamedFields(createChange(1, 'a'), createChange(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
 });

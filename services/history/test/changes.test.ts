@@ -44,7 +44,7 @@ function scenario(
 type Fixture = Awaited<ReturnType<typeof startFixture>> & { readonly t: Test };
 
 async function startFixture(history: ReturnType<typeof simulatedHistory>) {
-  const [a, b] = [await history.startSource('apiserver-0'), await history.startSource('apiserver-1')];
+  const [apiserverA, apiserverB] = [await history.startSource('apiserver-0'), await history.startSource('apiserver-1')];
   let { running } = await history.startHistory();
   const { timers, clock } = history.simulation.world('test');
   const recordChange = (
@@ -61,8 +61,8 @@ async function startFixture(history: ReturnType<typeof simulatedHistory>) {
     ({ running } = await history.startHistory());
   };
   return {
-    a,
-    b,
+    apiserverA,
+    apiserverB,
     recordChange,
     restart,
     clock,
@@ -72,8 +72,8 @@ async function startFixture(history: ReturnType<typeof simulatedHistory>) {
 }
 
 scenario("a scheduler's decision is found by its pod's uid, also after a restart", async (fixture) => {
-  const { t, a, settle, queryHistory } = fixture;
-  for (const uid of ['1', '2']) a.journal.add('decisions', JSON.stringify({ uid, decision: { node: uid } }));
+  const { t, apiserverA, settle, queryHistory } = fixture;
+  for (const uid of ['1', '2']) apiserverA.journal.add('decisions', JSON.stringify({ uid, decision: { node: uid } }));
   await settle();
   await fixture.restart();
   t.strictSame(await queryHistory('decision', { uid: '2' }), { decision: { node: '2' } });
@@ -81,14 +81,14 @@ scenario("a scheduler's decision is found by its pod's uid, also after a restart
 });
 
 scenario('an object keeps its history after deletion, recreation and a restart', async (fixture) => {
-  const { t, a, b, recordChange, settle, queryHistory } = fixture;
-  recordChange(b, 2, { object: { phase: 'Running' } });
-  recordChange(a, 1, { type: 'created', uid: 'first' });
-  recordChange(a, 3, { namespace: 'other', type: 'created' });
-  recordChange(a, 4, { type: 'deleted', previous: 2 });
+  const { t, apiserverA, apiserverB, recordChange, settle, queryHistory } = fixture;
+  recordChange(apiserverB, 2, { object: { phase: 'Running' } });
+  recordChange(apiserverA, 1, { type: 'created', uid: 'first' });
+  recordChange(apiserverA, 3, { namespace: 'other', type: 'created' });
+  recordChange(apiserverA, 4, { type: 'deleted', previous: 2 });
   await settle();
   await fixture.restart();
-  recordChange(b, 5, { type: 'created', uid: 'second', previous: 0 });
+  recordChange(apiserverB, 5, { type: 'created', uid: 'second', previous: 0 });
   await settle();
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
   t.strictSame([revisionsOf(records), hasOlder], [[1, 2, 4, 5], false]);
@@ -99,20 +99,20 @@ scenario('an object keeps its history after deletion, recreation and a restart',
   const getObjectAt = (revision: number) => queryHistory<ObjectAtRevision>('object', { ...webPod, revision });
   t.strictSame((await getObjectAt(3)).object, { phase: 'Running', metadata: { resourceVersion: '2' } });
   t.equal((await getObjectAt(4)).object, undefined);
-  const between = async (from: number, to: number) =>
+  const changeTypesBetween = async (from: number, to: number) =>
     (await queryHistory<DifferenceList>('differences', { from, to })).differences.map(({ type }) => type);
-  t.strictSame(await between(1, 4), ['deleted', 'created']);
-  t.strictSame(await between(4, 1), ['created', 'deleted']);
+  t.strictSame(await changeTypesBetween(1, 4), ['deleted', 'created']);
+  t.strictSame(await changeTypesBetween(4, 1), ['created', 'deleted']);
   await t.rejects(queryHistory('object', webPod), { code: 'invalidArgument' });
 });
 
 scenario('a search finds its changes in blocks of their own, and in shared ones', async (fixture) => {
-  const { t, a, recordChange, settle, queryHistory } = fixture;
+  const { t, apiserverA, recordChange, settle, queryHistory } = fixture;
   const writes = [{ user: 'system:scheduler' }, { user: 'alice', namespace: 'shop' }];
-  for (const [index, write] of writes.entries()) recordChange(a, index + 1, write);
+  for (const [index, write] of writes.entries()) recordChange(apiserverA, index + 1, write);
   for (const [index, write] of writes.entries()) {
     await settle();
-    recordChange(a, index + 3, write);
+    recordChange(apiserverA, index + 3, write);
   }
   await settle();
   const shop = { group: '', resource: 'pods', namespace: 'shop' };
@@ -127,9 +127,9 @@ scenario('a search finds its changes in blocks of their own, and in shared ones'
 
 scenario(
   'heartbeats are merged, and do not count as changes',
-  async ({ t, a, recordChange, settle, queryHistory }) => {
-    recordChange(a, 1, { type: 'created' });
-    for (const revision of [2, 3, 5]) recordChange(a, revision, { heartbeats: 1 });
+  async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
+    recordChange(apiserverA, 1, { type: 'created' });
+    for (const revision of [2, 3, 5]) recordChange(apiserverA, revision, { heartbeats: 1 });
     await settle();
     t.has((await queryHistory<ObjectRevisions>('revisions', webPod)).records, [
       { revision: 1 },
@@ -142,18 +142,18 @@ scenario(
 );
 
 scenario('changes are filtered, paged by time and followed, also if they arrive late', async (fixture) => {
-  const { t, a, b, recordChange, settle, queryHistory, clock } = fixture;
+  const { t, apiserverA, apiserverB, recordChange, settle, queryHistory, clock } = fixture;
   const startMs = clock.nowMs();
   const find = async (query: object) =>
     revisionsOf((await queryHistory<ChangeList>('changes', query)).changes);
   for (const revision of [2, 3, 4, 5]) {
     await settle();
     const shop = { group: 'apps', resource: 'deployments', kind: 'Deployment', namespace: 'shop' };
-    recordChange(a, revision, revision === 3 ? { ...shop, isRollout: true } : {});
+    recordChange(apiserverA, revision, revision === 3 ? { ...shop, isRollout: true } : {});
   }
   await settle();
   const { position } = await queryHistory<ChangeList>('changes');
-  recordChange(b, 1, { timeMs: startMs });
+  recordChange(apiserverB, 1, { timeMs: startMs });
   await settle();
   t.strictSame(await find({ after: position }), [1]);
   const page = await queryHistory<ChangeList>('changes', { limit: 2 });
@@ -171,34 +171,34 @@ scenario('changes are filtered, paged by time and followed, also if they arrive 
   );
   t.strictSame(await queryHistory('rollouts', { namespace: 'default' }), { rollouts: [] });
   // After an etcd restore, revision numbers restart from an earlier value.
-  recordChange(a, 2, { timeMs: clock.nowMs() + 60_000 });
+  recordChange(apiserverA, 2, { timeMs: clock.nowMs() + 60_000 });
   await settle();
   t.strictSame(await find({}), [1, 2, 3, 4, 5, 2]);
   await t.rejects(queryHistory('changes', { limit: 2_001 }), { code: 'invalidArgument' });
 });
 
-scenario('an answer with large objects is cut', async ({ t, a, recordChange, settle, queryHistory }) => {
+scenario('an answer with large objects is cut', async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
   for (let revision = 1; revision <= 6; revision += 1) {
-    recordChange(a, revision, { object: { text: 'x'.repeat(2 ** 20) } });
+    recordChange(apiserverA, revision, { object: { text: 'x'.repeat(2 ** 20) } });
     await settle();
   }
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
   t.strictSame([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
 });
 
-scenario('Events are found after they have expired', async ({ t, a, recordChange, settle, queryHistory }) => {
+scenario('Events are found after they have expired', async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
   const event = (name: string, podUid: string, count: number) => ({
     resource: 'events',
     name,
     uid: name,
     object: { involvedObject: { kind: 'Pod', name: 'web', uid: podUid }, count },
   });
-  recordChange(a, 1, event('pulled', 'first', 1));
+  recordChange(apiserverA, 1, event('pulled', 'first', 1));
   await settle();
-  recordChange(a, 2, event('pulled', 'first', 2));
+  recordChange(apiserverA, 2, event('pulled', 'first', 2));
   await settle();
-  recordChange(a, 3, event('started', 'second', 7));
-  recordChange(a, 4, { ...event('pulled', 'first', 2), type: 'deleted' });
+  recordChange(apiserverA, 3, event('started', 'second', 7));
+  recordChange(apiserverA, 4, { ...event('pulled', 'first', 2), type: 'deleted' });
   await settle();
   const queryEventCounts = async (query: object) =>
     (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);
@@ -209,21 +209,21 @@ scenario('Events are found after they have expired', async ({ t, a, recordChange
 
 scenario(
   'routine traces do not push out the others',
-  async ({ t, a, b, settle, queryHistory, restart }) => {
+  async ({ t, apiserverA, apiserverB, settle, queryHistory, restart }) => {
     const traceRequest = (path: string, trace: string) => {
-      const span = a.tracer.adopt(`PUT ${path}`, 'server', trace, undefined);
+      const span = apiserverA.tracer.adopt(`PUT ${path}`, 'server', trace, undefined);
       span?.set('http.request.method', 'PUT');
       span?.set('url.path', path);
       span?.set('noise', createHash('sha512').update(trace).digest('hex'));
       span?.end();
     };
-    const trace = a.tracer.sampledRoot();
-    b.tracer.start('raft apply', 'internal', trace)?.end();
+    const trace = apiserverA.tracer.sampledRoot();
+    apiserverB.tracer.start('raft apply', 'internal', trace)?.end();
     await settle();
     traceRequest('/apis/apps/v1/deployments/web', trace);
     for (let round = 0; round < 60; round += 1) {
       for (let count = 0; count < 10; count += 1)
-        traceRequest('/apis/coordination.k8s.io/v1/leases/node-1', a.tracer.sampledRoot());
+        traceRequest('/apis/coordination.k8s.io/v1/leases/node-1', apiserverA.tracer.sampledRoot());
       await settle();
     }
     await restart();
@@ -244,9 +244,9 @@ scenario(
 
 scenario(
   'without an apiserver, only the administrator reads changes',
-  async ({ t, a, recordChange, settle, queryHistory }) => {
-    recordChange(a, 1, { isRollout: true });
-    recordChange(a, 2, { resource: 'events' });
+  async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
+    recordChange(apiserverA, 1, { isRollout: true });
+    recordChange(apiserverA, 2, { resource: 'events' });
     await settle();
     const queries = {
       changes: {},

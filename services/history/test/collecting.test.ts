@@ -43,7 +43,7 @@ async function setUp() {
       );
       return lines.map(({ text }): number => JSON.parse(text).number);
     },
-    block: (blocked: boolean) => {
+    setPartitioned: (blocked: boolean) => {
       simulation.network.setFaults('scheduler-0', 'history-0', { blocked });
       simulation.network.setFaults('history-0', 'scheduler-0', { blocked });
     },
@@ -53,14 +53,14 @@ async function setUp() {
 const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 
 await t.test('each line is stored once, across a partition and a restart of history-0', async (t) => {
-  const { advanceSeconds, writeLogLines, stored, block, history, run, restart, queryHistory } = await setUp();
+  const { advanceSeconds, writeLogLines, stored, setPartitioned, history, run, restart, queryHistory } = await setUp();
   writeLogLines(500);
   await advanceSeconds(1);
-  block(true);
+  setPartitioned(true);
   writeLogLines(500);
   await advanceSeconds(20);
   t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, ['scheduler-0']);
-  block(false);
+  setPartitioned(false);
   await advanceSeconds(10);
   await run(history.running.stop());
   writeLogLines(500);
@@ -71,12 +71,12 @@ await t.test('each line is stored once, across a partition and a restart of hist
 });
 
 await t.test('log lines that overflow a journal are counted as a gap, and no steps are lost', async (t) => {
-  const { advanceSeconds, writeLogLines, stored, block, source, queryHistory } = await setUp();
-  block(true);
+  const { advanceSeconds, writeLogLines, stored, setPartitioned, source, queryHistory } = await setUp();
+  setPartitioned(true);
   await advanceSeconds(10);
   source.tracer.recordStep({ kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' });
   writeLogLines(3_000, 'x'.repeat(1_000));
-  block(false);
+  setPartitioned(false);
   await advanceSeconds(10);
   const lineNumbers = await stored();
   t.ok(lineNumbers.length > 500 && lineNumbers.at(-1) === 3_000, 'the newest lines are kept');
@@ -211,14 +211,14 @@ await t.test('only a fault that sends signals can be the cause of an exit', asyn
 
 await t.test('incidents are for operators, and only the dashboard may impersonate', async (t) => {
   const { queryHistory } = await setUp();
-  const as = (...organizations: string[]) => ({ as: { commonName: 'ann', organizations } });
+  const impersonate = (...organizations: string[]) => ({ as: { commonName: 'ann', organizations } });
   const dashboard = tlsOf('dashboard-0', operatorsGroup);
   await t.rejects(queryHistory('incidents', {}, tlsOf('system:node:node-1', 'system:nodes')), {
     code: 'permissionDenied',
   });
-  await t.rejects(queryHistory('incidents', as(operatorsGroup), tlsOf('ann')), { code: 'permissionDenied' });
-  await t.rejects(queryHistory('incidents', as('developers'), dashboard), { message: /you are ann/ });
-  t.strictSame((await queryHistory<IncidentList>('incidents', as(operatorsGroup), dashboard)).incidents, []);
+  await t.rejects(queryHistory('incidents', impersonate(operatorsGroup), tlsOf('ann')), { code: 'permissionDenied' });
+  await t.rejects(queryHistory('incidents', impersonate('developers'), dashboard), { message: /you are ann/ });
+  t.strictSame((await queryHistory<IncidentList>('incidents', impersonate(operatorsGroup), dashboard)).incidents, []);
   await t.rejects(queryHistory('incidents', { sinceMs: 'yesterday' }), { code: 'invalidArgument' });
 });
 

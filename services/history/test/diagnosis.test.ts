@@ -20,7 +20,7 @@ const createObject = (kind: string, fields: object): KubeObject => ({
 });
 const createService = (spec: object = {}) =>
   createObject('Service', { spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec } });
-const backend = [
+const backendObjects = [
   createObject('Pod', {
     spec: { containers: [] },
     status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '1970-01-01T00:00:01Z' }] },
@@ -29,7 +29,7 @@ const backend = [
 ];
 
 /** Returns the state and the root cause of each finding. */
-async function causes(
+async function findRootCauses(
   kind: Target['kind'],
   objects: readonly KubeObject[],
   overrides: Partial<Evidence> = {},
@@ -76,18 +76,18 @@ t.test('a Service is broken if its pod does not listen on the port, unless traff
       works,
     ],
   ] as const) {
-    t.match(await causes('Service', [createService(spec), ...backend], evidence), expected, title);
+    t.match(await findRootCauses('Service', [createService(spec), ...backendObjects], evidence), expected, title);
   }
 });
 
 t.test('a pod eviction is reported as the cause of a Service without endpoints', async (t) => {
   const pod = createObject('Pod', { status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' } });
-  t.equal(await causes('Service', [createService(), pod]), 'broken: Pod was evicted: The disk is full');
+  t.equal(await findRootCauses('Service', [createService(), pod]), 'broken: Pod was evicted: The disk is full');
 });
 
 t.test('an autoscaler is reported as the cause of zero replicas unless scaling is disabled', async (t) => {
   const withCondition = (status: string, reason: string) =>
-    causes('Deployment', [
+    findRootCauses('Deployment', [
       createObject('Deployment', { spec: { replicas: 0 } }),
       createObject('HorizontalPodAutoscaler', {
         spec: { minReplicas: 0, scaleTargetRef: { kind: 'Deployment', name: 'web' } },

@@ -111,8 +111,8 @@ t.test('a late stop belongs to the power-off that caused it', async (t) => {
 });
 
 t.test('duplicate crash reports are recognized by their container, not by their text', async (t) => {
-  const crash = (container: string, text: string) =>
+  const crashStep = (container: string, text: string) =>
     createStep(0, 'node-1', 'container.crashed', { subject: 'pod/default/web', group: 'web', container, text });
-  t.equal(incidentReports([crash('app', 'one wording'), crash('app', 'another')])[0]?.stepCount, 1);
-  t.equal(incidentReports([crash('app', 'same'), crash('sidecar', 'same')])[0]?.stepCount, 2);
+  t.equal(incidentReports([crashStep('app', 'one wording'), crashStep('app', 'another')])[0]?.stepCount, 1);
+  t.equal(incidentReports([crashStep('app', 'same'), crashStep('sidecar', 'same')])[0]?.stepCount, 2);
 });

@@ -3,7 +3,7 @@
 
 import { deepStrictEqual } from 'node:assert';
 import type { ServiceAvailability } from '@kubelab/history/availability';
-import { brokenInvariants } from '@kubelab/history/invariants';
+import { violatedInvariants } from '@kubelab/history/invariants';
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import { explain } from '../src/incidents/explain.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
@@ -63,6 +63,6 @@ export function incidentReports(
 ) {
   const evidence = { records, services, components, isCompose: true, nowMs: atSecond(200), ...overrides };
   const incidents = explain(evidence).map(({ incident }) => incident);
-  deepStrictEqual(incidents.flatMap(brokenInvariants), []);
+  deepStrictEqual(incidents.flatMap(violatedInvariants), []);
   return incidents;
 }

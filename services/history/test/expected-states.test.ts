@@ -11,9 +11,9 @@ import { type OutageContext, outageOf } from '../src/services/outage-rules.js';
 import { evidenceOf } from './diagnosis-evidence.js';
 
 const nowMs = 600_000;
-const ago = (seconds: number) => new Date(nowMs - seconds * 1_000).toISOString();
+const secondsAgo = (seconds: number) => new Date(nowMs - seconds * 1_000).toISOString();
 const labels = { app: 'web' };
-const metadata = { namespace: 'shop', name: 'web', uid: 'owner', creationTimestamp: ago(500) };
+const metadata = { namespace: 'shop', name: 'web', uid: 'owner', creationTimestamp: secondsAgo(500) };
 const createObject = (kind: string, fields: object): KubeObject => ({
   apiVersion: 'v1',
   kind,
@@ -27,14 +27,14 @@ const statefulSet = workload('StatefulSet', { replicas: 2 });
 
 /** Returns a pod whose only container has run since the pod was created, but is not ready. */
 function podOf(name: string, ageSeconds: number, overrides: { container?: object; status?: object } = {}) {
-  const state = { running: { startedAt: ago(ageSeconds) } };
+  const state = { running: { startedAt: secondsAgo(ageSeconds) } };
   return createObject('Pod', {
     metadata: {
       ...metadata,
       name,
       uid: name,
       labels,
-      creationTimestamp: ago(ageSeconds),
+      creationTimestamp: secondsAgo(ageSeconds),
       ownerReferences: [{ kind: 'StatefulSet', name: 'web', uid: 'owner', controller: true }],
     },
     spec: { nodeName: 'web', containers: [{ name: 'main', ...overrides.container }] },
@@ -156,12 +156,12 @@ t.test('after history-0 restarts, an old change is not blamed for failing connec
   } as const;
   const traffic = { failures: { count: 9, denied: 0, fromMs: nowMs - 5_000, toMs: nowMs } };
   const context = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic, isRollingOut: false };
-  const blamed = (trafficSinceMs: number, isInferred: boolean) =>
+  const blamedChangeCount = (trafficSinceMs: number, isInferred: boolean) =>
     outageOf(
       { state: 'broken', links: [], changes: [{ ...change, isInferred }] },
       { ...context, trafficSinceMs },
     )?.finding.changes.length;
-  t.equal(blamed(nowMs - 10_000, true), 0);
-  t.equal(blamed(nowMs - 10_000, false), 1, 'an old change is still blamed if it is the proven cause');
-  t.equal(blamed(0, true), 1);
+  t.equal(blamedChangeCount(nowMs - 10_000, true), 0);
+  t.equal(blamedChangeCount(nowMs - 10_000, false), 1, 'an old change is still blamed if it is the proven cause');
+  t.equal(blamedChangeCount(0, true), 1);
 });

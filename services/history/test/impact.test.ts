@@ -130,18 +130,18 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
     createStep(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
     ...outage('node-1', 50),
   ];
-  const booted = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
+  const podReadySteps = [...restart, createStep(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
   const webService = (overrides?: Partial<ServiceAvailability>) => [createService('web', [1], overrides)];
   t.equal(firstReport(restart, webService(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
-  t.equal(firstReport(booted, webService()).recoveredMs, atSecond(70));
-  t.equal(firstReport(booted, webService(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
+  t.equal(firstReport(podReadySteps, webService()).recoveredMs, atSecond(70));
+  t.equal(firstReport(podReadySteps, webService(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
   t.equal(
-    firstReport(booted, webService({ connections: traffic(60, 80) })).recoveredMs,
+    firstReport(podReadySteps, webService({ connections: traffic(60, 80) })).recoveredMs,
     atSecond(60),
     'the pod listens earlier',
   );
-  const balanced = { components: [...components, 'load-balancer-0'] };
-  t.match(firstReport([...booted, ...outage('load-balancer-0', 76)], webService(), balanced), {
+  const withLoadBalancer = { components: [...components, 'load-balancer-0'] };
+  t.match(firstReport([...podReadySteps, ...outage('load-balancer-0', 76)], webService(), withLoadBalancer), {
     recoveredMs: atSecond(76),
     impact: ['Published Services were unreachable for 1 min 16 s.', 'Service web was down for 1 min 10 s'],
   });
@@ -215,10 +215,10 @@ t.test('an incident that overlaps a cluster crash does not say that endpoints st
   t.equal(withCrashAt(60).length, 2, 'a later crash changes nothing');
 });
 
-const command = (second: number, action: string, name: string, overrides: Partial<StepRecord> = {}) =>
+const commandStep = (second: number, action: string, name: string, overrides: Partial<StepRecord> = {}) =>
   createStep(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...overrides });
 const stop = (second: number, name: string) => [
-  command(second, 'stop', name),
+  commandStep(second, 'stop', name),
   createStep(second + 0.1, name, 'component.ended', { causes: [failureOf(name)] }),
 ];
 
@@ -235,7 +235,7 @@ t.test('a command with several targets is one incident', async (t) => {
 t.test('a fault that freezes the pods of a stopped kubelet does not pause the kubelet', async (t) => {
   const freeze = [
     createStep(10, 'chaos-0', 'fault.injected', { subject: 'fault/f2', ...node1, sendsSignals: true }),
-    command(10.1, 'pause', 'node-1', { ...node1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
+    commandStep(10.1, 'pause', 'node-1', { ...node1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
   ];
   const openAfter = (...records: StepRecord[]) =>
     incidentReports([...stop(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;

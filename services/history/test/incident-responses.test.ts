@@ -28,14 +28,14 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   };
 }
 
-const crash = { kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' } as const;
+const crashStep = { kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' } as const;
 
 await t.test('an incident keeps its ID if history-0 crashes right after returning it', async (t) => {
   const { advanceSeconds, tracer, show, crashAndRestart } = await setUp();
-  tracer.recordStep(crash);
+  tracer.recordStep(crashStep);
   await advanceSeconds(0.1);
   const { title } = await show(1);
-  tracer.recordStep({ ...crash, subject: 'pod/default/earlier', timeMs: tracer.nowMs() - 500 });
+  tracer.recordStep({ ...crashStep, subject: 'pod/default/earlier', timeMs: tracer.nowMs() - 500 });
   await crashAndRestart();
   t.equal((await show(1)).title, title);
 });
@@ -43,9 +43,9 @@ await t.test('an incident keeps its ID if history-0 crashes right after returnin
 await t.test('incident IDs stay valid across a merge, a history-0 restart and a split', async (t) => {
   const { advanceSeconds, tracer, show, listIncidents, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs();
-  tracer.recordStep(crash);
+  tracer.recordStep(crashStep);
   await advanceSeconds(10);
-  tracer.recordStep({ ...crash, subject: 'pod/default/db' });
+  tracer.recordStep({ ...crashStep, subject: 'pod/default/db' });
   await advanceSeconds(120);
   t.equal((await listIncidents()).incidents.length, 2);
   const fault = { subject: 'fault/f1', text: 'kills pods' } as const;
@@ -92,7 +92,7 @@ await t.test('an expired incident does not return under a new ID', async (t) => 
   await advanceSeconds(1);
   tracer.recordStep({ kind: 'fault.healed', ...fault });
   await advanceSeconds(80);
-  tracer.recordStep(crash);
+  tracer.recordStep(crashStep);
   await advanceSeconds(50);
   await crashAndRestart();
   t.strictSame(
@@ -106,7 +106,7 @@ await t.test('an empty list is marked as incomplete for as long as the disk is f
   await advanceSeconds(100);
   t.strictSame(freshnessWarnings((await listIncidents()).freshness), [], 'an idle history is current');
   history.faults.disk = { full: true };
-  tracer.recordStep(crash);
+  tracer.recordStep(crashStep);
   for (let round = 0; round < 10; round += 1) {
     await advanceSeconds(7);
     t.match(freshnessWarnings((await listIncidents()).freshness), [/^Incomplete: .* disk/]);
@@ -120,9 +120,9 @@ await t.test('an empty list is marked as incomplete for as long as the disk is f
 await t.test('with a slow disk, history-0 responds within a second and reports the data age', async (t) => {
   const { advanceSeconds, tracer, listIncidents, history } = await setUp();
   history.faults.disk = { fsyncDelayMs: 20_000 };
-  tracer.recordStep(crash);
+  tracer.recordStep(crashStep);
   await advanceSeconds(15);
-  tracer.recordStep({ ...crash, subject: 'pod/default/db' });
+  tracer.recordStep({ ...crashStep, subject: 'pod/default/db' });
   await advanceSeconds(5);
   const requestedMs = tracer.nowMs();
   t.match(freshnessWarnings((await listIncidents()).freshness), [/^This data is \d.* s old/]);
@@ -131,10 +131,10 @@ await t.test('with a slow disk, history-0 responds within a second and reports t
 
 await t.test('reports that were rebuilt after data loss are marked as partial', async (t) => {
   const { advanceSeconds, tracer, listIncidents, show, crashAndRestart } = await setUp();
-  tracer.recordStep(crash);
+  tracer.recordStep(crashStep);
   await advanceSeconds(20);
   await crashAndRestart('/empty');
-  tracer.recordStep({ ...crash, subject: 'pod/default/db' });
+  tracer.recordStep({ ...crashStep, subject: 'pod/default/db' });
   await advanceSeconds(1);
   await crashAndRestart('/empty');
   t.match(await show(1), { isPartial: true, freshness: { incomplete: [{ reason: 'data-lost' }] } });
@@ -144,7 +144,7 @@ await t.test('reports that were rebuilt after data loss are marked as partial', 
 
 await t.test('an evicted incident does not return under a new ID', async (t) => {
   const { advanceSeconds, tracer, listIncidents, crashAndRestart } = await setUp(3_600_000, 2 ** 20);
-  tracer.recordStep(crash);
+  tracer.recordStep(crashStep);
   for (let id = 2; id <= 40; id += 1) {
     const fault = { subject: `fault/${id}`, text: `${id}` } as const;
     await advanceSeconds(1);

@@ -3,7 +3,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { brokenInvariants } from '@kubelab/history/invariants';
+import { violatedInvariants } from '@kubelab/history/invariants';
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { type ExplainedIncident, explain } from '../src/incidents/explain.js';
@@ -34,13 +34,13 @@ function createReplay({ arrivals, surroundings }: Schedule) {
     /** Returns the number of records that the update has analyzed. */
     updateAt: async (second: number): Promise<number> => {
       nowMs = atSecond(second);
-      const added = arrivals
+      const newRecords = arrivals
         .slice(records.length)
         .filter(({ arrivalMs }) => arrivalMs <= nowMs)
         .map(({ record }) => record);
-      records.push(...added);
-      const changedMs = Math.min(nowMs, ...added.map(effectiveFromMs));
-      const update = await tracker.update({ changedMs, quietMs, nowMs });
+      records.push(...newRecords);
+      const changedSinceMs = Math.min(nowMs, ...newRecords.map(effectiveFromMs));
+      const update = await tracker.update({ changedSinceMs, quietMs, nowMs });
       incidents = [...incidents.filter(({ finalMs }) => finalMs < update.atMs), ...update.incidents];
       return update.recordCount;
     },
@@ -82,7 +82,7 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
 }
 
 /** Each pod crashes every 30 s. */
-function crashLoop(seconds: number, pods: readonly string[], becomesReady: boolean): Schedule {
+function crashLoopSchedule(seconds: number, pods: readonly string[], becomesReady: boolean): Schedule {
   const records: StepRecord[] = [];
   const endpoints = [{ timeMs: atSecond(-5), ready: 1 }];
   for (let start = 0; start < seconds; start += 30) {
@@ -116,7 +116,7 @@ for (const becomesReady of [false, true]) {
   t.test(
     `the work for a crash loop is bounded, if its pods are ${becomesReady ? 'sometimes' : 'never'} ready`,
     async (t) => {
-      const schedule = crashLoop(9_000, ['a', 'b', 'c'], becomesReady);
+      const schedule = crashLoopSchedule(9_000, ['a', 'b', 'c'], becomesReady);
       const replay = createReplay(schedule);
       await replay.updateAt(9_000);
       const count = await replay.updateAt(9_020);
@@ -129,7 +129,7 @@ for (const becomesReady of [false, true]) {
         stepCount: schedule.arrivals.length,
         state: becomesReady ? 'resolved' : 'ongoing',
       });
-      t.strictSame(replay.incidents().flatMap(brokenInvariants), []);
+      t.strictSame(replay.incidents().flatMap(violatedInvariants), []);
       t.equal(incident?.effect?.noticed.includes('lower bounds'), becomesReady);
     },
   );

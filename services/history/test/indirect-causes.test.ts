@@ -10,12 +10,12 @@ import { formatFieldChanges } from '../src/diagnosis/words.js';
 import { outageOf } from '../src/services/outage-rules.js';
 import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
 
-const changedMs = 100_000;
+const changedAtMs = 100_000;
 const nowMs = 140_000;
 const metadata = { namespace: 'shop', name: 'web', uid: '1' };
 const port = { port: 80, targetPort: 8_080 };
 const service: Service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } };
-const failing = { succeededMs: changedMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
+const failing = { succeededMs: changedAtMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
 
 const timestamp = (timeMs: number) => new Date(timeMs).toISOString();
 const fieldsIn = (finding: Finding | undefined) => finding?.changes.flatMap(formatFieldChanges);
@@ -49,7 +49,7 @@ function sliceOf(
   };
 }
 
-/** A policy denies all egress at `changedMs`, and the pod's last DNS query is denied at `queryMs`. */
+/** A policy denies all egress at `changedAtMs`, and the pod's last DNS query is denied at `queryMs`. */
 function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?: number }): Evidence {
   const dns = { ...service, metadata: { namespace: 'kube-system', name: 'kube-dns' } };
   const policy: NetworkPolicy = {
@@ -61,7 +61,7 @@ function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?:
   const objects = [readyPod(options.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
   return evidenceOf(objects, {
     nowMs,
-    edits: historyOf(editsOf([changedMs, policy])),
+    edits: historyOf(editsOf([changedAtMs, policy])),
     traffic: async () => ({ succeededMs: options.succeededMs }),
     failedConnections: async () => [
       {
@@ -85,15 +85,15 @@ async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs:
 
 t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
   t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: nowMs })), [
-    { title: 'Pod shop/web cannot resolve names', sinceMs: changedMs },
+    { title: 'Pod shop/web cannot resolve names', sinceMs: changedAtMs },
   ]);
   t.strictSame(
-    await podOutages(withoutDns({ createdMs: changedMs, queryMs: nowMs })),
+    await podOutages(withoutDns({ createdMs: changedAtMs, queryMs: nowMs })),
     [],
     'no outage for a pod created together with the policy',
   );
   t.strictSame(
-    await podOutages(withoutDns({ createdMs: 0, queryMs: changedMs + 100 })),
+    await podOutages(withoutDns({ createdMs: 0, queryMs: changedAtMs + 100 })),
     [],
     'no outage for a single denied query right after the change',
   );
@@ -102,21 +102,21 @@ t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
 t.test("denied DNS queries explain a Service's lost traffic only if the two coincide", async (t) => {
   const diagnoseAfter = (succeededMs: number) =>
     diagnoseLostClients(withoutDns({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
-  t.match(await diagnoseAfter(changedMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });
+  t.match(await diagnoseAfter(changedAtMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });
   t.equal(await diagnoseAfter(nowMs), undefined);
   t.equal(await diagnoseAfter(1_000), undefined);
 });
 
 /**
  * Diagnoses the Service given the [time, PORT value] history of a ConfigMap. The pod starts just after
- * `changedMs`, and listens on port 9090.
+ * `changedAtMs`, and listens on port 9090.
  */
 function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Promise<Finding | undefined> {
   const configMapVersions = ports.map(([timeMs, PORT]): [number, ConfigMap] => [
     timeMs,
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { PORT } },
   ]);
-  const pod = readyPod(changedMs + 1_000);
+  const pod = readyPod(changedAtMs + 1_000);
   const evidence = evidenceOf([pod], {
     nowMs,
     edits: historyOf(editsOf(...configMapVersions)),
@@ -137,10 +137,10 @@ function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Pro
 }
 
 t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) => {
-  const finding = await diagnoseSettings([0, '8080'], [changedMs, '9090'], [nowMs, '8080']);
+  const finding = await diagnoseSettings([0, '8080'], [changedAtMs, '9090'], [nowMs, '8080']);
   t.strictSame(fieldsIn(finding), ['data.PORT: "8080" -> "9090"']);
   t.strictSame(
-    fieldsIn(await diagnoseSettings([0, '8080'], [changedMs, '19090'])),
+    fieldsIn(await diagnoseSettings([0, '8080'], [changedAtMs, '19090'])),
     [],
     'a value other than the listening port is not blamed',
   );
@@ -153,7 +153,7 @@ t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) =>
 
 t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is not', async (t) => {
   const slice = (number: number) => sliceOf(service, [{ name: 'http', port: number }]);
-  const edits = editsOf([0, slice(8_080)], [changedMs, slice(8_008)], [nowMs, slice(8_080)]);
+  const edits = editsOf([0, slice(8_080)], [changedAtMs, slice(8_008)], [nowMs, slice(8_080)]);
   const evidence = evidenceOf([slice(8_080)], {
     nowMs,
     edits: historyOf(edits),
@@ -164,7 +164,7 @@ t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is 
 });
 
 t.test('a running init container is named, even if it is reported as ready', async (t) => {
-  const state = { running: { startedAt: timestamp(changedMs) } };
+  const state = { running: { startedAt: timestamp(changedAtMs) } };
   const pod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -192,6 +192,6 @@ t.test('a pod without DNS cannot reach a Service, unless it connects by address'
     (await diagnoseNameLookup(withoutDns({ createdMs: 0, queryMs, succeededMs }), readyPod(0), 'shop/db'))
       ?.state;
   t.equal(await stateOf(nowMs, nowMs), 'broken', 'only other clients are served');
-  t.equal(await stateOf(0, changedMs), 'broken', 'no connection has succeeded since the policy was created');
+  t.equal(await stateOf(0, changedAtMs), 'broken', 'no connection has succeeded since the policy was created');
   t.equal(await stateOf(0, nowMs), 'doubtful');
 });

@@ -93,13 +93,13 @@ t.test('a Service that keeps a pod recovers after its last failed connection', a
     failedToMs: atSecond(2),
   };
   const endpoints = [{ timeMs: atSecond(-100), ready: 2 }];
-  const broken = {
+  const brokenService = {
     service: 'default/broken',
     endpoints: [{ timeMs: atSecond(-100), ready: 0 }],
     connections: [connectionCount],
   };
   const records = [createStep(0, 'node-2', 'component.silent'), createStep(86, 'node-2', 'component.answering')];
-  t.match(incidentReports(records, [{ service: 'default/web', endpoints, connections: [connectionCount] }, broken]), [
+  t.match(incidentReports(records, [{ service: 'default/web', endpoints, connections: [connectionCount] }, brokenService]), [
     {
       recoveredMs: atSecond(2),
       effect: {

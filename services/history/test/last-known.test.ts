@@ -15,7 +15,7 @@ const createPod = (name: string, namespace = 'shop', spec: object = {}): KubeObj
 });
 
 /** Lists one pod per page, at revision 10, and denies every access review. */
-function apiWith(listed: readonly KubeObject[], requestedPaths: unknown[]): WireService {
+function fakeApiserver(listed: readonly KubeObject[], requestedPaths: unknown[]): WireService {
   return {
     unary: {
       'api.request': ({ head }) => {
@@ -38,7 +38,7 @@ t.test('the last known objects combine the last list with the changes recorded a
   const containers = [{ name: 'db', env: [{ name: 'PASSWORD', value: 'Zebra4' }] }];
   const requestedPaths: unknown[] = [];
   const listed = [createPod('old', 'shop', { containers }), createPod('edited'), createPod('deleted'), createPod('far', 'other')];
-  const { journal } = await run(history.startSource('apiserver-0', [apiWith(listed, requestedPaths)]));
+  const { journal } = await run(history.startSource('apiserver-0', [fakeApiserver(listed, requestedPaths)]));
   const { running } = await run(history.startHistory());
   await run(timers.sleep(10_000));
   requestedPaths.length = 0;

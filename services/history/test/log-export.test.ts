@@ -141,10 +141,10 @@ t.test('lines are exported once an unavailable receiver recovers, even after a r
 });
 
 t.test('the client sends its headers, and knows which failures to retry', async (t) => {
-  const codes = [503, 400, 200];
+  const statusCodes = [503, 400, 200];
   const server = createServer(async (request, response) => {
     const echo = `${request.headers['content-type']} ${request.headers.key} ${await buffer(request)}`;
-    response.writeHead(codes.shift() ?? 500, { 'retry-after': '7', connection: 'close' }).end(echo);
+    response.writeHead(statusCodes.shift() ?? 500, { 'retry-after': '7', connection: 'close' }).end(echo);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${listeningPort(server)}/v1/logs`;

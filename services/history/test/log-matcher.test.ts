@@ -12,7 +12,7 @@ const pick = <T>(items: readonly T[]) => items[random.int(items.length)];
 const textOf = (length: number, pieces: readonly string[]) =>
   Array.from({ length }, () => pick(pieces)).join('');
 
-function bodyOf(lines: readonly (string | Uint8Array)[]): Buffer {
+function encodeLines(lines: readonly (string | Uint8Array)[]): Buffer {
   const parts = lines.flatMap((line) => [linePrefix(1_234_567_890_123, 'o'), line, '\n']);
   return Buffer.concat(parts.map((part) => Buffer.from(part)));
 }
@@ -29,7 +29,7 @@ t.test('literals and regular expressions find the same lines as re2js', async (t
     \d+o? a.*b.*€ \pL\pL (?s)a.b (?m)^b \n a\z \x{1F600}. a*`.split(/\s+/);
   for (const pattern of patterns) {
     const expected = lines.filter((line) => RE2JS.compile(pattern).matcher(line).find());
-    t.strictSame(await grep(pattern, bodyOf(lines)), expected, pattern);
+    t.strictSame(await grep(pattern, encodeLines(lines)), expected, pattern);
   }
 });
 
@@ -37,20 +37,20 @@ t.test('a pattern that overflows the DFA transition table still finds the correc
   const lines = Array.from({ length: 200 }, () => textOf(40, ['a', 'b', 'é']));
   const expected = lines.filter((line) => /a.{11}b$/.test(line));
   t.ok(expected.length > 0);
-  t.strictSame(await grep('a.{11}b$', bodyOf(lines)), expected);
+  t.strictSame(await grep('a.{11}b$', encodeLines(lines)), expected);
 });
 
 t.test('invalid UTF-8 counts as U+FFFD', async (t) => {
-  const body = bodyOf([Uint8Array.of(0x61, 0xff, 0x62), Uint8Array.of(0x61, 0xe2), 'ab']);
+  const body = encodeLines([Uint8Array.of(0x61, 0xff, 0x62), Uint8Array.of(0x61, 0xe2), 'ab']);
   t.strictSame(await grep('\uFFFD', body), ['a\uFFFDb', 'a\uFFFD']);
   t.strictSame(await grep('a.b', body), ['a\uFFFDb']);
 });
 
 t.test('an expensive search yields to the event loop within a line, and can be aborted', async (t) => {
-  t.strictSame(await grep('(a+)+$', bodyOf([`${'a'.repeat(60_000)}b`])), [], 'there is no backtracking');
+  t.strictSame(await grep('(a+)+$', encodeLines([`${'a'.repeat(60_000)}b`])), [], 'there is no backtracking');
   const abort = new AbortController();
   world.timers.setTimeout(() => abort.abort(), 0);
-  const body = bodyOf([textOf(60_000, ['a', 'b'])]);
+  const body = encodeLines([textOf(60_000, ['a', 'b'])]);
   await t.rejects(grep('a[ab]{900}[cd]', body, abort.signal), { code: 'canceled' });
 });
 

@@ -21,9 +21,9 @@ t.test('component logs keep their original timestamps, and only operators can re
   await settle(simulation, timers.sleep(1_000));
   const logs = (query: LogQuery, tls = tlsOf('operator', 'kubelab:operators')) =>
     settle(simulation, queryHistory<LogResponse>('logs', query, tls));
-  const bound = { timeMs, component: 'scheduler-0', traceId, text: /"msg":"bound"/ };
-  t.match((await logs({ component: 'scheduler-0' })).lines, [bound]);
-  t.match((await logs({ traceId })).lines, { 0: bound, length: 1 });
+  const boundLine = { timeMs, component: 'scheduler-0', traceId, text: /"msg":"bound"/ };
+  t.match((await logs({ component: 'scheduler-0' })).lines, [boundLine]);
+  t.match((await logs({ traceId })).lines, { 0: boundLine, length: 1 });
   t.match((await logs({ component: 'kubelet' })).lines, { 0: { component: 'node-1' }, length: 1 });
   t.strictSame((await logs({ of: 'pods' })).lines, []);
   t.strictSame((await logs({}, tlsOf('alice'))).lines, []);

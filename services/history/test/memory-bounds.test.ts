@@ -4,8 +4,8 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { type SpanHead, SpanLog } from '../src/changes/span-log.js';
 import { TaggedLog } from '../src/changes/tagged-log.js';
-import { Archive } from '../src/incidents/archive.js';
-import { Budgets } from '../src/logs/budgets.js';
+import { IncidentArchive } from '../src/incidents/archive.js';
+import { LogBudgets } from '../src/logs/budgets.js';
 import { SegmentLog } from '../src/storage/segment-log.js';
 
 function liveHeapBytes(): number {
@@ -52,7 +52,7 @@ t.test('a buffered routine span does not keep the rest of its batch in memory', 
 });
 
 t.test('log budgets are tracked for the 4,096 pods that logged most recently', async (t) => {
-  const budgets = new Budgets([{ bytesPerSecond: 1, burstBytes: 10 }]);
+  const budgets = new LogBudgets([{ bytesPerSecond: 1, burstBytes: 10 }]);
   const exceedsBudget = (pod: number, bytes: number) => budgets.charge(`pod-${pod}`, bytes, 0) > 0;
   for (let pod = 0; pod <= 4_096; pod += 1) exceedsBudget(pod, 10);
   t.equal(exceedsBudget(1, 1), true);
@@ -62,7 +62,7 @@ t.test('log budgets are tracked for the 4,096 pods that logged most recently', a
 for (const state of ['resolved', 'ongoing'] as const) {
   t.test(`the archive keeps the latest 1,000 ${state} incidents`, async (t) => {
     const world = createRealWorld({ host: 'test' });
-    const archive = await Archive.open(world, t.testdir(), { bytesMax: 2 ** 30, ageMaxMs: 3_600_000 });
+    const archive = await IncidentArchive.open(world, t.testdir(), { bytesMax: 2 ** 30, ageMaxMs: 3_600_000 });
     const firstMs = world.clock.nowMs() - 60_000;
     const details = {
       title: 'node-1 went down',

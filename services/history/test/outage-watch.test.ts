@@ -58,14 +58,14 @@ function serviceTo(targetPort: number): Service {
  * Returns the blamed edits after the Service's targetPort changes from `oldPort` to 81. The pod declares port
  * 8080. Connections begin to fail `delayMs` after that.
  */
-async function blamed(oldPort: number, delayMs: number) {
+async function findBlamedEdits(oldPort: number, delayMs: number) {
   const pod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: webService,
     spec: { containers: [{ name: 'main', ports: [{ containerPort: 8_080 }] }] },
   };
-  const changedMs = 600_000;
+  const changedAtMs = 600_000;
   const records = [oldPort, 81].map(
     (port, index): ChangeRecord => ({
       ...webService,
@@ -75,7 +75,7 @@ async function blamed(oldPort: number, delayMs: number) {
       uid: '1',
       revision: index + 1,
       previous: index,
-      timeMs: index * changedMs,
+      timeMs: index * changedAtMs,
       type: index === 0 ? 'created' : 'updated',
       instance: 'apiserver-0',
       verb: 'patch',
@@ -84,7 +84,7 @@ async function blamed(oldPort: number, delayMs: number) {
       object: serviceTo(port),
     }),
   );
-  const nowMs = changedMs + delayMs;
+  const nowMs = changedAtMs + delayMs;
   const edits = async ({ kind }: { kind: string }) => (kind === 'Service' ? toEdits(records, nowMs) : []);
   const evidence = { ...noEvidence, nowMs, edits };
   const traffic = { succeededMs: nowMs, failures: { count: 1, denied: 0, fromMs: nowMs, toMs: nowMs } };
@@ -96,10 +96,10 @@ async function blamed(oldPort: number, delayMs: number) {
 }
 
 t.test('a wrong targetPort edit is blamed even if kube-proxy applies it late', async (t) => {
-  t.strictSame(await blamed(8_080, 100), [{ port: '81', isInferred: false }]);
-  t.strictSame(await blamed(8_080, 5_000), [{ port: '81', isInferred: true }]);
-  t.strictSame(await blamed(8_080, 120_000), [], 'connections worked for two minutes after the edit');
-  t.strictSame(await blamed(82, 5_000), [], 'the old port was not declared either');
+  t.strictSame(await findBlamedEdits(8_080, 100), [{ port: '81', isInferred: false }]);
+  t.strictSame(await findBlamedEdits(8_080, 5_000), [{ port: '81', isInferred: true }]);
+  t.strictSame(await findBlamedEdits(8_080, 120_000), [], 'connections worked for two minutes after the edit');
+  t.strictSame(await findBlamedEdits(82, 5_000), [], 'the old port was not declared either');
 });
 
 /** Returns the number of outages that the first examination reports. It takes place `lateMs` too late. */

@@ -26,7 +26,7 @@ function podOf(name: string, podIP: string): Pod {
 }
 
 const webPod = podOf('web', '10.0.0.2');
-const client = podOf('client', '10.0.0.3');
+const clientPod = podOf('client', '10.0.0.3');
 const service: Service = {
   apiVersion: 'v1',
   kind: 'Service',
@@ -66,7 +66,7 @@ function diagnoseRelabeling(labelVersions: [Labels, Labels], succeededMs: number
       object: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels } },
     }),
   );
-  const evidence = evidenceOf([namespaceWith(labelVersions[1]), webPod, client, service, policy], {
+  const evidence = evidenceOf([namespaceWith(labelVersions[1]), webPod, clientPod, service, policy], {
     nowMs,
     edits: async ({ kind }) => (kind === 'Namespace' ? toEdits(records, nowMs) : []),
     failedConnections: async () => [

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { summaryOf } from '@kubelab/history/incident-summary';
 import { inferenceText, offsetText } from '@kubelab/history/incident-words';
 import type { Incident } from '@kubelab/history/incidents';
-import { brokenInvariants } from '@kubelab/history/invariants';
+import { violatedInvariants } from '@kubelab/history/invariants';
 import { mainRows } from '@kubelab/history/timeline';
 import t from 'tap';
 import { explain } from '../src/incidents/explain.js';
@@ -59,6 +59,6 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.
     const partial = [0.4, 0.6, 0.8, 1].flatMap((share) =>
       buildIncidents({ ...evidence, records: records.slice(0, share * records.length) }),
     );
-    t.strictSame(partial.flatMap(brokenInvariants), [], 'the invariants also hold while records are missing');
+    t.strictSame(partial.flatMap(violatedInvariants), [], 'the invariants also hold while records are missing');
   });
 }

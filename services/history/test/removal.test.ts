@@ -2,7 +2,7 @@ import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryStatus } from '@kubelab/history/status';
 import { failureOf } from '@kubelab/telemetry';
-import { Changing } from '@kubelab/wire';
+import { LiveValue } from '@kubelab/wire';
 import t from 'tap';
 import { runner, simulatedHistory } from './simulated.js';
 
@@ -10,7 +10,7 @@ const addressesOf = (...names: string[]) =>
   Object.fromEntries(names.map((host) => [host, { host, port: 6_500 }]));
 
 async function setUp() {
-  const components = new Changing(addressesOf('supervisor', 'scheduler-0'));
+  const components = new LiveValue(addressesOf('supervisor', 'scheduler-0'));
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory([], { components });
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */

@@ -44,9 +44,9 @@ await t.test('the oldest blocks are removed when the log is full, and the cursor
   t.ok(log.status().bytes <= limits.bytesMax && log.status().bytes > 0.8 * limits.bytesMax);
   t.strictSame(await readNumbers({ newestFirst: true }), retainedNumbers.toReversed());
   await run(log.close());
-  const again = await open();
-  t.strictSame(await again.readNumbers(), retainedNumbers);
-  t.equal(again.log.cursor('a')?.last, 300);
+  const reopenedLog = await open();
+  t.strictSame(await reopenedLog.readNumbers(), retainedNumbers);
+  t.equal(reopenedLog.log.cursor('a')?.last, 300);
 });
 
 await t.test('blocks are found by their time, and removed when they are too old', async (t) => {

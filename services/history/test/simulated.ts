@@ -10,7 +10,7 @@ export function tlsOf(commonName: string, ...organizations: string[]): TlsMateri
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations } };
 }
 
-export const admin = tlsOf('kubernetes-admin', 'system:masters', operatorsGroup);
+export const adminTls = tlsOf('kubernetes-admin', 'system:masters', operatorsGroup);
 
 /** Returns a function that runs the simulation until the promise passed to it settles. */
 export function runner(simulation: Simulation) {
@@ -32,7 +32,7 @@ export function runner(simulation: Simulation) {
  */
 export function simulatedHistory(sourceNames: readonly string[], options: Partial<HistoryConfig> = {}) {
   const simulation = createSimulation({ seed: 1 });
-  const configOf = (world: World, tls: TlsMaterial) => {
+  const createConfig = (world: World, tls: TlsMaterial) => {
     const { host: name } = world;
     const component = name.replace(/-\d+$/, '');
     const destination = { write: () => undefined };
@@ -48,7 +48,7 @@ export function simulatedHistory(sourceNames: readonly string[], options: Partia
     /** Starts a stub component, and returns the telemetry through which a test writes its records. */
     startSource: async (name: string, services: readonly WireService[] = []) => {
       const world = simulation.world(name);
-      const { listen, tls, telemetry, links, debug } = configOf(world, tlsOf(name));
+      const { listen, tls, telemetry, links, debug } = createConfig(world, tlsOf(name));
       await serveWire({ world, telemetry, links }, { address: listen, tls, services: [debug, ...services] });
       return telemetry;
     },
@@ -56,7 +56,7 @@ export function simulatedHistory(sourceNames: readonly string[], options: Partia
     startHistory: async () => {
       const { world, faults } = faultyWorld(simulation.world('history-0'));
       const running = await startHistory(world, {
-        ...configOf(world, tlsOf('kubelab:history', operatorsGroup)),
+        ...createConfig(world, tlsOf('kubelab:history', operatorsGroup)),
         components: Object.fromEntries(sourceNames.map((name) => [name, { host: name, port }])),
         apiservers: [{ host: 'apiserver-0', port }],
         dataDirectory: '/data',
@@ -65,7 +65,7 @@ export function simulatedHistory(sourceNames: readonly string[], options: Partia
       });
       return { running, faults };
     },
-    queryHistory: async <T>(method: string, head: object = {}, tls = admin): Promise<T> => {
+    queryHistory: async <T>(method: string, head: object = {}, tls = adminTls): Promise<T> => {
       const world = simulation.world('reader');
       const context = { world, telemetry: silentTelemetry(world, 'cli', 'reader'), links: createLinks() };
       const client = dialWire(context, { addresses: [{ host: 'history-0', port }], tls, to: 'history-0' });

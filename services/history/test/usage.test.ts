@@ -88,7 +88,7 @@ const podMeasurement = (name: string, values: Measurement['values'], namespace =
   workload: name.startsWith('web') ? 'Deployment/web' : '',
   values,
 });
-const curves = ({ series }: UsageResponse, metric: 'cpu' | 'restarts' = 'cpu') =>
+const curvesOf = ({ series }: UsageResponse, metric: 'cpu' | 'restarts' = 'cpu') =>
   Object.fromEntries(series.map(({ name, curves }) => [name, curves[metric]]));
 const present = (curve: readonly (number | null)[] = []) => curve.filter((value) => value !== null);
 
@@ -99,18 +99,18 @@ t.test('queries filter and sum pods, and return null for times without samples',
     await addSample(atMs, [podMeasurement('web-2', { cpu: 2 })], 'node-2');
   }
   const curveWithGap = (value: number) => [value, value, null, null, value];
-  t.strictSame(curves(await queryHistory({ node: 'node-2' })), { 'web-2': curveWithGap(2) });
-  t.strictSame(curves(await queryHistory({ workload: 'Deployment/web' })), {
+  t.strictSame(curvesOf(await queryHistory({ node: 'node-2' })), { 'web-2': curveWithGap(2) });
+  t.strictSame(curvesOf(await queryHistory({ workload: 'Deployment/web' })), {
     'web-1': curveWithGap(1),
     'web-2': curveWithGap(2),
   });
-  t.strictSame(curves(await queryHistory({ by: 'namespace' })), { lab: curveWithGap(8), shop: curveWithGap(7) });
-  t.strictSame(curves(await queryHistory({ by: 'workload', namespace: 'shop' })), {
+  t.strictSame(curvesOf(await queryHistory({ by: 'namespace' })), { lab: curveWithGap(8), shop: curveWithGap(7) });
+  t.strictSame(curvesOf(await queryHistory({ by: 'workload', namespace: 'shop' })), {
     'Deployment/web': curveWithGap(3),
     'Pod/db': curveWithGap(4),
   });
   const top = await queryHistory({ limit: 2 });
-  t.strictSame([curves(top), top.isLimited], [{ other: curveWithGap(8), db: curveWithGap(4) }, true]);
+  t.strictSame([curvesOf(top), top.isLimited], [{ other: curveWithGap(8), db: curveWithGap(4) }, true]);
 });
 
 t.test('downsampling counts each sample once, even with late samples and a restart', async (t) => {
@@ -123,7 +123,7 @@ t.test('downsampling counts each sample once, even with late samples and a resta
   for (let atMs = 0; atMs < 10 * minuteMs; atMs += 10_000)
     await addSample(atMs, [podMeasurement('web-3', { cpu: 1, restarts: 1 })], 'node-2');
   // Each of the 210 samples above has one restart, so the total must be 210 at every resolution.
-  const check = async (lengthMs: number, stepMs: number) => {
+  const checkAndReadCpu = async (lengthMs: number, stepMs: number) => {
     const response = await queryHistory({ by: 'workload', untilMs: startMs + lengthMs });
     const { cpu, restarts } = response.series[0]?.curves ?? {};
     t.equal(response.stepMs, stepMs);
@@ -134,11 +134,11 @@ t.test('downsampling counts each sample once, even with late samples and a resta
     t.ok(response.points <= 720);
     return present(cpu);
   };
-  t.strictSame(await check(6 * hourMs, minuteMs), [...Array(10).fill(3), ...Array(15).fill(2)]);
-  t.strictSame(await check(24 * hourMs, 10 * minuteMs), [3, 2, 2]);
+  t.strictSame(await checkAndReadCpu(6 * hourMs, minuteMs), [...Array(10).fill(3), ...Array(15).fill(2)]);
+  t.strictSame(await checkAndReadCpu(24 * hourMs, 10 * minuteMs), [3, 2, 2]);
   await addSample(31 * minuteMs, []);
-  t.strictSame(await check(24 * hourMs, 10 * minuteMs), [3, 2, 2], 'the summaries give the same values');
-  await check(168 * hourMs, 20 * minuteMs);
+  t.strictSame(await checkAndReadCpu(24 * hourMs, 10 * minuteMs), [3, 2, 2], 'the summaries give the same values');
+  await checkAndReadCpu(168 * hourMs, 20 * minuteMs);
   t.ok((await queryHistory({ sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER })).points <= 720);
 });
 
@@ -147,7 +147,7 @@ t.test('if the raw samples are lost, queries fall back to the summaries', async 
   for (const minute of [0, 1, 2, 3]) await addSample(minute * minuteMs, [podMeasurement('db', { cpu: 1 })]);
   await restart('/data/usage');
   for (const minute of [4, 5, 6]) await addSample(minute * minuteMs, [podMeasurement('db', { cpu: 2 })]);
-  t.strictSame(curves(await queryHistory({})), { db: [1, 1, 1, null, 2, 2, 2] });
+  t.strictSame(curvesOf(await queryHistory({})), { db: [1, 1, 1, null, 2, 2, 2] });
 });
 
 t.test('with 200 pods, the default size keeps samples for a day and summaries for a week', async (t) => {
@@ -201,7 +201,7 @@ t.test('samples that a source took while history-0 was down arrive later', async
   const { running } = await finish(simulation, startHistory());
   await simulation.run({ untilMs: simulation.nowMs + 2_000 });
   const query = { scope: 'components', name: 'etcd-raft', sinceMs, untilMs: sinceMs + 20_000 };
-  t.strictSame(curves(await finish(simulation, queryHistory<UsageResponse>('usage', query))), {
+  t.strictSame(curvesOf(await finish(simulation, queryHistory<UsageResponse>('usage', query))), {
     'etcd-raft-0': [0, 1, 2],
   });
   await t.rejects(finish(simulation, queryHistory('usage', query, tlsOf('jane'))), {

@@ -16,7 +16,7 @@ export interface LocalAddressesOptions {
  */
 export class LocalAddresses {
   readonly #options: LocalAddressesOptions;
-  readonly #assigned = new Set<string>();
+  readonly #assignedAddresses = new Set<string>();
   #device: string | undefined;
   #work: Promise<void> = Promise.resolve();
 
@@ -31,19 +31,19 @@ export class LocalAddresses {
   async sync(desiredAddresses: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
     this.#work = this.#work.then(() => this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...inUse])));
     await this.#work;
-    return new Set([...desiredAddresses].filter((address) => !this.#assigned.has(address)));
+    return new Set([...desiredAddresses].filter((address) => !this.#assignedAddresses.has(address)));
   }
 
   async #reconcile(desiredAddresses: ReadonlySet<string>, retainedAddresses: ReadonlySet<string>): Promise<void> {
-    if (desiredAddresses.size === 0 && this.#assigned.size === 0) return;
+    if (desiredAddresses.size === 0 && this.#assignedAddresses.size === 0) return;
     this.#device ??= await this.#findDevice();
     const device = this.#device;
     if (device === undefined) return;
     for (const address of desiredAddresses)
-      if (!this.#assigned.has(address) && (await this.#changeAddress('replace', address, device)))
-        this.#assigned.add(address);
-    for (const address of [...this.#assigned])
-      if (!retainedAddresses.has(address) && (await this.#changeAddress('del', address, device))) this.#assigned.delete(address);
+      if (!this.#assignedAddresses.has(address) && (await this.#changeAddress('replace', address, device)))
+        this.#assignedAddresses.add(address);
+    for (const address of [...this.#assignedAddresses])
+      if (!retainedAddresses.has(address) && (await this.#changeAddress('del', address, device))) this.#assignedAddresses.delete(address);
   }
 
   /**

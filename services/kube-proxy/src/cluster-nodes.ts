@@ -8,18 +8,18 @@ export interface ClusterNodesOptions {
   readonly log: Logger;
   readonly client: Client;
   /** Called when addresses or zones of nodes have changed. */
-  readonly changed: () => void;
+  readonly onChange: () => void;
 }
 
 /** A cache of all Node objects. The watch starts on first use, because few Services need them. */
 export class ClusterNodes {
   readonly #nodes: Informer<Node>;
-  readonly #changed: () => void;
+  readonly #onChange: () => void;
   #started = false;
 
-  constructor({ changed, client, ...options }: ClusterNodesOptions) {
+  constructor({ onChange, client, ...options }: ClusterNodesOptions) {
     this.#nodes = new Informer<Node>(client, nodeKind, options);
-    this.#changed = changed;
+    this.#onChange = onChange;
   }
 
   /** Returns undefined until the informer has synced. The change callback runs when it has. */
@@ -44,11 +44,11 @@ export class ClusterNodes {
       ]);
     this.#nodes.handle({
       changed: (node, oldNode) => {
-        if (relevantFields(node) !== relevantFields(oldNode)) this.#changed();
+        if (relevantFields(node) !== relevantFields(oldNode)) this.#onChange();
       },
-      deleted: this.#changed,
+      deleted: this.#onChange,
     });
     this.#nodes.start();
-    void this.#nodes.whenSynced().then(this.#changed);
+    void this.#nodes.whenSynced().then(this.#onChange);
   }
 }

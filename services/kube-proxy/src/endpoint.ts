@@ -1,6 +1,6 @@
 import { type ComponentConfig, FlagError, type RunningComponent } from '@kubelab/component';
 import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
-import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { HandshakeMeter } from './handshake-meter.js';
 import { TcpProxy } from './proxy/tcp-proxy.adapter.js';
@@ -54,15 +54,15 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     { world, telemetry, links },
     { address: config.listen, tls, services: [config.debug] },
   );
-  const apply = () =>
-    proxy.apply(currentOf(config.forwards).map((forward) => listenerOf(forward, currentOf(names))));
-  const unsubscribers = [onChange(config.forwards, apply), onChange(names, apply)];
-  apply();
+  const applyForwards = () =>
+    proxy.apply(currentValueOf(config.forwards).map((forward) => listenerOf(forward, currentValueOf(names))));
+  const unsubscribers = [onChange(config.forwards, applyForwards), onChange(names, applyForwards)];
+  applyForwards();
   await proxy.settled();
   return {
     address: server.address,
     role: () => 'serving',
-    ready: () => proxy.bound().length === currentOf(config.forwards).length,
+    ready: () => proxy.boundAddresses().length === currentValueOf(config.forwards).length,
     stop: async () => {
       for (const unsubscribe of unsubscribers) unsubscribe();
       proxy.stop();

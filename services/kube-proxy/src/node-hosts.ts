@@ -49,7 +49,7 @@ export function hostCidrs(hosts: readonly string[]): Cidr[] {
  */
 export function ipv6AddressesOf(services: readonly Service[]): string[] {
   return services.flatMap(({ spec, status }) => {
-    const balancers = (status?.loadBalancer?.ingress ?? []).map(({ ip = '' }) => ip);
-    return [...(spec?.clusterIPs ?? []), ...balancers].filter((address) => address.includes(':'));
+    const loadBalancerIps = (status?.loadBalancer?.ingress ?? []).map(({ ip = '' }) => ip);
+    return [...(spec?.clusterIPs ?? []), ...loadBalancerIps].filter((address) => address.includes(':'));
   });
 }

@@ -12,7 +12,7 @@ export interface NodePodsOptions extends Omit<HostPortsInput, 'pods'> {
   readonly client: Client;
   readonly nodeName: string;
   /** Called when the hostPort listeners have changed. */
-  readonly changed: () => void;
+  readonly onChange: () => void;
 }
 
 /** Watches the pods of this node, to serve their hostPorts and to look up pod names by IP address. */
@@ -24,7 +24,7 @@ export class NodePods {
 
   constructor(options: NodePodsOptions) {
     this.#options = options;
-    const { world, log, client, nodeName, changed } = options;
+    const { world, log, client, nodeName, onChange } = options;
     const fieldSelector = `spec.nodeName=${nodeName}`;
     this.#pods = new Informer<Pod>(client, podKind, { world, log, fieldSelector });
     this.podAt = indexByAddress(this.#pods);
@@ -32,10 +32,10 @@ export class NodePods {
       JSON.stringify([pod?.status?.podIP, pod?.status?.podIPs, pod?.status?.phase]);
     this.#pods.handle({
       changed: (pod, oldPod) => {
-        if (relevantFields(pod) !== relevantFields(oldPod) && hostPortsOf(pod).length > 0) changed();
+        if (relevantFields(pod) !== relevantFields(oldPod) && hostPortsOf(pod).length > 0) onChange();
       },
       deleted: (pod) => {
-        if (hostPortsOf(pod).length > 0) changed();
+        if (hostPortsOf(pod).length > 0) onChange();
       },
     });
     this.#pods.start();

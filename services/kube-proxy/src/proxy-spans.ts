@@ -49,7 +49,7 @@ export class ProxySpans {
     });
     this.#changedServices.clear();
     const endpoints = this.#endpointChanges.splice(0);
-    const applied = apply();
+    const applyResult = apply();
     const endSpans = () => {
       for (const span of spans) span.end();
       for (const { change, trace } of endpoints) {
@@ -63,15 +63,15 @@ export class ProxySpans {
         });
       }
     };
-    if (applied === undefined) endSpans();
-    else void applied.finally(endSpans);
+    if (applyResult === undefined) endSpans();
+    else void applyResult.finally(endSpans);
   }
 
   /**
    * Called for a new connection to `service` (namespace/name, possibly with `:port`). Returns a function to
    * call when the backend sends its first byte, or undefined if the connection is not traced.
    */
-  connection(service: string): ((backend: string) => void) | undefined {
+  traceConnection(service: string): ((backend: string) => void) | undefined {
     if (this.#awaitingFirstByte.size === 0) return undefined;
     const key = service.split(':')[0] ?? service;
     const span = this.#tracer.start('first proxied byte', 'server', this.#awaitingFirstByte.get(key));

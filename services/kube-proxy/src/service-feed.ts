@@ -16,7 +16,7 @@ interface FeedOptions {
   readonly client: Client;
   readonly spans: ProxySpans;
   /** Called when current() has a new result. */
-  readonly changed: () => void;
+  readonly onChange: () => void;
 }
 
 /**
@@ -42,7 +42,7 @@ export class ServiceFeed {
       return () => {
         this.#snapshot = snapshot;
         for (const traceChange of recorders) traceChange();
-        options.changed();
+        options.onChange();
       };
     });
   }
@@ -52,20 +52,20 @@ export class ServiceFeed {
   }
 
   start(): void {
-    const { spans, changed } = this.#options;
-    const deleted = () => this.#changed();
+    const { spans, onChange } = this.#options;
+    const deleted = () => this.#handleChange();
     this.services.handle({
       changed: ({ metadata }, _old, trace) =>
-        this.#changed(() => spans.note(`${metadata.namespace}/${metadata.name}`, trace)),
+        this.#handleChange(() => spans.note(`${metadata.namespace}/${metadata.name}`, trace)),
       deleted,
     });
     this.slices.handle({
-      changed: (slice, oldSlice, trace) => this.#changed(() => this.#recordSlice(slice, oldSlice, trace)),
+      changed: (slice, oldSlice, trace) => this.#handleChange(() => this.#recordSlice(slice, oldSlice, trace)),
       deleted,
     });
     for (const informer of [this.services, this.slices]) {
       informer.start();
-      void informer.whenSynced().then(changed);
+      void informer.whenSynced().then(onChange);
     }
   }
 
@@ -85,14 +85,14 @@ export class ServiceFeed {
   }
 
   /** `traceChange` traces the change when it takes effect. */
-  #changed(traceChange?: () => void): void {
+  #handleChange(traceChange?: () => void): void {
     if (this.#pacer === undefined || this.#snapshot === undefined) {
       traceChange?.();
-      this.#options.changed();
+      this.#options.onChange();
       return;
     }
     if (traceChange !== undefined && this.#recorders.length < tracedChangesMax) this.#recorders.push(traceChange);
-    this.#pacer.changed();
+    this.#pacer.requestSync();
   }
 
   #recordSlice(slice: EndpointSlice, oldSlice: EndpointSlice | undefined, trace: Traceparent | undefined): void {

@@ -69,7 +69,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const fieldSelector = `metadata.name=${config.nodeName}`;
   const nodes = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
   const spans = new ProxySpans(telemetry.tracer);
-  const feed = new ServiceFeed({ world, log, client, spans, changed: (): void => scheduleSync() });
+  const feed = new ServiceFeed({ world, log, client, spans, onChange: (): void => scheduleSync() });
   const { services, slices } = feed;
   const hosts = nodeHosts(config);
   const watch = new TableWatch({ world, log });
@@ -81,7 +81,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     linksChanged: (): void => plane.linksChanged?.(),
   };
   const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, followPods, watch });
-  const clientIdentifier = clientNames(world, config, { nodes, followPods, ownPodAt: (ip) => pods.podAt(ip) });
+  const clientIdentifier = createClientNames(world, config, { nodes, followPods, ownPodAt: (ip) => pods.podAt(ip) });
   const plane = openDataPlane(world, config, { clientIdentifier, spans, policies, faults, services, events });
   const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
   const addresses = new LocalAddresses({ world, log, device });
@@ -116,7 +116,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const scheduleSync = () => {
     pending ??= world.timers.setTimeout(() => void sync(), syncDelayMs);
   };
-  const watchOptions = { world, log, client, nodeName: config.nodeName, changed: scheduleSync };
+  const watchOptions = { world, log, client, nodeName: config.nodeName, onChange: scheduleSync };
   const allNodes = new ClusterNodes(watchOptions);
   const rules = kernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
@@ -145,7 +145,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   };
 }
 
-function clientNames(
+function createClientNames(
   world: World,
   { loadBalancerIps = [], network, nodeName, simulatedPlane }: KubeProxyConfig,
   dependencies: { nodes: Informer<Node>; followPods: () => Informer<Pod>; ownPodAt: NodePods['podAt'] },
@@ -199,10 +199,10 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
 }
 
 /** Calls `changed` when the node's zone or pod CIDRs differ from before, but not for each heartbeat. */
-function onTopologyChange(nodes: Informer<Node>, changed: () => void): void {
+function onTopologyChange(nodes: Informer<Node>, onChange: () => void): void {
   const topologyKey = (node: Node | undefined) =>
     JSON.stringify(node === undefined ? [] : [topologyOf(node).zone, node.spec?.podCIDR, node.spec?.podCIDRs]);
-  nodes.handle({ changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && changed()) });
+  nodes.handle({ changed: (node, oldNode) => void (topologyKey(node) !== topologyKey(oldNode) && onChange()) });
 }
 
 /** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */

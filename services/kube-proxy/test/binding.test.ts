@@ -14,7 +14,7 @@ t.test('addresses held by another kube-proxy are retried every 10 s, and bound o
       watchers.add(freed);
       return () => watchers.delete(freed);
     },
-    announce: () => undefined,
+    notifyAddressFreed: () => undefined,
   };
   const wakeUps = new Set<number>();
   let inUse = true;
@@ -38,7 +38,7 @@ t.test('addresses held by another kube-proxy are retried every 10 s, and bound o
   for (const freed of [...watchers]) freed();
   await runUntil(90_001);
   t.ok(
-    bindings.every(({ bound }) => bound),
+    bindings.every(({ isBound }) => isBound),
     'the addresses are bound immediately when a neighbour exits',
   );
   t.equal(watchers.size, 0);

@@ -140,11 +140,11 @@ t.test('a client with session affinity stays with its backend', async (t) => {
 });
 
 t.test('connections skip a backend that refuses them, and are reset if all backends refuse', async (t) => {
-  const alive = await startBackend(t, 'alive');
+  const liveBackend = await startBackend(t, 'alive');
   const dead = { host: '127.0.0.1', port: 1, name: 'dead' };
   const { proxy } = startProxy(t);
   const port = await freePort();
-  proxy.apply([listener(port, [dead, alive, { ...dead, port: 2 }])]);
+  proxy.apply([listener(port, [dead, liveBackend, { ...dead, port: 2 }])]);
   await proxy.settled();
   const backendNames = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
   t.strictSame(new Set(backendNames), new Set(['alive']));
@@ -178,7 +178,7 @@ t.test(
     const existingClient = dial(port);
     t.equal(await existingClient.readLine(), 'a');
     proxy.apply([]);
-    t.strictSame(proxy.bound(), []);
+    t.strictSame(proxy.boundAddresses(), []);
     t.equal(await backendNameAt(port), 'ECONNREFUSED');
     existingClient.socket.write('to the end\n');
     t.equal(await existingClient.readLine(), 'to the end');
@@ -231,14 +231,14 @@ t.test('a NodePort that another process uses is logged once, and served when it 
   const unusedPort = await freePort();
   proxy.apply([listener(port, [a]), listener(unusedPort, [a])]);
   await proxy.settled();
-  t.strictSame(proxy.bound(), [`${host}:${unusedPort}`], 'the other ports are served');
+  t.strictSame(proxy.boundAddresses(), [`${host}:${unusedPort}`], 'the other ports are served');
   await world.timers.sleep(600);
   const warnings = logged.filter((line) => line.includes('in use'));
   t.equal(warnings.length, 1);
   t.match(warnings[0], `"address":"${host}:${port}"`);
   t.equal(await backendNameAt(port), 'other');
   await new Promise((resolve) => otherServer.close(resolve));
-  while (!proxy.bound().includes(`${host}:${port}`)) await world.timers.sleep(20);
+  while (!proxy.boundAddresses().includes(`${host}:${port}`)) await world.timers.sleep(20);
   t.equal(await backendNameAt(port), 'a');
 });
 
@@ -262,11 +262,11 @@ t.test(
     const spec = { ...listener(port, [{ host: podIp, port, name: 'pod' }]), afterBackend: true };
     proxy.apply([spec]);
     await proxy.settled();
-    t.strictSame(proxy.bound(), []);
+    t.strictSame(proxy.boundAddresses(), []);
     const program = createServer((socket) => socket.end('pod\n'));
     t.teardown(() => program.close());
     await listen(program, podIp, port);
-    while (proxy.bound().length === 0) await world.timers.sleep(20);
+    while (proxy.boundAddresses().length === 0) await world.timers.sleep(20);
     t.equal(await backendNameAt(port), 'pod');
   },
 );
@@ -276,5 +276,5 @@ t.test('a hostPort does not wait for a pod in a separate network namespace', asy
   const port = await freePort();
   proxy.apply([{ ...listener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);
   await proxy.settled();
-  t.strictSame(proxy.bound(), [`${host}:${port}`]);
+  t.strictSame(proxy.boundAddresses(), [`${host}:${port}`]);
 });

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { silentTelemetry } from '@kubelab/telemetry';
-import { Changing, createLinks } from '@kubelab/wire';
+import { LiveValue, createLinks } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
@@ -25,7 +25,7 @@ async function startTestEndpoint(t: Test, backend: Address) {
   // The proxy uses real sockets. Only the debug service is in the simulated network.
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('endpoint-0');
-  const forwards = new Changing<readonly Forward[]>([{ from: front.address, to: [backend] }]);
+  const forwards = new LiveValue<readonly Forward[]>([{ from: front.address, to: [backend] }]);
   const telemetry = silentTelemetry(world, 'endpoint', 'endpoint-0');
   const starting = startEndpoint(world, {
     name: 'endpoint-0',
@@ -72,11 +72,11 @@ t.test(
       await once(backend, 'data');
       return { client, backend };
     };
-    const [abandoned, waitingConnection, laterConnection] = [await openConnection(), await openConnection(), await openConnection()];
-    abandoned.client.end();
-    await once(abandoned.backend, 'end');
+    const [abandonedConnection, waitingConnection, laterConnection] = [await openConnection(), await openConnection(), await openConnection()];
+    abandonedConnection.client.end();
+    await once(abandonedConnection.backend, 'end');
     for (const [{ client, backend }, afterMs] of [
-      [abandoned, 2_000],
+      [abandonedConnection, 2_000],
       [waitingConnection, 1_000],
       [laterConnection, 100],
     ] as const) {

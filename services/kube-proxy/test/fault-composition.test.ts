@@ -100,8 +100,8 @@ t.test(
         const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.hold('toBackend', packetBytes)());
         const datagramsMs: number[] = [];
         const startMs = simulation.nowMs + 1_000;
-        const arrive = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
-        const send = (): void => void linkToDb(faults, 'UDP').forwardDatagram('toBackend', packetBytes, arrive);
+        const recordArrival = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
+        const send = (): void => void linkToDb(faults, 'UDP').forwardDatagram('toBackend', packetBytes, recordArrival);
         simulation.schedule(1_000, send);
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });

@@ -37,15 +37,15 @@ const chosenOctets = (endpoints: Endpoint[], options: { zone?: string; local?: b
 };
 
 t.test('zone hints apply if all ready endpoints have them and one names this zone', async (t) => {
-  const both = [endpoint('1', zone('a')), endpoint('2', zone('b'))];
+  const onePerZone = [endpoint('1', zone('a')), endpoint('2', zone('b'))];
   const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
-    ['own zone', both, { zone: 'a' }, ['1']],
-    ['no zone is known', both, {}, ['1', '2']],
-    ['no hint names this zone', both, { zone: 'c' }, ['1', '2']],
-    ['one endpoint has no hint', [...both, endpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
+    ['own zone', onePerZone, { zone: 'a' }, ['1']],
+    ['no zone is known', onePerZone, {}, ['1', '2']],
+    ['no hint names this zone', onePerZone, { zone: 'c' }, ['1', '2']],
+    ['one endpoint has no hint', [...onePerZone, endpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],
     [
       'an endpoint that is not ready needs no hint',
-      [...both, endpoint('3', { conditions: { ready: false } })],
+      [...onePerZone, endpoint('3', { conditions: { ready: false } })],
       { zone: 'a' },
       ['1'],
     ],

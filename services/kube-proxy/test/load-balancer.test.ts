@@ -6,7 +6,7 @@ import { HealthChecks } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { balancerListeners, targetNodes } from '../src/load-balancer/listeners.js';
+import { buildBalancerListeners, targetNodes } from '../src/load-balancer/listeners.js';
 import { NodeHealth } from '../src/load-balancer/node-health.js';
 import { noticeOf, publishedAddress, publishedAnnotation } from '../src/load-balancer/notice.js';
 import { parsePublishedPorts } from '../src/load-balancer/published-ports.js';
@@ -41,7 +41,7 @@ const podsOn = (...nodeNumbers: number[]): EndpointSlice => ({
 });
 
 function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListener | undefined {
-  return balancerListeners({
+  return buildBalancerListeners({
     services: [createService(spec)],
     slices: [slice],
     nodes,
@@ -162,12 +162,12 @@ t.test('the annotation lists the published ports, and unpublished ports get a wa
   const { annotation = '', warnings } = noticeOf(createService({ ports }), published);
   t.equal(annotation, '80/TCP=127.0.0.1:50099, 80/UDP=none, 81/TCP=none');
   t.match(warnings, [/80\/UDP .* only TCP/, /81\/TCP .* 32000 is not published\. .* in 30080-30099/]);
-  const annotated = {
+  const annotatedService = {
     ...createService(),
     metadata: { name: 'web', annotations: { [publishedAnnotation]: annotation } },
   };
   t.strictSame(
-    ports.map((port) => publishedAddress(annotated, port)),
+    ports.map((port) => publishedAddress(annotatedService, port)),
     ['127.0.0.1:50099', undefined, undefined, undefined],
   );
   t.strictSame(noticeOf(createService({ ports: [{ port: 80 }] }), published), {

@@ -193,16 +193,16 @@ t.test('a client gets the response even if the server closes the connection duri
 t.test('without Node.js internals, the proxy falls back to ordinary sockets', async (t) => {
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
   const target = await startBackend(t, echo);
-  const closed: string[] = [];
+  const closeEvents: string[] = [];
   // Calling this before listen() forces the fallback, because the server has no internal handle yet.
   acceptStreams(server, (client) => {
     const options = {
       timers: world.timers,
       connect: SocketStream.connect,
-      choose: () => target,
-      connected: () => undefined,
+      chooseBackend: () => target,
+      onConnected: () => undefined,
       settled: () => undefined,
-      closed: () => closed.push('closed'),
+      onClosed: () => closeEvents.push('closed'),
     };
     new TcpConnection(client, options, 0).dial();
   });
@@ -210,13 +210,13 @@ t.test('without Node.js internals, the proxy falls back to ordinary sockets', as
   t.teardown(() => server.close());
   const text = 'many bytes'.repeat(100_000);
   t.equal(await sendRequest(port, text), text);
-  const broken = connect({ host, port });
-  broken.write('x');
-  await once(broken, 'data');
+  const resetClient = connect({ host, port });
+  resetClient.write('x');
+  await once(resetClient, 'data');
   target.kill();
-  const [error] = await once(broken, 'error');
+  const [error] = await once(resetClient, 'error');
   t.equal(error.code, 'ECONNRESET');
-  t.equal(closed.length, 2);
+  t.equal(closeEvents.length, 2);
 });
 
 t.test('a connection that is reset right after its FIN is closed', async (t) => {
@@ -229,10 +229,10 @@ t.test('a connection that is reset right after its FIN is closed', async (t) => 
   });
   const socket = connect({ host, port, allowHalfOpen: true }).resume();
   await once(socket, 'end');
-  const broken = once(socket, 'error');
+  const socketError = once(socket, 'error');
   while (!socket.destroyed) {
     socket.write('x');
     await world.timers.sleep(5);
   }
-  t.match((await broken)[0].code, /EPIPE|ECONNRESET/);
+  t.match((await socketError)[0].code, /EPIPE|ECONNRESET/);
 });

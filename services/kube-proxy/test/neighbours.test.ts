@@ -46,7 +46,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
   t.teardown(() => {
     for (const { stop } of proxies) stop();
   });
-  const boundCount = () => proxies.reduce((sum, { proxy }) => sum + proxy.bound().length, 0);
+  const boundCount = () => proxies.reduce((sum, { proxy }) => sum + proxy.boundAddresses().length, 0);
   t.equal(boundCount(), listeners.length);
   while (proxies.length > 1) {
     const [firstProxy, ...otherProxies] = proxies;
@@ -62,7 +62,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
   const standbyProxy = await startProxy();
   proxies.push(standbyProxy);
   lastProxy?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
-  while (standbyProxy.proxy.bound().length < listeners.length) await world.timers.sleep(5);
+  while (standbyProxy.proxy.boundAddresses().length < listeners.length) await world.timers.sleep(5);
   t.pass('another kube-proxy also takes over an address whose current holder has no endpoints left');
 });
 
@@ -92,13 +92,13 @@ t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {
       outgoing.end();
     });
   };
-  const body = (localEndpoints: number) => ({
+  const expectedBody = (localEndpoints: number) => ({
     service: { namespace: 'default', name: 'web' },
     localEndpoints,
     serviceProxyHealthy: true,
   });
-  t.strictSame(await sendRequest(2), [200, '2', body(2)]);
-  t.strictSame(await sendRequest(0), [503, '0', body(0)]);
+  t.strictSame(await sendRequest(2), [200, '2', expectedBody(2)]);
+  t.strictSame(await sendRequest(0), [503, '0', expectedBody(0)]);
 });
 
 t.test('a healthCheckNodePort responds in both IP families', async (t) => {

@@ -95,9 +95,9 @@ t.test('the nftables table exists only while there are NetworkPolicies', async (
 t.test('after a failure, the whole table is written again', async (t) => {
   const { filter, apply } = filterWith([deny], createNode('True'), [1]);
   t.teardown(() => filter.stop());
-  const [failedCommand, again] = await apply(2);
+  const [failedCommand, retriedCommand] = await apply(2);
   t.ok(failedCommand);
-  t.equal(again, failedCommand);
+  t.equal(retriedCommand, failedCommand);
 });
 
 t.test('policies are not written on a node that cannot filter packets', async (t) => {

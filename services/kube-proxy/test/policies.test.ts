@@ -13,7 +13,7 @@ import { healthChecks } from '../src/rules/health-checks.js';
 import { hostPortListeners } from '../src/rules/host-ports.js';
 import { desiredListeners, type RulesInput } from '../src/rules/rules.js';
 
-const cidr = (text: string) => {
+const requireCidr = (text: string) => {
   const parsed = parseCidr(text);
   if (parsed === undefined) throw new Error(`not a CIDR: ${text}`);
   return parsed;
@@ -98,32 +98,32 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
 });
 
 t.test('externalTrafficPolicy Local: external clients use only the endpoints on this node', async (t) => {
-  const balancer = createService(local, [{ ip: '10.97.0.1' }]);
-  const inside = { insideSources: [cidr('10.244.1.0/24')] };
+  const balancerService = createService(local, [{ ip: '10.97.0.1' }]);
+  const inside = { insideSources: [requireCidr('10.244.1.0/24')] };
   const allRoutes = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
-  t.strictSame(routesOf([balancer], onBothNodes, inside), [
+  t.strictSame(routesOf([balancerService], onBothNodes, inside), [
     '10.96.0.9:80 1.1 1.2',
     '0.0.0.0:30080 1.1',
     '10.97.0.1:80 1.1',
   ]);
   t.strictSame(
-    routesOf([balancer], onBothNodes, { ...inside, client: '10.244.1.7' }),
+    routesOf([balancerService], onBothNodes, { ...inside, client: '10.244.1.7' }),
     allRoutes,
     'local pods use all endpoints',
   );
   t.strictSame(
-    routesOf([balancer], onBothNodes, { ...inside, client: '127.0.0.1' }),
+    routesOf([balancerService], onBothNodes, { ...inside, client: '127.0.0.1' }),
     allRoutes,
     'processes on the node use all endpoints',
   );
   t.strictSame(
-    routesOf([balancer], onBothNodes, { ...inside, client: '10.97.0.1' })[2],
+    routesOf([balancerService], onBothNodes, { ...inside, client: '10.97.0.1' })[2],
     allRoutes[2],
     'a client with the load balancer IP as its source uses all endpoints',
   );
   const shared = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
   t.strictSame(
-    routesOf([balancer], onBothNodes, shared),
+    routesOf([balancerService], onBothNodes, shared),
     ['10.96.0.9:80 1.1 1.2', '127.32.0.1:30080 1.1', '127.0.0.1:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'],
     'an address that all nodes share leads to the endpoints of all nodes',
   );
@@ -143,9 +143,9 @@ t.test('at an address that nodes share, the node of the client determines the en
     ownHosts: ['127.32.0.1'],
     nodePortHosts: [],
     places: [
-      { nodeName: 'node-1', sources: [cidr('127.64.1.0/24')] },
-      { nodeName: 'node-2', sources: [cidr('127.64.2.0/24')] },
-      { nodeName: 'node-3', sources: [cidr('127.64.3.0/24')] },
+      { nodeName: 'node-1', sources: [requireCidr('127.64.1.0/24')] },
+      { nodeName: 'node-2', sources: [requireCidr('127.64.2.0/24')] },
+      { nodeName: 'node-3', sources: [requireCidr('127.64.3.0/24')] },
     ],
   };
   const internal = createService({ internalTrafficPolicy: 'Local' });
@@ -192,17 +192,17 @@ t.test('loadBalancerSourceRanges apply only to the address of the load balancer'
 });
 
 t.test('a health check counts the ready endpoints of the node', async (t) => {
-  const checked = createService({ ...local, healthCheckNodePort: 31_000 });
-  const check = (nodeName: string, services = [checked]) =>
+  const checkedService = createService({ ...local, healthCheckNodePort: 31_000 });
+  const healthChecksOn = (nodeName: string, services = [checkedService]) =>
     healthChecks({
       services,
       nodeName,
       slices: [slice([...onBothNodes, endpoint('1.3', 'node-1', { ready: false })])],
     });
-  const base = { namespace: 'default', name: 'web', port: 31_000 };
-  t.strictSame(check('node-1'), [{ ...base, localEndpoints: 1 }]);
-  t.strictSame(check('node-3'), [{ ...base, localEndpoints: 0 }]);
-  t.strictSame(check('node-1', [createService({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
+  const expectedFields = { namespace: 'default', name: 'web', port: 31_000 };
+  t.strictSame(healthChecksOn('node-1'), [{ ...expectedFields, localEndpoints: 1 }]);
+  t.strictSame(healthChecksOn('node-3'), [{ ...expectedFields, localEndpoints: 0 }]);
+  t.strictSame(healthChecksOn('node-1', [createService({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
 });
 
 t.test('a hostPort forwards to its pod from all node addresses, or only from its hostIP', async (t) => {

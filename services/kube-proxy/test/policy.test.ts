@@ -37,7 +37,7 @@ const index = new PolicyIndex({ policies: [onlyWeb], pods, namespaces: [] });
 
 const isPermitted = (...args: Parameters<typeof verdictOn>) => verdictOn(...args)?.allowed ?? true;
 
-const clients: readonly (readonly [title: string, client: string, isPermitted: boolean])[] = [
+const clientCases: readonly (readonly [title: string, client: string, isPermitted: boolean])[] = [
   ['a pod that a rule allows', '127.64.8.2', true],
   ['another pod', '127.64.8.3', false],
   ['the pod itself', '127.64.8.4', true],
@@ -49,7 +49,7 @@ const clients: readonly (readonly [title: string, client: string, isPermitted: b
 
 t.test('policies apply to clients of a Service', async (t) => {
   const backend = { host: '127.64.8.4', port: 80 };
-  for (const [title, client, expected] of clients) {
+  for (const [title, client, expected] of clientCases) {
     const connection = {
       client: { address: client, port: 40_000 },
       service: { address: clusterIp, port: 80 },

@@ -147,13 +147,13 @@ t.test(
 );
 
 t.test('loadBalancerSourceRanges apply to the node itself, too', async (t) => {
-  const balancer = (loadBalancerSourceRanges: string[]) =>
+  const createBalancerService = (loadBalancerSourceRanges: string[]) =>
     createService(
       { type: 'LoadBalancer', loadBalancerSourceRanges },
       { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1' }] } } },
     );
   const firewall = (ranges: string[]) =>
-    textOf(tableOf([balancer(ranges)], [slice({ '10.244.1.2': 'node-1' })]))
+    textOf(tableOf([createBalancerService(ranges)], [slice({ '10.244.1.2': 'node-1' })]))
       .filter((line) => line.startsWith('firewall-#'))
       .map((line) => line.replace(/^.*?: /, ''));
   t.strictSame(firewall(['203.0.113.0/24']), ['ip saddr 203.0.113.0/24 return', 'drop']);
@@ -166,7 +166,7 @@ t.test('loadBalancerSourceRanges apply to the node itself, too', async (t) => {
 
 t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t) => {
   const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
-  const [clusterIPs, balancers] = [
+  const [clusterIPs, loadBalancerIps] = [
     ['10.96.0.7', 'fd00:96::7'],
     ['10.97.0.1', 'fd00:97::1'],
   ];
@@ -179,7 +179,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
       sessionAffinity: 'ClientIP',
       loadBalancerSourceRanges: ['192.0.2.0/24', '2001:db8::/64'],
     },
-    { status: { loadBalancer: { ingress: balancers.map((ip) => ({ ip })) } } },
+    { status: { loadBalancer: { ingress: loadBalancerIps.map((ip) => ({ ip })) } } },
   );
   const slices = [slice({ '10.244.1.2': 'node-1', '10.244.2.2': 'node-2' })];
   const ipv6Slice = slice({ 'fd00:1::2': 'node-1', 'fd00:2::2': 'node-2' });
@@ -242,11 +242,11 @@ t.test('listeners and endpoints on loopback addresses are left out of the kernel
 });
 
 t.test('text that is not an address does not get into the rules', async (t) => {
-  const balancer = createService(
+  const balancerService = createService(
     { type: 'LoadBalancer' },
     { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1 }\nflush ruleset' }, { ip: 'pending' }] } } },
   );
-  const { sets } = tableOf([balancer], [slice({ '10.244.1.2': 'node-1' })]);
+  const { sets } = tableOf([balancerService], [slice({ '10.244.1.2': 'node-1' })]);
   t.strictSame([...(sets.get('service-ips')?.elements.keys() ?? [])], ['10.96.0.7 . tcp . 80']);
 });
 

@@ -23,11 +23,11 @@ interface Result {
   readonly afterMs: number;
 }
 
-/** The result of each connection, keyed by its entry in `connectionPaths` and then by its entry in `clients`. */
+/** The result of each connection, keyed by its entry in `connectionPaths` and then by its entry in `clientKinds`. */
 export type SilenceReport = Record<string, Record<string, Result>>;
 
 /** How long the link stays down: longer than Node.js needs to send its ten keepalive probes. */
-const cutMs = 17_000;
+const outageMs = 17_000;
 const localIp = '10.9.0.1';
 const remoteIp = '10.9.0.2';
 /**
@@ -39,7 +39,7 @@ const remoteProgram = `
   readline.createInterface(process.stdin).on('close', process.exit)
     .on('line', (port) => echo(net.connect(port, '${localIp}')));`;
 
-const clients: Record<string, { keepAlive?: true; userTimeoutMs?: number; writes?: 'once' | 'often' }> = {
+const clientKinds: Record<string, { keepAlive?: true; userTimeoutMs?: number; writes?: 'once' | 'often' }> = {
   idle: {},
   request: { writes: 'once' },
   stream: { writes: 'often' },
@@ -52,19 +52,19 @@ const clients: Record<string, { keepAlive?: true; userTimeoutMs?: number; writes
 
 const remoteHost = spawn('unshare', ['--net', process.execPath, '-e', remoteProgram]);
 await once(remoteHost.stdout, 'data');
-const configure = (pid: number | undefined, ...lines: string[]) =>
+const runIpCommands = (pid: number | undefined, ...lines: string[]) =>
   execFileSync('nsenter', [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'], {
     input: `${lines.join('\n')}\n`,
   });
 const plugIn = (pid: number | undefined, host: number) =>
-  configure(
+  runIpCommands(
     pid,
     'link set lo up',
     'link set eth0 up',
     `addr replace 10.9.0.${host}/24 dev eth0`,
     `addr replace fd09::${host}/64 dev eth0 nodad`,
   );
-configure(process.pid, `link add eth0 type veth peer name eth0 netns ${remoteHost.pid}`);
+runIpCommands(process.pid, `link add eth0 type veth peer name eth0 netns ${remoteHost.pid}`);
 plugIn(process.pid, 1);
 plugIn(remoteHost.pid, 2);
 // Neighbour discovery may take longer than the proxy's connect timeout on a new link.
@@ -124,7 +124,7 @@ async function observe(socket: Socket, writes: string | undefined): Promise<Resu
   const startMs = performance.now();
   if (writes !== undefined) socket.write('a');
   const writing = setInterval(() => writes === 'often' && isCut && socket.write('a'), 200);
-  const finalWrite = setTimeout(() => socket.write('z'), cutMs + 2_000);
+  const finalWrite = setTimeout(() => socket.write('z'), outageMs + 2_000);
   const outcome = await new Promise<string>((resolve) => {
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
     socket.on('end', () => resolve('closed'));
@@ -140,7 +140,7 @@ const observers: (() => Promise<void>)[] = [];
 for (const [path, openConnection] of Object.entries(connectionPaths)) {
   const results: Record<string, Result> = {};
   report[path] = results;
-  for (const [name, { keepAlive = false, userTimeoutMs = 0, writes }] of Object.entries(clients)) {
+  for (const [name, { keepAlive = false, userTimeoutMs = 0, writes }] of Object.entries(clientKinds)) {
     const socket = await openConnection();
     socket.write('a');
     await once(socket, 'data');
@@ -155,9 +155,9 @@ for (const [path, openConnection] of Object.entries(connectionPaths)) {
 await sleep(1_500);
 isCut = true;
 mirror.sync();
-configure(remoteHost.pid, 'link set eth0 down');
+runIpCommands(remoteHost.pid, 'link set eth0 down');
 const observed = Promise.all(observers.map((start) => start()));
-await sleep(cutMs);
+await sleep(outageMs);
 plugIn(remoteHost.pid, 2);
 isCut = false;
 mirror.sync();

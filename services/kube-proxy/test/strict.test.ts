@@ -23,17 +23,17 @@ const listener = {
 
 t.test('a strict proxy chooses at random, never retries, and ignores failures', async (t) => {
   const balancer = new Balancer({ ...createSimulation({ seed: 1 }).world('proxy'), isStrict: true });
-  const choice = { client: '10.244.1.2', nowMs: 0, refusedBackends: [] };
-  const choices = (affinityMs?: number) =>
-    Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, choice)?.name);
+  const choiceInput = { client: '10.244.1.2', nowMs: 0, refusedBackends: [] };
+  const sampleChoices = (affinityMs?: number) =>
+    Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, choiceInput)?.name);
   balancer.markFailed(dead, 0);
   // The dead backend still gets about half of the 400 connections.
-  t.ok(Math.abs(choices().filter((name) => name === 'dead').length - 200) < 40);
+  t.ok(Math.abs(sampleChoices().filter((name) => name === 'dead').length - 200) < 40);
   // Round robin would never choose the same backend three times in a row.
-  t.match(choices().join(), 'dead,dead,dead');
-  t.equal(balancer.choose(listener, { ...choice, refusedBackends: [dead] }), undefined);
-  t.equal(balancer.choose({ ...listener, backends: [] }, choice), undefined);
-  t.equal(new Set(choices(1_000)).size, 1, 'session affinity still applies');
+  t.match(sampleChoices().join(), 'dead,dead,dead');
+  t.equal(balancer.choose(listener, { ...choiceInput, refusedBackends: [dead] }), undefined);
+  t.equal(balancer.choose({ ...listener, backends: [] }, choiceInput), undefined);
+  t.equal(new Set(sampleChoices(1_000)).size, 1, 'session affinity still applies');
 });
 
 /** Drops a pod's SYNs after DNAT, replaces the endpoint, and lists the destinations of the SYNs. */

@@ -13,7 +13,7 @@ interface Test {
   teardown(after: () => void): void;
 }
 
-function bind(t: Test, address: string, port = 0): Promise<Socket> {
+function bindSocket(t: Test, address: string, port = 0): Promise<Socket> {
   const socket = createSocket('udp4');
   let isOpen = true;
   socket.on('close', () => {
@@ -31,7 +31,7 @@ async function startBackend(
   t: Test,
   name: string,
 ): Promise<Backend & { received: string[]; sourcePorts: number[]; stop(): void }> {
-  const socket = await bind(t, '127.0.0.1');
+  const socket = await bindSocket(t, '127.0.0.1');
   const received: string[] = [];
   const sourcePorts: number[] = [];
   socket.on('message', (data, { port, address }) => {
@@ -50,7 +50,7 @@ async function startBackend(
 }
 
 async function freePort(t: Test): Promise<number> {
-  const socket = await bind(t, host);
+  const socket = await bindSocket(t, host);
   const { port } = socket.address();
   await new Promise<void>((resolve) => socket.close(resolve));
   return port;
@@ -142,7 +142,7 @@ t.test('a removed endpoint gets no further datagrams', async (t) => {
 });
 
 t.test('unanswered datagrams are resent to another endpoint when their endpoint is removed', async (t) => {
-  const unresponsive = await bind(t, '127.0.0.1');
+  const unresponsive = await bindSocket(t, '127.0.0.1');
   const received: string[] = [];
   unresponsive.on('message', (data, { port, address }) => {
     received.push(data.toString());
@@ -187,9 +187,9 @@ t.test('with session affinity, all UDP flows of a client use the same backend', 
 t.test('a datagram from port 0 reaches a backend, and its response is dropped', async (t) => {
   const a = await startBackend(t, 'a');
   const { port, serve } = await startProxy(t);
-  const bound = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
+  const bindCalls = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
   await serve([a]);
-  const [listener] = bound().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
+  const [listener] = bindCalls().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
   // Only root can send from port 0, so the test emits the event itself.
   listener?.emit('message', Buffer.from('1'), { address: host, port: 0, family: 'IPv4', size: 1 });
   while (a.received.length === 0) await world.timers.sleep(10);

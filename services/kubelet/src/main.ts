@@ -34,7 +34,7 @@ function readOciRuntime(text: string) {
 }
 
 /** Validates --node-ip and --pod-cidr. For dual-stack, each flag lists IPv4 first and IPv6 second. */
-function addressesOf(
+function readAddressFlags(
   [nodeIp = '', nodeIpv6]: readonly string[],
   [podCidr = '', ipv6Cidr]: readonly string[],
   runtime: string,
@@ -208,7 +208,7 @@ void runComponent({
       apiservers: flags.apiserver,
       nodeName: flags['node-name'],
       traits: readNodeFlags(flags),
-      ...addressesOf(flags['node-ip'], flags['pod-cidr'].split(','), runtimeSocket ?? runtime),
+      ...readAddressFlags(flags['node-ip'], flags['pod-cidr'].split(','), runtimeSocket ?? runtime),
       network,
       runtime,
       ociRuntime: readOciRuntime(flags['oci-runtime']),

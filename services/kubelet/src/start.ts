@@ -170,7 +170,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     localVolumeDirectory: config.localVolumeDirectory,
     csi,
     certificates: new PodCertificates({ world, client, events }),
-    rejects: () => shutdown.begun,
+    rejects: () => shutdown.hasStarted,
     metrics,
     started: (ids) => stats.started(ids),
     dnsOf: (pod) => dnsOf(world, config, pod),
@@ -368,7 +368,7 @@ function kubeletService(
   );
   const pages = {
     '/metrics/resource': async () => prometheusResponse(resourceMetrics(await snapshot())),
-    '/metrics/cadvisor': async () => prometheusResponse(await dependencies.stats.cadvisorPage()),
+    '/metrics/cadvisor': async () => prometheusResponse(await dependencies.stats.cadvisorText()),
   };
   return {
     unary: {
@@ -376,7 +376,7 @@ function kubeletService(
         () => dependencies.pods.pods(),
         snapshot,
         dependencies.metrics,
-        dependencies.stats.cadvisorPage,
+        dependencies.stats.cadvisorText,
         readLog,
       ),
       'kubelet.stats': async () => ({

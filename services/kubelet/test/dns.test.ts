@@ -4,12 +4,12 @@ import { type ClusterDns, podDns } from '../src/pod/sources/dns.js';
 import { formatResolvConf } from '../src/runtime/resolv-conf.js';
 
 const hostResolvConf = '# a comment\nnameserver 10.0.0.1\nsearch old\nsearch lan\noptions ndots:1 rotate\n';
-const cluster = { servers: ['10.96.0.10'], domain: 'cluster.local' };
+const defaultClusterDns = { servers: ['10.96.0.10'], domain: 'cluster.local' };
 const clusterSearches = 'shop.svc.cluster.local svc.cluster.local cluster.local';
 
 function resolvConf(
   spec: Partial<PodSpec>,
-  clusterDns: ClusterDns = cluster,
+  clusterDns: ClusterDns = defaultClusterDns,
   machine = hostResolvConf,
 ): string {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', namespace: 'shop' } };
@@ -26,7 +26,7 @@ t.test('dnsPolicy selects the DNS servers of a pod', async (t) => {
   t.equal(resolvConf({ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }), clusterConf);
   t.equal(resolvConf({ dnsPolicy: 'Default' }), machineConf);
   t.equal(resolvConf({ dnsPolicy: 'None' }), '');
-  t.equal(resolvConf({}, { ...cluster, servers: [] }), machineConf, 'without a DNS server in the cluster');
+  t.equal(resolvConf({}, { ...defaultClusterDns, servers: [] }), machineConf, 'without a DNS server in the cluster');
 });
 
 t.test('dnsConfig is added, and replaces options of the same name', async (t) => {
@@ -52,7 +52,7 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
   };
   const { dnsConfig, warnings } = podDns(
     { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec },
-    cluster,
+    defaultClusterDns,
     hostResolvConf,
   );
   t.strictSame(dnsConfig.servers, ['10.96.0.10', '1.1.1.1', '2.2.2.2']);
@@ -61,15 +61,15 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
 });
 
 t.test('host search domains lose their trailing dots, and the root domain is dropped', async (t) => {
-  t.equal(resolvConf({}, cluster, 'search . lan. lan\n'), clusterConf);
-  t.equal(resolvConf({ dnsPolicy: 'Default' }, cluster, 'search .\n'), '');
+  t.equal(resolvConf({}, defaultClusterDns, 'search . lan. lan\n'), clusterConf);
+  t.equal(resolvConf({ dnsPolicy: 'Default' }, defaultClusterDns, 'search .\n'), '');
 });
 
 t.test('loopback nameservers are omitted for a pod with its own network namespace', async (t) => {
   const dockerConf = 'nameserver 127.0.0.11\n';
-  const isolated = { ...cluster, isolatedPods: true };
+  const isolated = { ...defaultClusterDns, isolatedPods: true };
   t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, dockerConf), 'nameserver 10.96.0.10\n');
   t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, `nameserver ::1\n${hostResolvConf}`), machineConf);
   t.equal(resolvConf({ dnsPolicy: 'Default', hostNetwork: true }, isolated, dockerConf), dockerConf);
-  t.equal(resolvConf({ dnsPolicy: 'Default' }, cluster, dockerConf), dockerConf);
+  t.equal(resolvConf({ dnsPolicy: 'Default' }, defaultClusterDns, dockerConf), dockerConf);
 });

@@ -4,7 +4,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import {
   type Candidate,
-  candidatesOf,
+  listCandidates,
   EvictionManager,
   evictionMessage,
   parseThresholds,
@@ -13,7 +13,7 @@ import {
 
 const mebi = 2 ** 20;
 
-function candidate(
+function createCandidate(
   name: string,
   usedMebi: number,
   options: { readonly request?: string; readonly priority?: number; readonly isStatic?: boolean } = {},
@@ -46,12 +46,12 @@ t.test('thresholds are parsed, and invalid ones refused', async (t) => {
 
 t.test('pods above their request are evicted first, by priority and then by excess usage', async (t) => {
   const candidates = [
-    candidate('within', 500, { request: '1Gi' }),
-    candidate('little-above', 20, { request: '10Mi' }),
-    candidate('far-above', 200, { request: '10Mi' }),
-    candidate('important', 300, { priority: 1_000 }),
-    candidate('critical', 900, { priority: 2_000_000_000 }),
-    candidate('static', 900, { isStatic: true }),
+    createCandidate('within', 500, { request: '1Gi' }),
+    createCandidate('little-above', 20, { request: '10Mi' }),
+    createCandidate('far-above', 200, { request: '10Mi' }),
+    createCandidate('important', 300, { priority: 1_000 }),
+    createCandidate('critical', 900, { priority: 2_000_000_000 }),
+    createCandidate('static', 900, { isStatic: true }),
   ];
   t.strictSame(
     rankForMemory(candidates).map(({ pod }) => pod.metadata.name),
@@ -64,7 +64,7 @@ t.test("the eviction message matches Kubernetes' message", async (t) => {
   t.ok(threshold);
   if (threshold === undefined) return;
   t.equal(
-    evictionMessage(threshold, 50 * mebi, candidate('web', 20, { request: '10Mi' })),
+    evictionMessage(threshold, 50 * mebi, createCandidate('web', 20, { request: '10Mi' })),
     'The node was low on resource: memory. Threshold quantity: 100Mi, available: 51200Ki. ' +
       'Container main was using 20480Ki, request is 10Mi, has larger consumption of memory. ',
   );
@@ -74,15 +74,15 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('node-1');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
-  const runningCandidates = [candidate('a', 10), candidate('b', 60), candidate('c', 30)];
+  const runningCandidates = [createCandidate('a', 10), createCandidate('b', 60), createCandidate('c', 30)];
   const evicted: string[] = [];
   const manager = new EvictionManager({
     world,
     log,
     thresholds: parseThresholds('nodefs.available<1Mi,memory.available<100Mi'),
-    available: async (signal) =>
+    readAvailableBytes: async (signal) =>
       signal === 'memory.available' ? (evicted.length < 2 ? 0 : 200 * mebi) : undefined,
-    candidates: async () => runningCandidates.filter(({ pod }) => !evicted.includes(pod.metadata.name)),
+    getCandidates: async () => runningCandidates.filter(({ pod }) => !evicted.includes(pod.metadata.name)),
     evict: (pod) => void evicted.push(pod.metadata.name),
   });
   manager.start();
@@ -94,8 +94,8 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
 });
 
 t.test('terminated and terminating pods are not candidates', async (t) => {
-  const runningCandidate = candidate('a', 1);
-  const countCandidates = (pod: Pod) => candidatesOf([pod], [runningCandidate.use]).length;
+  const runningCandidate = createCandidate('a', 1);
+  const countCandidates = (pod: Pod) => listCandidates([pod], [runningCandidate.use]).length;
   t.equal(countCandidates(runningCandidate.pod), 1);
   t.equal(countCandidates({ ...runningCandidate.pod, status: { phase: 'Succeeded' } }), 0);
   t.equal(

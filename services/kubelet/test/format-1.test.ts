@@ -15,7 +15,7 @@ const recordPaths = [`pods/${uid}/sandbox.json`, `pods/${uid}/containers/main_0/
 const world = createRealWorld({ host: 'format-1-test' });
 
 /** Copies the folder and adjusts the paths in its records. */
-function copyTo(dataDirectory: string, editRecord = (text: string) => text): void {
+function copyFixtureTo(dataDirectory: string, editRecord = (text: string) => text): void {
   cpSync(fixtureDirectory, dataDirectory, { recursive: true });
   for (const file of recordPaths) {
     const text = readFileSync(`${fixtureDirectory}/${file}`, 'utf8');
@@ -29,7 +29,7 @@ const inventoryOf = (dataDirectory: string) =>
 
 t.test('a kubelet finds the pods that a kubelet of the first release left running', async (t) => {
   const dataDirectory = t.testdir();
-  copyTo(dataDirectory);
+  copyFixtureTo(dataDirectory);
   const inventory = inventoryOf(dataDirectory);
   await inventory.loadFromDisk({ container: async () => undefined });
   t.match(inventory.sandboxes(), [{ name: 'released', namespace: 'default', ip: '127.90.1.2' }]);
@@ -40,7 +40,7 @@ t.test('a kubelet finds the pods that a kubelet of the first release left runnin
 
 t.test('records of a newer kubelet are left alone', async (t) => {
   const dataDirectory = t.testdir();
-  copyTo(dataDirectory, (text) => text.replace('{', '{"format":2,'));
+  copyFixtureTo(dataDirectory, (text) => text.replace('{', '{"format":2,'));
   const newerFormatError = {
     name: 'NewerFormatError',
     message: /sandbox\.json was written by a newer version/,
@@ -54,7 +54,7 @@ t.test('records of a newer kubelet are left alone', async (t) => {
 
 t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would run it as root', async (t) => {
   const dataDirectory = t.testdir();
-  copyTo(dataDirectory, (text) => text.replace('"userns":"NODE"', '"userns":"POD"'));
+  copyFixtureTo(dataDirectory, (text) => text.replace('"userns":"NODE"', '"userns":"POD"'));
   const loadSandboxIds = async () => {
     const inventory = inventoryOf(dataDirectory);
     await inventory.loadFromDisk({ container: async () => undefined });
@@ -63,7 +63,7 @@ t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would ru
   t.strictSame(await loadSandboxIds(), [uid], 'the record of version 0.4.0 is read');
   t.notOk(existsSync(`${dataDirectory}/pods/${uid}/sandbox.json`));
   t.strictSame(await loadSandboxIds(), [uid]);
-  copyTo(dataDirectory, (text) =>
+  copyFixtureTo(dataDirectory, (text) =>
     text.replace('"userns":"NODE"', '"userns":"POD"').replace('127.90.1.2', '127.90.1.9'),
   );
   const inventory = inventoryOf(dataDirectory);

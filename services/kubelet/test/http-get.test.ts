@@ -29,7 +29,7 @@ t.test('an httpGet probe uses its scheme, and accepts any certificate', async (t
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
     const container: Container = { name: 'web', ports: [{ name: 'web', containerPort: port }] };
-    const target = { container, podIp: '127.0.0.1', agent: 'kube-probe/1.34' };
+    const target = { container, podIp: '127.0.0.1', userAgent: 'kube-probe/1.34' };
     const get = (path: string) => httpGetOnce({ scheme, port: 'web', path }, target, 5_000);
     t.match(await get('/healthz'), { ok: true }, scheme);
     t.match(await get('/other'), { ok: false, output: 'HTTP probe failed with statuscode: 500' });
@@ -69,10 +69,10 @@ t.test('redirects are followed on the same host; the timeout covers headers and 
   });
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const target = { container: { name: 'web' }, podIp: '127.0.0.1', agent: 'kube-probe/1.34' };
+  const target = { container: { name: 'web' }, podIp: '127.0.0.1', userAgent: 'kube-probe/1.34' };
   const get = (path: string, timeoutMs = 10_000) => httpGetOnce({ port, path }, target, timeoutMs);
   t.match(await get('/to-fine'), { ok: true });
-  t.match(await get('/to-broken'), { ok: false, answered: true, output: /statuscode: 500/ });
+  t.match(await get('/to-broken'), { ok: false, hasResponse: true, output: /statuscode: 500/ });
   t.match(await get('/away'), { ok: true }, 'a redirect to another host is not followed');
   t.match(await get('/round'), { ok: false, output: /stopped after 10 redirects/ });
   for (const path of ['/slow-head', '/slow-body'])

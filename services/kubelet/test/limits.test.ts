@@ -47,14 +47,14 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   const world = simulation.world('node-1');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
   const unlimited = shellPod('free', '');
-  const critical = shellPod('critical', '', { priority: 2_000_000_000 }, withStorageLimit('1Mi'));
+  const criticalPod = shellPod('critical', '', { priority: 2_000_000_000 }, withStorageLimit('1Mi'));
   const greedy = shellPod('greedy', '', {}, withStorageLimit('1Mi'));
   const measured: string[] = [];
   const evicted: string[] = [];
   const manager = new LocalStorageManager({
     world,
     log,
-    listPods: () => [unlimited, critical, greedy],
+    listPods: () => [unlimited, criticalPod, greedy],
     measure: async ({ metadata }) => {
       measured.push(metadata.name);
       return { ...noUse, total: 2 * mebi };
@@ -114,8 +114,8 @@ t.test('memory limits count the private memory of a container', async (t) => {
   for (const name of ['modest', 'free', 'forked']) t.ok(runningStateGetter(name)(), `${name} keeps running`);
 
   const [modestContainer] = await kubelet.runtime.ListContainers('uid-modest');
-  const amounts = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
-  await kubelet.runtime.UpdateContainerResources(modestContainer?.id ?? '', { ...amounts, memoryLimitInBytes: mebi });
+  const cpuSettings = { cpuPeriod: 100_000, cpuQuota: 0, cpuShares: 2 };
+  await kubelet.runtime.UpdateContainerResources(modestContainer?.id ?? '', { ...cpuSettings, memoryLimitInBytes: mebi });
   await kubelet.runtime.enforceMemoryLimits();
   t.match(await eventually('killed at the new limit', () => main(api.pod('modest'))?.state?.terminated), {
     reason: 'OOMKilled',
@@ -124,7 +124,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   // The memory of an exec command counts for its container.
   const [unlimited] = await kubelet.runtime.ListContainers('uid-free');
   await kubelet.runtime.UpdateContainerResources(unlimited?.id ?? '', {
-    ...amounts,
+    ...cpuSettings,
     memoryLimitInBytes: 40 * mebi,
   });
   await kubelet.runtime.enforceMemoryLimits();

@@ -11,9 +11,9 @@ export class PodApi extends MemoryApi {
     return this.get('pods', `default/${name}`) as Pod | undefined; // Tests store only valid pods.
   }
 
-  changePod(name: string, changed: (pod: Pod) => Pod): void {
+  changePod(name: string, update: (pod: Pod) => Pod): void {
     const pod = this.pod(name);
-    if (pod !== undefined) this.putPod(changed(pod));
+    if (pod !== undefined) this.putPod(update(pod));
   }
 
   /** Deletes a pod like `kubectl delete pod`: the object stays until the kubelet removes it. */

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { cgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
+import { readCgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
 import { processUsageOf } from '../src/runtime/process/stats.js';
 import { kubeletMetrics, resourceMetrics, statsSummary } from '../src/stats/pages.js';
@@ -100,16 +100,16 @@ t.test('the usage of real processes includes their child processes', async (t) =
     await new Promise((resolve) => setTimeout(resolve, 50));
     containerStats = await kubelet.runtime.ListContainerStats();
   }
-  const [busy, idle] = [statsOf('busy'), statsOf('idle')];
-  t.ok((busy?.cpuNanoSeconds ?? 0) >= 1e8, 'a busy loop uses CPU time');
-  t.ok((idle?.cpuNanoSeconds ?? 0) < (busy?.cpuNanoSeconds ?? 0));
+  const [busyStats, idle] = [statsOf('busy'), statsOf('idle')];
+  t.ok((busyStats?.cpuNanoSeconds ?? 0) >= 1e8, 'a busy loop uses CPU time');
+  t.ok((idle?.cpuNanoSeconds ?? 0) < (busyStats?.cpuNanoSeconds ?? 0));
   t.ok((idle?.memoryBytes ?? 0) > 100_000);
-  t.ok((busy?.processes ?? 0) > (idle?.processes ?? 0), 'child processes are counted');
+  t.ok((busyStats?.processes ?? 0) > (idle?.processes ?? 0), 'child processes are counted');
 });
 
 t.test('the summary has pressure stall metrics only where the kernel provides them', async (t) => {
   const pressureFrom = (name: string) =>
-    cgroupPressure(async (file) =>
+    readCgroupPressure(async (file) =>
       file === name ? 'some avg10=1.50 avg60=0.25 avg300=0.05 total=42\n' : '',
     );
   const pressure = {

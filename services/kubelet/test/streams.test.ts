@@ -128,12 +128,12 @@ t.test('exec runs in the container, with its environment', async (t) => {
     details: { causes: [{ reason: 'ExitCode', message: '7' }] },
   });
 
-  const cat = openStream(kubelet, 'kubelet.exec', execRequest('box', ['tee', '/data/file'], { stdin: true }));
-  cat.caller.sendText(channels.stdin, 'one ');
-  cat.caller.sendText(channels.stdin, 'two', true);
-  await cat.served;
-  t.equal(cat.caller.receivedText(channels.stdout), 'one two');
-  t.match(cat.caller.receivedText(channels.error), /Success/);
+  const teeExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['tee', '/data/file'], { stdin: true }));
+  teeExec.caller.sendText(channels.stdin, 'one ');
+  teeExec.caller.sendText(channels.stdin, 'two', true);
+  await teeExec.served;
+  t.equal(teeExec.caller.receivedText(channels.stdout), 'one two');
+  t.match(teeExec.caller.receivedText(channels.error), /Success/);
   const listing = openStream(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
   await listing.served;
   t.equal(
@@ -142,9 +142,9 @@ t.test('exec runs in the container, with its environment', async (t) => {
     'the same mount, the same working directory',
   );
 
-  const absent = openStream(kubelet, 'kubelet.exec', execRequest('box', ['nothing-of-this-name']));
-  await absent.served;
-  t.match(absent.caller.receivedText(channels.error), /executable file not found in \$PATH/);
+  const missingProgramExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['nothing-of-this-name']));
+  await missingProgramExec.served;
+  t.match(missingProgramExec.caller.receivedText(channels.error), /executable file not found in \$PATH/);
   const unknownContainer = openStream(kubelet, 'kubelet.exec', {
     ...execRequest('box', ['true']),
     container: 'other',
@@ -192,13 +192,13 @@ t.test('exec commands are stopped when their container stops or their client dis
     'the command exits when its client disconnects',
   );
 
-  const connected = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
-  const pid = await pidOf(connected.caller);
+  const connectedExec = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
+  const pid = await pidOf(connectedExec.caller);
   const [container] = await kubelet.runtime.ListContainers();
   await kubelet.runtime.StopContainer(container?.id ?? '', 0);
-  await connected.served;
+  await connectedExec.served;
   t.notOk(await world.processes.isAlive(pid), 'the command exits when its container stops');
-  t.match(connected.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
+  t.match(connectedExec.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
 });
 
 t.test('a restarted kubelet kills the exec commands of the previous process', async (t) => {
@@ -309,8 +309,8 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   });
   await new Promise<void>((resolve) => server.listen(0, sandbox?.ip, resolve));
   t.teardown(() => server.close());
-  const bound = server.address();
-  const port = typeof bound === 'object' ? bound?.port : undefined;
+  const boundAddress = server.address();
+  const port = typeof boundAddress === 'object' ? boundAddress?.port : undefined;
   const { caller, served } = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port });
   caller.sendText(0, 'hello');
   await eventually('it answers', () => caller.receivedText(undefined).includes('hello'));

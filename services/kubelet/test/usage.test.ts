@@ -5,7 +5,7 @@ import t from 'tap';
 import { parseInterfaces } from '../src/machine/interfaces.adapter.js';
 import { readMachine } from '../src/machine/machine.adapter.js';
 import type { ContainerStatus } from '../src/runtime/cri.js';
-import { cgroupDetails } from '../src/runtime/namespace/cgroups/cgroup-details.js';
+import { readCgroupDetails } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { StatsCollector } from '../src/stats/collector.js';
 import { family } from '../src/stats/exposition.js';
 import { type Counters, ratesOf, workloadOf } from '../src/stats/usage-rates.js';
@@ -22,7 +22,7 @@ interface ContainerSample {
 }
 
 /** Builds a node's cumulative usage counters at the time `seconds`, with one container per pod. */
-function counters(seconds: number, samples: readonly ContainerSample[]): Counters {
+function makeCounters(seconds: number, samples: readonly ContainerSample[]): Counters {
   const idOf = ({ pod, attempt }: ContainerSample) => `${pod}_main_${attempt}`;
   const times = { createdAtMs: 1, startedAtMs: 1, finishedAtMs: 0 };
   const commonFields = { name: 'main', image: 'app', ...times };
@@ -71,12 +71,12 @@ function counters(seconds: number, samples: readonly ContainerSample[]): Counter
 const namesOf = (name: string) => ({ uid: name, name, namespace: 'default', workload: '' });
 
 t.test('the usage of pods and of the node is computed from two samples', async (t) => {
-  const previousCounters = counters(100, [
+  const previousCounters = makeCounters(100, [
     { pod: 'steady', attempt: 0, cpuSeconds: 50, receivedBytes: 1_000 },
     { pod: 'restarted', attempt: 3, cpuSeconds: 9 },
     { pod: 'crashing', attempt: 1 },
   ]);
-  const now = counters(110, [
+  const now = makeCounters(110, [
     { pod: 'steady', attempt: 0, cpuSeconds: 55, receivedBytes: 3_000 },
     { pod: 'restarted', attempt: 5, cpuSeconds: 1 },
     { pod: 'crashing', attempt: 1 },
@@ -169,7 +169,7 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
     'memory.stat': 'anon 4096\nfile 8192\nfile_mapped 100\n',
     'memory.current': '12288\n',
   };
-  const details = await cgroupDetails(2, async (file) => files[file] ?? '');
+  const details = await readCgroupDetails(2, async (file) => files[file] ?? '');
   t.has(details, {
     userSeconds: 2,
     throttledPeriods: 30,

@@ -18,7 +18,7 @@ export class ScriptedRuntime extends HollowRuntime {
   /** One line per call, starting with the virtual time in ms, such as `1000 stop main_0 30000`. */
   readonly calls: string[] = [];
   /** Results by the first word of the command. Other commands succeed. */
-  readonly commands = new Map<string, () => ExecResult>();
+  readonly execHandlers = new Map<string, () => ExecResult>();
   /** If set, UpdateContainerResources fails with this message. */
   resizeError: string | undefined;
   now: () => number = () => 0;
@@ -42,7 +42,7 @@ export class ScriptedRuntime extends HollowRuntime {
 
   override async ExecSync(id: string, command: readonly string[] = []): Promise<ExecResult> {
     this.calls.push(`${this.now()} exec ${shortId(id)} ${command.join(' ')}`);
-    const handler = this.commands.get(command[0] ?? '');
+    const handler = this.execHandlers.get(command[0] ?? '');
     return handler?.() ?? { exitCode: 0, output: '', timedOut: false };
   }
 }
@@ -98,7 +98,7 @@ export function virtualKubelet(
   const backoff = new Backoff(10_000);
   const services = { list: () => [] };
   const shared = { world, log, client, runtime, events, pods, services, queue, backoff, tracer };
-  const rejects = () => shutdown.begun;
+  const rejects = () => shutdown.hasStarted;
   const options = { ...shared, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, rejects };
   let manager = new PodManager(options);
   pods.start();
@@ -129,8 +129,8 @@ export function virtualKubelet(
     addPod: (name, spec, annotations = {}) => {
       const metadata = { name, namespace: 'default', uid: `uid-${name}`, annotations };
       const containers = [{ name: 'main', image: 'web' }];
-      const body = { nodeName: 'node-1', containers, ...spec };
-      api.putPod({ apiVersion: 'v1', kind: 'Pod', metadata, spec: body });
+      const podSpec = { nodeName: 'node-1', containers, ...spec };
+      api.putPod({ apiVersion: 'v1', kind: 'Pod', metadata, spec: podSpec });
     },
     updatePod: (name, spec) =>
       api.changePod(name, (pod) => ({ ...pod, spec: { containers: [], ...pod.spec, ...spec } })),

@@ -61,10 +61,10 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   await target.install(volume);
   t.strictSame(fs.readdirSync(`${root}/b/volumes`), ['v']);
   execFileSync('tar', ['-xpf', '-', '--numeric-owner', '-C', `${root}/c`], { input: entries });
-  const content = (copy: string) => fs.readFileSync(`${root}/${copy}/${volume}/second name`);
+  const readCopy = (copy: string) => fs.readFileSync(`${root}/${copy}/${volume}/second name`);
   for (const copy of ['b', 'c']) {
     t.strictSame(listing(`${root}/${copy}/${volume}`), listing(`${root}/a/${volume}`));
-    t.ok(content(copy).equals(content('a')));
+    t.ok(readCopy(copy).equals(readCopy('a')));
   }
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
@@ -114,10 +114,10 @@ t.test(
         [[], true],
         `seed ${seed} is backed up completely, without storing holes`,
       );
-      const cut = (seed * 100_003) % entries.length;
+      const splitOffset = (seed * 100_003) % entries.length;
       await foldersIn(`${root}/b`).stage(
         volume,
-        Readable.from([entries.subarray(0, cut), entries.subarray(cut)]),
+        Readable.from([entries.subarray(0, splitOffset), entries.subarray(splitOffset)]),
       );
       await foldersIn(`${root}/b`).install(volume);
       execFileSync('tar', ['-xpf', '-', '-C', root], { input: entries });

@@ -25,7 +25,7 @@ import { selectedNodeAnnotation } from './plugins/volume-claims.js';
  * The maximum number of retries when a ResourceClaim update conflicts. Conflicts occur when several pods that
  * share a claim are bound concurrently.
  */
-const conflictsMax = 5;
+const conflictRetriesMax = 5;
 
 /** Performs the API writes that scheduler plugins request, such as binding or preempting a pod. */
 export class ApiActions implements SchedulerActions {
@@ -96,13 +96,13 @@ export class ApiActions implements SchedulerActions {
   }
 
   async reserveClaim(
-    cached: ResourceClaim,
+    cachedClaim: ResourceClaim,
     { pod }: PodInfo,
     allocation: AllocationResult | undefined,
   ): Promise<ResourceClaim> {
     const claims = this.#client.for<ResourceClaim>(resourceClaimKind);
-    const { namespace, name, uid } = cached.metadata;
-    let claim = cached;
+    const { namespace, name, uid } = cachedClaim.metadata;
+    let claim = cachedClaim;
     for (let conflicts = 0; ; conflicts += 1) {
       try {
         const { finalizers: existingFinalizers = [] } = claim.metadata;
@@ -114,12 +114,12 @@ export class ApiActions implements SchedulerActions {
           withReservation(allocation ? { ...claim, status: { allocation } } : claim, pod),
         );
       } catch (error) {
-        if (!isConflict(error) || conflicts === conflictsMax) throw error;
+        if (!isConflict(error) || conflicts === conflictRetriesMax) throw error;
       }
       claim = await claims.get(namespace, name);
       if (claim.metadata.uid !== uid || claim.metadata.deletionTimestamp !== undefined)
         throw statusErrors.badRequest(`claim ${keyOf(claim)} got deleted in the meantime`);
-      if (!deepEqual(claim.status?.allocation, cached.status?.allocation))
+      if (!deepEqual(claim.status?.allocation, cachedClaim.status?.allocation))
         throw statusErrors.badRequest(`claim ${keyOf(claim)} got allocated elsewhere in the meantime`);
     }
   }

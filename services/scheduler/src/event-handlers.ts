@@ -38,7 +38,7 @@ export function addEventHandlers(targets: EventTargets): void {
   informers.pods.handle({
     changed: (pod, before, trace) => {
       if ((pod.spec?.nodeName ?? '') === '') targets.traces?.note(keyOf(pod), trace);
-      podHandler.changed(pod, before);
+      podHandler.onChanged(pod, before);
     },
     deleted: (pod) => {
       targets.traces?.forget(keyOf(pod));
@@ -86,7 +86,7 @@ class PodEvents {
     this.#targets = targets;
   }
 
-  changed(pod: Pod, before: Pod | undefined): void {
+  onChanged(pod: Pod, before: Pod | undefined): void {
     const { cache, nominator, statuses, isMine, queue } = this.#targets;
     const key = keyOf(pod);
     if (isFinished(pod)) {

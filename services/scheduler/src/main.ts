@@ -20,15 +20,15 @@ void runComponent({
   },
   start: async (world, config, flags) => {
     const configPath = flags.config;
-    const common = { ...config, apiservers: flags.apiserver };
+    const commonConfig = { ...config, apiservers: flags.apiserver };
     const program = programOf(flags);
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');
-      return startProgram(world, common, { program, configPath: configPath });
+      return startProgram(world, commonConfig, { program, configPath: configPath });
     }
     const configuration = configPath === '' ? undefined : await readUserFile(world.disk, configPath);
     return startScheduler(world, {
-      ...common,
+      ...commonConfig,
       configuration,
       kubeconfig: flags.kubeconfig || undefined,
     }).catch((error: unknown) => {

@@ -11,7 +11,7 @@ const tracesMax = 4_096;
  */
 export class PodTraces {
   readonly #tracer: Tracer | undefined;
-  readonly #byKey = new Map<string, Traceparent>();
+  readonly #tracesByPod = new Map<string, Traceparent>();
 
   constructor(tracer: Tracer | undefined) {
     this.#tracer = tracer;
@@ -20,32 +20,32 @@ export class PodTraces {
   /** Records the trace of the latest write to a pod, if that trace is sampled. */
   note(key: string, trace: Traceparent | undefined): void {
     if (!isSampled(trace)) return;
-    this.#byKey.set(key, trace);
-    if (this.#byKey.size <= tracesMax) return;
-    const [oldest] = this.#byKey.keys();
-    if (oldest !== undefined) this.#byKey.delete(oldest);
+    this.#tracesByPod.set(key, trace);
+    if (this.#tracesByPod.size <= tracesMax) return;
+    const [oldest] = this.#tracesByPod.keys();
+    if (oldest !== undefined) this.#tracesByPod.delete(oldest);
   }
 
   get(key: string): Traceparent | undefined {
-    return this.#byKey.size === 0 ? undefined : this.#byKey.get(key);
+    return this.#tracesByPod.size === 0 ? undefined : this.#tracesByPod.get(key);
   }
 
   forget(key: string): void {
-    if (this.#byKey.size > 0) this.#byKey.delete(key);
+    if (this.#tracesByPod.size > 0) this.#tracesByPod.delete(key);
   }
 
   /** Starts a span as a child of the pod's trace. The new span becomes the parent of the pod's next span. */
-  begin(name: string, key: string): Span | undefined {
+  startSpan(name: string, key: string): Span | undefined {
     const span = this.#tracer?.start(name, 'internal', this.get(key));
     if (span === undefined) return undefined;
     span.set('k8s.object', key);
-    this.#byKey.set(key, span.traceparent);
+    this.#tracesByPod.set(key, span.traceparent);
     return span;
   }
 
   /** Runs a scheduling cycle in a span that contains the time of each plugin. */
-  cycle<T>(key: string, profile: Profile, now: () => number, run: (profile: Profile) => T): T {
-    const span = this.begin('scheduling cycle', key);
+  traceCycle<T>(key: string, profile: Profile, now: () => number, run: (profile: Profile) => T): T {
+    const span = this.startSpan('scheduling cycle', key);
     if (span === undefined) return run(profile);
     const times: PluginTimes = new Map();
     try {

@@ -49,32 +49,32 @@ export async function startProgram(
 /**
  * kube-scheduler ignores --kubeconfig when it has a configuration file. This function therefore copies the
  * file, sets clientConnection.kubeconfig in the copy, and points --config at the copy. A --config in the
- * program's arguments takes precedence over `clusterPath`.
+ * program's arguments takes precedence over `clusterConfigPath`.
  */
 export async function withConfigCopy(
   { disk }: Pick<World, 'disk'>,
   program: ProgramConfig,
-  clusterPath: string,
+  clusterConfigPath: string,
 ): Promise<ProgramConfig> {
   const args = program.args.flatMap((text) =>
     text.startsWith('--config=') ? text.split(/=(.*)/s, 2) : text,
   );
   const flagIndex = args.indexOf('--config');
   const [, userPath] = flagIndex < 0 ? [] : args.splice(flagIndex, 2);
-  if (flagIndex < 0 && clusterPath === '') return program;
+  if (flagIndex < 0 && clusterConfigPath === '') return program;
   if (flagIndex >= 0 && !userPath?.startsWith('/'))
     throw new Error('--config needs the absolute path of a file');
-  const path = userPath ?? clusterPath;
+  const path = userPath ?? clusterConfigPath;
   const parsed = await readUserFile(disk, path)
     .then(parseFirstDocument)
     .catch((error: unknown) => Promise.reject(withFileName(path, error)));
   if (!isObject(parsed)) throw new Error(`${path} is not a KubeSchedulerConfiguration`);
   const connection = isObject(parsed.clientConnection) ? parsed.clientConnection : {};
   const clientConnection = { ...connection, kubeconfig: programKubeconfigPath(program) };
-  const copy = resolve(program.directory, 'configuration.json');
+  const copyPath = resolve(program.directory, 'configuration.json');
   await disk.makeDirectory(program.directory, { private: true });
-  await disk.writeFileAtomic(copy, JSON.stringify({ ...parsed, clientConnection }));
-  return { ...program, args: [...args, `--config=${copy}`] };
+  await disk.writeFileAtomic(copyPath, JSON.stringify({ ...parsed, clientConnection }));
+  return { ...program, args: [...args, `--config=${copyPath}`] };
 }
 
 /**

@@ -66,35 +66,35 @@ export class SchedulerMetrics {
       exponentialBuckets(1, 7),
     );
     const pending = metrics.gauge('scheduler_pending_pods', 'Pending pods by queue.', ['queue']);
-    const cached = metrics.gauge(
+    const cacheSizeGauge = metrics.gauge(
       'scheduler_scheduler_cache_size',
       'Number of pods, assumed pods and nodes in the cache.',
       ['type'],
     );
     this.#preemptions.add({}, 0);
-    metrics.collect(() => {
+    metrics.onCollect(() => {
       const { queue, cache } = sizes();
       for (const name of ['active', 'backoff', 'unschedulable', 'gated'] as const)
         pending.set({ queue: name }, queue?.[name] ?? 0);
-      for (const [type, count] of Object.entries(cache)) cached.set({ type }, count);
+      for (const [type, count] of Object.entries(cache)) cacheSizeGauge.set({ type }, count);
     });
   }
 
-  algorithm(startedMs: number): void {
+  recordAlgorithmDuration(startedMs: number): void {
     this.#algorithmSeconds.observe({}, this.#secondsSince(startedMs));
   }
 
-  attempt(result: Result, profile: string, startedMs: number): void {
+  recordAttempt(result: Result, profile: string, startedMs: number): void {
     const labels = { result, profile };
     this.#attempts.add(labels);
     this.#attemptSeconds.observe(labels, this.#secondsSince(startedMs));
   }
 
-  bound({ attempts, addedMs }: QueuedPod): void {
+  recordPodBound({ attempts, addedAtMs }: QueuedPod): void {
     // As in kube-scheduler, all numbers of attempts above 15 share one label.
     this.#podSeconds.observe(
       { attempts: attempts > 15 ? '15+' : String(attempts) },
-      this.#secondsSince(addedMs),
+      this.#secondsSince(addedAtMs),
     );
     this.#podAttempts.observe({}, attempts);
   }

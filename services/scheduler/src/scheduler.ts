@@ -33,7 +33,7 @@ import { SchedulerMetrics } from './scheduler-metrics.js';
 import { type SchedulingFailure, StatusWriter } from './status-writer.js';
 
 /** The maximum number of bindings that call the apiserver concurrently. */
-const bindingsMax = 64;
+const concurrentBindingsMax = 64;
 /**
  * How long the scheduling loop runs before it yields to the event loop, so that watch events are processed.
  */
@@ -68,7 +68,7 @@ export class Scheduler {
   readonly #nominator = new Nominator();
   readonly #decisionLog = new DecisionLog();
   readonly #searchStart = { index: 0 };
-  readonly #slots = new BindingSlots(bindingsMax);
+  readonly #slots = new BindingSlots(concurrentBindingsMax);
   readonly #traces: PodTraces;
   readonly #hintTables: ReadonlyMap<string, HintTable>;
   readonly #metrics: SchedulerMetrics | undefined;
@@ -216,7 +216,7 @@ export class Scheduler {
     await this.#runSchedulingLoop(queue);
     expiry.cancel();
     this.#queue = undefined;
-    this.#cache.clear();
+    this.#cache.clearAssumed();
   }
 
   /** Records that preEnqueue rejected a pod. */
@@ -290,41 +290,41 @@ export class Scheduler {
     const { clock, random } = this.#dependencies.world;
     const startedMs = clock.monotonicMs();
     this.#snapshot.update(this.#cache);
-    const cycle = {
+    const cycleContext = {
       snapshot: this.#snapshot,
       nominations: this.#nominator,
       random,
       start: this.#searchStart,
     };
     const now = () => clock.monotonicMs();
-    const decision = this.#traces.cycle(info.key, profile, now, (used) =>
-      schedulePod({ ...cycle, profile: used }, info),
+    const decision = this.#traces.traceCycle(info.key, profile, now, (used) =>
+      schedulePod({ ...cycleContext, profile: used }, info),
     );
-    this.#metrics?.algorithm(startedMs);
+    this.#metrics?.recordAlgorithmDuration(startedMs);
     const record = describeDecision(this.#decisionMetadata(queued, startedMs), decision);
     this.#decisionLog.add(record);
     this.onDecision?.(record);
     if (decision.kind !== 'fits') {
       const result = decision.kind === 'error' ? 'error' : 'unschedulable';
-      this.#metrics?.attempt(result, profile.schedulerName, startedMs);
+      this.#metrics?.recordAttempt(result, profile.schedulerName, startedMs);
       this.#handleFailedCycle(queue, queued, decision);
       return undefined;
     }
-    return this.#commit(
+    return this.#reserveAndBind(
       { queue, queued, profile, startedMs, record, nodeName: decision.node.name },
       decision.node,
     );
   }
 
   /** Runs assume, reserve and permit. The rest of the binding runs concurrently. */
-  #commit(binding: Omit<PendingBinding, 'waits'>, node: NodeInfo): Promise<void> | undefined {
+  #reserveAndBind(binding: Omit<PendingBinding, 'waits'>, node: NodeInfo): Promise<void> | undefined {
     const { queue, queued, profile, startedMs } = binding;
     const { info } = queued;
     this.#cache.assume(info, node.name);
     const rejectionOrWaits = reserve(profile, info, node) ?? permit(profile, info, node.name);
     if ('code' in rejectionOrWaits) {
       this.#undo(queue, profile, info, node.name);
-      this.#metrics?.attempt(resultOf(rejectionOrWaits), profile.schedulerName, startedMs);
+      this.#metrics?.recordAttempt(resultOf(rejectionOrWaits), profile.schedulerName, startedMs);
       this.#handleRejection(queue, queued, rejectionOrWaits);
       return undefined;
     }
@@ -336,7 +336,7 @@ export class Scheduler {
     const { queue, queued, profile, nodeName, waits, startedMs } = binding;
     const { info } = queued;
     const { world, log, tracer, journal } = this.#dependencies;
-    const span = this.#traces.begin('bind', info.key);
+    const span = this.#traces.startSpan('bind', info.key);
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
     const permitRejection =
       waits.length === 0 ? undefined : await this.#slots.without(() => awaitPermits(waits, sleep));
@@ -348,7 +348,7 @@ export class Scheduler {
     const timeMs = tracer?.nowMs();
     const status = permitRejection ?? (await bindPod(profile, info, nodeName));
     if (status !== undefined) {
-      this.#metrics?.attempt(resultOf(status), profile.schedulerName, startedMs);
+      this.#metrics?.recordAttempt(resultOf(status), profile.schedulerName, startedMs);
       span?.end(status.reasons.join(', '));
       log.warn({ pod: info.key, node: nodeName, error: status.reasons.join(', ') }, 'binding failed');
       this.#undo(queue, profile, info, nodeName);
@@ -373,8 +373,8 @@ export class Scheduler {
     });
     this.#traces.forget(info.key);
     span?.end();
-    this.#metrics?.attempt('scheduled', profile.schedulerName, startedMs);
-    this.#metrics?.bound(queued);
+    this.#metrics?.recordAttempt('scheduled', profile.schedulerName, startedMs);
+    this.#metrics?.recordPodBound(queued);
   }
 
   /**

@@ -101,7 +101,7 @@ t.test('the order of nodes alternates between zones', async (t) => {
   );
 });
 
-const byZone: DomainQuery = {
+const podsByZoneQuery: DomainQuery = {
   key: 'k',
   topologyKey: zone,
   includes: ({ unschedulable }) => !unschedulable,
@@ -115,7 +115,7 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
     cache.putNode(node(name, { labels: { [zone]: zoneName }, ...overrides }));
   const countPodsByZone = () => {
     snapshot.update(cache);
-    return Object.fromEntries([...snapshot.countByDomain(byZone).values()].map(([value, { totalPods }]) => [value, totalPods]));
+    return Object.fromEntries([...snapshot.countByDomain(podsByZoneQuery).values()].map(([value, { totalPods }]) => [value, totalPods]));
   };
   put('a1', 'a');
   put('b1', 'b');
@@ -132,7 +132,7 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
 
 t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
   const snapshot = new Snapshot();
-  const count = (index: number) => snapshot.countByDomain({ ...byZone, key: `query-${index}` });
+  const count = (index: number) => snapshot.countByDomain({ ...podsByZoneQuery, key: `query-${index}` });
   const [oldPod, recreatedPod] = Array.from({ length: 256 }, (_, index) => count(index));
   t.equal(count(0), oldPod);
   count(256);
@@ -145,7 +145,7 @@ t.test('domain counts are recomputed correctly after the change log overflows', 
   const snapshot = new Snapshot();
   cache.putNode(node('a', { labels: { [zone]: 'a' } }));
   snapshot.update(cache);
-  snapshot.countByDomain(byZone);
+  snapshot.countByDomain(podsByZoneQuery);
   for (let index = 0; index < 20_100; index += 1) {
     if (index % 2 === 0) cache.assume(info('x'), 'a');
     else cache.forget(info('x'));
@@ -153,12 +153,12 @@ t.test('domain counts are recomputed correctly after the change log overflows', 
   }
   cache.assume(info('y'), 'a');
   snapshot.update(cache);
-  t.equal(snapshot.countByDomain(byZone).in('a'), 1);
+  t.equal(snapshot.countByDomain(podsByZoneQuery).in('a'), 1);
 });
 
 t.test('DomainCounts finds the lowest pod count, optionally overriding one domain’s count', async (t) => {
   const cache = new SchedulerCache();
-  const counts = new DomainCounts(byZone);
+  const counts = new DomainCounts(podsByZoneQuery);
   t.equal(counts.lowest(), 0, 'without domains');
   for (const [name, zoneName, pods] of [
     ['a', 'a', 3],
@@ -180,7 +180,7 @@ t.test(
   async (t) => {
     const cache = new SchedulerCache();
     const snapshot = new Snapshot();
-    const anti = {
+    const antiAffinity = {
       affinity: {
         podAntiAffinity: {
           requiredDuringSchedulingIgnoredDuringExecution: [
@@ -190,7 +190,7 @@ t.test(
       },
     };
     cache.putNode(node('a', { labels: { [zone]: 'a' } }));
-    for (const name of ['x', 'y']) cache.putPod(info(name, { on: 'a', ...anti }), 'a');
+    for (const name of ['x', 'y']) cache.putPod(info(name, { on: 'a', ...antiAffinity }), 'a');
     snapshot.update(cache);
     const antiAffinityDomains = () =>
       [...snapshot.terms.held.requiredAnti.values()].map(({ domains }) => [...domains]);

@@ -1,9 +1,9 @@
 import t from 'tap';
 import { createProfile, parseConfiguration } from '../src/config/configuration.js';
-import { cluster } from './support.js';
+import { createCluster } from './support.js';
 
 const configHeader = 'apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n';
-const { handle } = cluster({ nodes: [] });
+const { handle } = createCluster({ nodes: [] });
 
 function profileOf(text: string) {
   const [first] = parseConfiguration(`${configHeader}profiles: [${text}]`).profiles;

@@ -4,7 +4,7 @@ import { createPodInfo } from '../src/framework/pod-info.js';
 import type { ClusterEvent, NodeEventKind, PodEventKind } from '../src/queue/cluster-event.js';
 import { HintTable } from '../src/queue/hint-table.js';
 import {
-  cluster,
+  createCluster,
   makeContainer,
   type NodeOptions,
   near,
@@ -51,12 +51,12 @@ const pvcChanged = (name: string): ClusterEvent => ({
 
 const webLabels = { labels: { app: 'web' } };
 const east = { labels: { [zone]: 'east' } };
-const cordon = { unschedulable: true };
+const cordonedNode = { unschedulable: true };
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 const port = (hostPort: number) => ({
   containers: [makeContainer({}, { ports: [{ containerPort: 1, hostPort }] })],
 });
-const amounts = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi', 'a.io/gpu': '1', 'a.io/nic': '1' };
+const allResources = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi', 'a.io/gpu': '1', 'a.io/nic': '1' };
 const disks = (...names: string[]) => ({
   volumes: names.map((name) => ({ name, gcePersistentDisk: { pdName: name } })),
 });
@@ -87,8 +87,8 @@ const cases: [
     'NodeUnschedulable',
     'a schedulable node or a toleration',
     {},
-    [nodeAdded({}), taintsChanged(cordon, {}), tolerationAdded()],
-    [nodeAdded(cordon), taintsChanged(taint, {}), taintsChanged(cordon, cordon), tolerationAdded('k')],
+    [nodeAdded({}), taintsChanged(cordonedNode, {}), tolerationAdded()],
+    [nodeAdded(cordonedNode), taintsChanged(taint, {}), taintsChanged(cordonedNode, cordonedNode), tolerationAdded('k')],
   ],
   [
     'TaintToleration',
@@ -101,9 +101,9 @@ const cases: [
   [
     'NodeResourcesFit',
     'a node with enough of everything',
-    { containers: [makeContainer(amounts)] },
-    [nodeAdded({ extraResources: amounts })],
-    ['pods', ...Object.keys(amounts)].map((name) => nodeAdded({ extraResources: { ...amounts, [name]: '0' } })),
+    { containers: [makeContainer(allResources)] },
+    [nodeAdded({ extraResources: allResources })],
+    ['pods', ...Object.keys(allResources)].map((name) => nodeAdded({ extraResources: { ...allResources, [name]: '0' } })),
   ],
   [
     'NodeResourcesFit',
@@ -188,7 +188,7 @@ const cases: [
 
 for (const [plugin, waitsFor, shape, helpful, useless] of cases)
   t.test(`${plugin}: a pod waits for ${waitsFor}`, async (t) => {
-    const table = new HintTable(cluster({ nodes: [] }).profile);
+    const table = new HintTable(createCluster({ nodes: [] }).profile);
     const helps = (event: ClusterEvent) => table.helps(plugin, createPodInfo(makePod('p', shape)), event);
     t.strictSame([...helpful, ...useless].filter(helps), helpful);
   });

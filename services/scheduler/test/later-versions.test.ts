@@ -4,7 +4,7 @@ import { type DeviceToleration, declaredFeaturesOf, newestVersion } from '@kubel
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
-import { cluster, listerOf, node, outcome, makePod } from './support.js';
+import { createCluster, listerOf, node, outcome, makePod } from './support.js';
 import { makePvc, meta, onHost, storageClasses, volume } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
@@ -17,8 +17,8 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
   });
   const upgraded = node('b');
   Object.assign(upgraded.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
-  t.match(outcome(cluster({ nodes }).decide(incomingPod)), "2 node(s) didn't match Pod's required features");
-  t.equal(outcome(cluster({ nodes: [node('a'), upgraded] }).decide(incomingPod)), 'b');
+  t.match(outcome(createCluster({ nodes }).decide(incomingPod)), "2 node(s) didn't match Pod's required features");
+  t.equal(outcome(createCluster({ nodes: [node('a'), upgraded] }).decide(incomingPod)), 'b');
   t.has(nodeEvents(node('b'), upgraded), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 
@@ -38,7 +38,7 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
       ]),
     };
     return outcome(
-      cluster({ nodes, listers }).decide(
+      createCluster({ nodes, listers }).decide(
         makePod('p', { resourceClaims: [{ name: 'c', resourceClaimName: 'gpu' }] }),
       ),
     );
@@ -55,8 +55,8 @@ t.test('the node with the most storage is preferred, from 1.37 on', async (t) =>
     volume('large', { capacity: { storage: '9Gi' }, ...onHost('b') }),
   ]);
   const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
-  t.equal(outcome(cluster({ nodes, listers }).decide(podWithPvc)), 'a');
-  t.equal(outcome(cluster({ nodes, listers, kubernetesVersion: newestVersion }).decide(podWithPvc)), 'b');
+  t.equal(outcome(createCluster({ nodes, listers }).decide(podWithPvc)), 'a');
+  t.equal(outcome(createCluster({ nodes, listers, kubernetesVersion: newestVersion }).decide(podWithPvc)), 'b');
 });
 
 t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver', async (t) => {
@@ -67,7 +67,7 @@ t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver',
     csiDrivers: listerOf([{ ...baseObject(name), spec: { preventPodSchedulingIfMissing: true } }]),
     csiNodes: listerOf([{ ...baseObject('b'), spec: { drivers: [{ name, nodeID: 'b' }] } }]),
   };
-  t.equal(outcome(cluster({ nodes, listers }).decide(podWithPvc)), 'b');
+  t.equal(outcome(createCluster({ nodes, listers }).decide(podWithPvc)), 'b');
 });
 
 t.test(

@@ -3,9 +3,9 @@
 
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
-import { cluster, makeContainer, node, outcome, makePod, withRequests } from './support.js';
+import { createCluster, makeContainer, node, outcome, makePod, withRequests } from './support.js';
 
-interface Case {
+interface FilterCase {
   readonly title: string;
   /** The pod to schedule. */
   readonly incomingPod: Pod;
@@ -46,7 +46,7 @@ const podWithHostPort = (
     containers: [makeContainer({}, { ports: [{ containerPort: 80, hostPort, ...port }] })],
   });
 };
-const affinityMismatch = noNodesMessage(1, "1 node(s) didn't match Pod's node affinity/selector");
+const affinityMismatchMessage = noNodesMessage(1, "1 node(s) didn't match Pod's node affinity/selector");
 const portConflict = noNodesMessage(1, "1 node(s) didn't have free ports for the requested pod ports");
 const untoleratedTaint = noNodesMessage(1, '1 node(s) had untolerated taint(s)');
 const ssd = node('a', { labels: { disk: 'ssd', size: '5' } });
@@ -56,7 +56,7 @@ apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: ${args} }] }]`;
 
-const resources: readonly Case[] = [
+const resources: readonly FilterCase[] = [
   { title: 'exactly enough cpu', incomingPod: makePod('p', withRequests('4')), nodes: [node('a')], want: 'a' },
   {
     title: 'one millicore too much',
@@ -189,7 +189,7 @@ const resources: readonly Case[] = [
   },
 ];
 
-const placement: readonly Case[] = [
+const placement: readonly FilterCase[] = [
   {
     title: 'a cordoned node',
     incomingPod: makePod('p'),
@@ -294,16 +294,16 @@ const placement: readonly Case[] = [
     title: 'nodeSelector that nothing matches',
     incomingPod: makePod('p', { nodeSelector: { disk: 'hdd' } }),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   {
     title: 'every label of nodeSelector counts',
     incomingPod: makePod('p', { nodeSelector: { disk: 'ssd', x: 'y' } }),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   { title: 'In', incomingPod: podWithAffinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssd], want: 'a' },
-  { title: 'NotIn', incomingPod: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssd], want: affinityMismatch },
+  { title: 'NotIn', incomingPod: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssd], want: affinityMismatchMessage },
   {
     title: 'NotIn of an absent label',
     incomingPod: podWithAffinity('x', 'NotIn', ['ssd']),
@@ -315,21 +315,21 @@ const placement: readonly Case[] = [
     title: 'DoesNotExist',
     incomingPod: podWithAffinity('disk', 'DoesNotExist'),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   { title: 'Gt', incomingPod: podWithAffinity('size', 'Gt', ['4']), nodes: [ssd], want: 'a' },
   {
     title: 'Gt of an equal number',
     incomingPod: podWithAffinity('size', 'Gt', ['5']),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   { title: 'Lt', incomingPod: podWithAffinity('size', 'Lt', ['6']), nodes: [ssd], want: 'a' },
   {
     title: 'Lt of a value that is not a number',
     incomingPod: podWithAffinity('disk', 'Lt', ['6']),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   {
     title: 'matchFields by name',
@@ -360,7 +360,7 @@ const placement: readonly Case[] = [
       },
     }),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   {
     title: 'terms are alternatives',
@@ -398,7 +398,7 @@ const placement: readonly Case[] = [
       },
     }),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   {
     title: 'nodeSelector and affinity must both hold',
@@ -407,7 +407,7 @@ const placement: readonly Case[] = [
       affinity: podWithAffinity('disk', 'Exists').spec?.affinity ?? {},
     }),
     nodes: [ssd],
-    want: affinityMismatch,
+    want: affinityMismatchMessage,
   },
   {
     title: "the profile's added affinity",
@@ -462,7 +462,7 @@ profiles:
   },
 ];
 
-const messageCases: readonly Case[] = [
+const messageCases: readonly FilterCase[] = [
   { title: 'no nodes', incomingPod: makePod('p'), nodes: [], want: 'no nodes available to schedule pods' },
   {
     title: 'reasons are sorted as text',
@@ -495,6 +495,6 @@ for (const { title, incomingPod, nodes, there, want, config } of [...resources, 
       ...(there === undefined ? {} : { pods: there }),
       ...(config === undefined ? {} : { config }),
     };
-    t.equal(outcome(cluster(shape).decide(incomingPod)), want);
+    t.equal(outcome(createCluster(shape).decide(incomingPod)), want);
   });
 }

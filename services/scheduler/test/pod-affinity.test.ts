@@ -3,7 +3,7 @@
 
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterOptions, cluster, listerOf, node, outcome, makePod, scoresOf, zone } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, node, outcome, makePod, scoresOf, zone } from './support.js';
 
 const nodes = [
   node('a1', { labels: { [zone]: 'a' } }),
@@ -186,7 +186,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
 ];
 
 for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(incomingPod)), want));
+  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).decide(incomingPod)), want));
 }
 
 const weighted = (weight: number, app: string) => [{ weight, podAffinityTerm: term(app) }];
@@ -265,6 +265,6 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(incomingPod), 'InterPodAffinity'), want),
+    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).decide(incomingPod), 'InterPodAffinity'), want),
   );
 }

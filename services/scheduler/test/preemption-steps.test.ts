@@ -4,8 +4,8 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import {
   type ClusterOptions,
-  cluster,
-  configOf,
+  createCluster,
+  pluginConfigText,
   listerOf,
   near,
   node,
@@ -29,7 +29,7 @@ const onlyASchedulable = [
 
 /** Schedules a pod, and returns the sorted names of the pods that it preempts, joined by commas. */
 async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string> {
-  const { decide, preempted } = cluster(shape);
+  const { decide, preempted } = createCluster(shape);
   decide(preemptor);
   await settled();
   return preempted
@@ -94,7 +94,7 @@ t.test('the search stops with enough candidates, if one of them violates no disr
     [1, 0, budgetFor({ on: 'a' }, 'other'), 'a'],
     [1, 0, budgetFor({}), 'a'],
   ] as const) {
-    const config = configOf('DefaultPreemption', { minCandidateNodesAbsolute, minCandidateNodesPercentage });
+    const config = pluginConfigText('DefaultPreemption', { minCandidateNodesAbsolute, minCandidateNodesPercentage });
     const listers = { disruptionBudgets: listerOf(budgets) };
     t.equal(
       await victimsOf({ nodes: nodeNames.map((name) => node(name)), pods, config, listers }, highPriorityPod()),
@@ -136,7 +136,7 @@ t.test('preemption gates the preemptor during deletions and clears lower-priorit
     [true, false, ['activate']],
     [true, true, ['retry']],
   ] as const) {
-    const { decide, handle, nominator, profile } = cluster({
+    const { decide, handle, nominator, profile } = createCluster({
       nodes: onlyASchedulable,
       pods: [makePod('x', { on: 'a', ...fillsNode })],
     });

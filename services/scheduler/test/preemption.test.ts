@@ -3,13 +3,13 @@
 import type { Node, Pod, PodDisruptionBudget } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, cluster, listerOf, node, makePod, withRequests } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, node, makePod, withRequests } from './support.js';
 
 const highPriorityPod = (overrides: Parameters<typeof makePod>[1] = {}) =>
   makePod('high', { priority: 100, ...withRequests('3'), ...overrides });
 const lowPriorityPod = (name: string, on: string, overrides: Parameters<typeof makePod>[1] = {}) =>
   makePod(name, { on, priority: 0, ...withRequests('2'), ...overrides });
-const budget = (
+const makeBudget = (
   app: string,
   disruptionsAllowed: number,
   disruptedPods: Record<string, string> = {},
@@ -20,8 +20,8 @@ const budget = (
   spec: { selector: { matchLabels: { app } } },
   status: { disruptionsAllowed, disruptedPods },
 });
-const budgets = (...all: PodDisruptionBudget[]) => ({ listers: { disruptionBudgets: listerOf(all) } });
-const [a, b] = [node('a'), node('b')];
+const withBudgets = (...all: PodDisruptionBudget[]) => ({ listers: { disruptionBudgets: listerOf(all) } });
+const [nodeA, nodeB] = [node('a'), node('b')];
 const noNodesMessage = (count: number, reason: string) => `0/${count} nodes are available: ${count} ${reason}.`;
 const notHelpful = (count: number) =>
   ` no new claims to deallocate, preemption: ${noNodesMessage(count, 'Preemption is not helpful for scheduling')}`;
@@ -39,7 +39,7 @@ interface Case extends Partial<ClusterOptions> {
 const cases: readonly Case[] = [
   {
     title: 'a pod with a lower priority is preempted',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a')],
     expectedNode: 'a',
     victims: ['x'],
@@ -47,7 +47,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'only as many as needed, the least important',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'a', { priority: 1 })],
     preemptor: highPriorityPod({ ...withRequests('2') }),
     expectedNode: 'a',
@@ -55,14 +55,14 @@ const cases: readonly Case[] = [
   },
   {
     title: 'all that are needed',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a'), lowPriorityPod('y', 'a')],
     expectedNode: 'a',
     victims: ['x', 'y'],
   },
   {
     title: 'among equal priorities, the youngest pod is preempted',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [
       lowPriorityPod('old', 'a', { started: '2026-01-01T00:00:00Z' }),
       lowPriorityPod('new', 'a', { started: '2026-02-01T00:00:00Z' }),
@@ -73,13 +73,13 @@ const cases: readonly Case[] = [
   },
   {
     title: 'pods with the same priority stay',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { priority: 100 })],
     message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: ${noNodesMessage(1, 'No preemption victims found for incoming pod')}`,
   },
   {
     title: 'a node that is too small for the pod in any case',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a')],
     preemptor: highPriorityPod({ ...withRequests('5') }),
     message: `${noNodesMessage(1, 'Insufficient cpu')}${notHelpful(1)}`,
@@ -92,14 +92,14 @@ const cases: readonly Case[] = [
   },
   {
     title: 'reasons of several nodes',
-    nodes: [a, node('b', { unschedulable: true })],
+    nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [lowPriorityPod('x', 'a', { priority: 100 })],
     message:
       '0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable. no new claims to deallocate, preemption: 0/2 nodes are available: 1 No preemption victims found for incoming pod, 1 Preemption is not helpful for scheduling.',
   },
   {
     title: 'preempting all lower-priority pods frees too little',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [
       lowPriorityPod('x', 'a', { ...withRequests('1') }),
       lowPriorityPod('y', 'a', { priority: 100, ...withRequests('3') }),
@@ -108,62 +108,62 @@ const cases: readonly Case[] = [
   },
   {
     title: 'preemptionPolicy Never',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a')],
     preemptor: highPriorityPod({ preemptionPolicy: 'Never' }),
     message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
   },
   {
     title: 'the node without a violated budget',
-    nodes: [a, b],
+    nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
-    ...budgets(budget('x', 0)),
+    ...withBudgets(makeBudget('x', 0)),
     expectedNode: 'b',
     victims: ['y'],
   },
   {
     title: 'a budget that allows it',
-    nodes: [a, b],
+    nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
-    ...budgets(budget('x', 1)),
+    ...withBudgets(makeBudget('x', 1)),
     expectedNode: 'a',
     victims: ['x'],
   },
   {
     title: 'a budget holds only as long as there is another way',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } })],
-    ...budgets(budget('x', 0)),
+    ...withBudgets(makeBudget('x', 0)),
     expectedNode: 'a',
     victims: ['x'],
   },
   {
     title: 'a pod that is evicted already violates nothing',
-    nodes: [a, b],
+    nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
-    ...budgets(budget('x', 0, { x: 'now' })),
+    ...withBudgets(makeBudget('x', 0, { x: 'now' })),
     expectedNode: 'a',
     victims: ['x'],
   },
   {
     title: 'pods whose budget would be violated are spared first',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'a', { priority: 5 })],
-    ...budgets(budget('x', 0)),
+    ...withBudgets(makeBudget('x', 0)),
     preemptor: highPriorityPod({ ...withRequests('2') }),
     expectedNode: 'a',
     victims: ['y'],
   },
   {
     title: 'the node whose most important victim has the lowest priority',
-    nodes: [a, b],
+    nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'b', { priority: 3 })],
     expectedNode: 'b',
     victims: ['y'],
   },
   {
     title: 'the smallest sum of priorities',
-    nodes: [a, b],
+    nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x1', 'a', { priority: 5, ...withRequests('2') }),
       lowPriorityPod('x2', 'a', { priority: 5, ...withRequests('2') }),
@@ -176,7 +176,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'the fewest victims',
-    nodes: [a, b],
+    nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x1', 'a', { ...withRequests('2') }),
       lowPriorityPod('x2', 'a', { ...withRequests('2') }),
@@ -188,7 +188,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'the latest start',
-    nodes: [a, b],
+    nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x', 'a', { started: '2026-01-01T00:00:00Z' }),
       lowPriorityPod('y', 'b', { started: '2026-02-01T00:00:00Z' }),
@@ -198,7 +198,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a host port is made free',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [makePod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] })],
     preemptor: makePod('high', {
       priority: 1,
@@ -209,7 +209,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'anti-affinity of a victim no longer objects',
-    nodes: [a],
+    nodes: [nodeA],
     pods: [
       makePod('x', {
         on: 'a',
@@ -228,7 +228,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'spreading counts without the victims',
-    nodes: [a, node('b', { unschedulable: true })],
+    nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
     preemptor: makePod('high', {
       priority: 1,
@@ -256,7 +256,7 @@ for (const {
   ...shape
 } of cases) {
   t.test(title, async (t) => {
-    const testCluster = cluster(shape);
+    const testCluster = createCluster(shape);
     const decision = testCluster.decide(preemptor);
     t.equal(decision.kind, 'unfit');
     if (decision.kind !== 'unfit') return;
@@ -277,7 +277,7 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
   };
   const wanted = highPriorityPod();
   wanted.status = { nominatedNodeName: 'a' };
-  const { decide, preempted } = cluster({ nodes: [a, b], pods: [terminating, lowPriorityPod('y', 'b')] });
+  const { decide, preempted } = createCluster({ nodes: [nodeA, nodeB], pods: [terminating, lowPriorityPod('y', 'b')] });
   const decision = decide(wanted);
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,
@@ -286,8 +286,8 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
 });
 
 t.test('resources for a nominated pod are not given to pods with a lower priority', async (t) => {
-  const testCluster = cluster({
-    nodes: [a, b],
+  const testCluster = createCluster({
+    nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('y', 'b', { priority: 100, ...withRequests('3') })],
   });
   testCluster.nominator.set(createPodInfo(highPriorityPod()), 'a');
@@ -301,7 +301,7 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
 });
 
 t.test('a what-if request does not preempt pods', async (t) => {
-  const { decide, preempted } = cluster({ nodes: [a], pods: [lowPriorityPod('x', 'a')] });
+  const { decide, preempted } = createCluster({ nodes: [nodeA], pods: [lowPriorityPod('x', 'a')] });
   t.match(decide(highPriorityPod(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
   t.strictSame(preempted, []);
 });
@@ -318,8 +318,8 @@ t.test('simulating preemption leaves the topology spread counts unchanged', asyn
       },
     ],
   };
-  const { decide } = cluster({
-    nodes: [a, node('b', { unschedulable: true })],
+  const { decide } = createCluster({
+    nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
   });
   decide(makePod('high', { priority: 1, ...spread }));

@@ -6,7 +6,7 @@ t.test('kube-scheduler gets a copy of its config with clientConnection.kubeconfi
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-2');
   const program = (...args: string[]) => ({ path: '/bin/kube-scheduler', args, directory: '/own' });
-  const copyOf = async (args: string[], clusterPath: string) => {
+  const copyConfig = async (args: string[], clusterPath: string) => {
     const result = await withConfigCopy(world, program(...args), clusterPath);
     const text = Buffer.from(await world.disk.readFile('/own/configuration.json')).toString();
     return [result.args, JSON.parse(text).clientConnection];
@@ -16,11 +16,11 @@ t.test('kube-scheduler gets a copy of its config with clientConnection.kubeconfi
     await world.disk.writeFileAtomic('/etc/mine.yaml', 'clientConnection: { qps: 5 }');
     await world.disk.writeFileAtomic('/etc/cluster.yaml', 'profiles: []');
     t.strictSame((await withConfigCopy(world, program('--v=2'), '')).args, ['--v=2']);
-    const [copy, kubeconfig] = ['--config=/own/configuration.json', '/own/kubeconfig'];
-    t.strictSame(await copyOf([], '/etc/cluster.yaml'), [[copy], { kubeconfig }]);
+    const [configFlag, kubeconfig] = ['--config=/own/configuration.json', '/own/kubeconfig'];
+    t.strictSame(await copyConfig([], '/etc/cluster.yaml'), [[configFlag], { kubeconfig }]);
     for (const args of [['--config', '/etc/mine.yaml'], ['--config=/etc/mine.yaml']])
-      t.strictSame(await copyOf([...args, '--v=2'], '/etc/cluster.yaml'), [
-        ['--v=2', copy],
+      t.strictSame(await copyConfig([...args, '--v=2'], '/etc/cluster.yaml'), [
+        ['--v=2', configFlag],
         { qps: 5, kubeconfig },
       ]);
     await t.rejects(withConfigCopy(world, program('--config=mine.yaml'), ''), /absolute path/);

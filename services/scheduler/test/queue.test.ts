@@ -7,12 +7,12 @@ import type { ClusterEvent } from '../src/queue/cluster-event.js';
 import { HintTable } from '../src/queue/hint-table.js';
 import { KeyedHeap } from '../src/queue/keyed-heap.js';
 import { SchedulingQueue } from '../src/queue/scheduling-queue.js';
-import { cluster, node, makePod, withRequests } from './support.js';
+import { createCluster, node, makePod, withRequests } from './support.js';
 
 /** Creates a queue with the default profile in virtual time. */
 function setUp(extraPlugins: readonly Plugin[] = []) {
   const simulation = createSimulation({ seed: 1 });
-  const { profile } = cluster({ nodes: [] });
+  const { profile } = createCluster({ nodes: [] });
   const preEnqueue = [...profile.plugins.preEnqueue, ...extraPlugins];
   const gated: string[] = [];
   const [sort] = profile.plugins.queueSort;
@@ -183,7 +183,7 @@ const nodeUpdated = (
   kind,
   node: { before: node('a', before), after: node('a', after) },
 });
-const antiWeb = {
+const webAntiAffinity = {
   affinity: {
     podAntiAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: [
@@ -317,14 +317,14 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', antiWeb),
+      pendingPod: makePod('p', webAntiAffinity),
       event: { kind: 'AssignedPod/Delete', pod: { before: webPod() } },
       title: 'a pod that matches the anti-affinity is deleted',
       helps: true,
     },
     {
       plugin: 'InterPodAffinity',
-      pendingPod: makePod('p', antiWeb),
+      pendingPod: makePod('p', webAntiAffinity),
       event: podDeleted,
       title: 'an unrelated pod is deleted',
       helps: false,
@@ -332,7 +332,7 @@ const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; ti
     {
       plugin: 'InterPodAffinity',
       pendingPod: webPod(),
-      event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...antiWeb }) } },
+      event: { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a', ...webAntiAffinity }) } },
       title: 'a pod with anti-affinity to the waiting pod is deleted',
       helps: true,
     },

@@ -3,12 +3,12 @@ import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 
 /** Tests the requests of a pod during a resize (KEP-1287). */
-function makeResizingPod(requested: string, allocated: string | undefined, reason?: string): Pod {
+function makeResizingPod(requested: string, allocatedCpu: string | undefined, reason?: string): Pod {
   const status = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
   const reported: ContainerStatus =
-    allocated === undefined
+    allocatedCpu === undefined
       ? status
-      : { ...status, allocatedResources: { cpu: allocated }, resources: { requests: { cpu: allocated } } };
+      : { ...status, allocatedResources: { cpu: allocatedCpu }, resources: { requests: { cpu: allocatedCpu } } };
   const pending = { type: 'PodResizePending', status: 'True', reason: reason ?? '' };
   return {
     apiVersion: 'v1',

@@ -3,7 +3,7 @@
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
-import { cluster, configOf, makeContainer, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
+import { createCluster, pluginConfigText, makeContainer, feasibleNodes, node, makePod, scoresOf, withRequests } from './support.js';
 
 const fit = 'NodeResourcesFit';
 const resources = ['cpu', 'memory', 'ephemeral-storage', 'a.io/gpu'];
@@ -16,7 +16,7 @@ const requesting = (requests: Record<string, string>, on?: string) =>
  * `used`.
  */
 function filterResult(used: Record<string, string>, incomingRequests: Record<string, string>, pods = '2'): string {
-  const { cache, snapshot } = cluster({
+  const { cache, snapshot } = createCluster({
     nodes: [node('a', { pods, ...tenOfEach })],
     pods: [requesting(used, 'a')],
   });
@@ -46,11 +46,11 @@ for (const name of resources) {
   });
 
   t.test(`${name}: the score counts bound and incoming pods, and skips unrequested resources`, async (t) => {
-    const config = configOf(fit, {
+    const config = pluginConfigText(fit, {
       scoringStrategy: { type: 'LeastAllocated', resources: [{ name }, { name: 'a.io/other' }] },
     });
     const nodes = [node('a', tenOfEach), node('b', { extraResources: { 'a.io/other': '1', ...tenOfEach.extraResources } })];
-    const { decide } = cluster({ config, nodes, pods: [requesting({ [name]: '4' }, 'a')] });
+    const { decide } = createCluster({ config, nodes, pods: [requesting({ [name]: '4' }, 'a')] });
     t.strictSame(scoresOf(decide(requesting({ [name]: '1' })), fit), { a: 50, b: 90 });
   });
 }
@@ -63,8 +63,8 @@ t.test('a pod without requests needs only a free pod slot', async (t) => {
 });
 
 t.test('resources are ignored by name or by group', async (t) => {
-  const config = configOf(fit, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
-  const testCluster = cluster({ config, nodes: [node('a')] });
+  const config = pluginConfigText(fit, { ignoredResources: ['a.io/x'], ignoredResourceGroups: ['b.io'] });
+  const testCluster = createCluster({ config, nodes: [node('a')] });
   t.strictSame(
     ['a.io/x', 'a.io/y', 'b.io/y'].map((name) => feasibleNodes(testCluster, requesting({ [name]: '1' }))),
     ['a', '', 'a'],
@@ -83,8 +83,8 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
     resources: weighted,
     requestedToCapacityRatio: { shape },
   };
-  const { decide } = cluster({
-    config: configOf(fit, { scoringStrategy }),
+  const { decide } = createCluster({
+    config: pluginConfigText(fit, { scoringStrategy }),
     nodes: [node('a', tenOfEach), node('b', tenOfEach)],
   });
   for (const [cpu, memory, score] of [
@@ -98,7 +98,7 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
 
 t.test('default requests count for the fit score, but not for the balance score', async (t) => {
   const small = { cpu: '1', memory: '1000Mi' };
-  const { decide } = cluster({ nodes: [node('a', small), node('b', small)], pods: [requesting({}, 'a')] });
+  const { decide } = createCluster({ nodes: [node('a', small), node('b', small)], pods: [requesting({}, 'a')] });
   const decision = decide(requesting({ cpu: '500m' }));
   t.strictSame(scoresOf(decision, fit), { a: 50, b: 65 });
   t.strictSame(scoresOf(decision, 'NodeResourcesBalancedAllocation'), { a: 75, b: 75 });
@@ -106,8 +106,8 @@ t.test('default requests count for the fit score, but not for the balance score'
 
 t.test('the balance score covers the configured resources that the pod can use', async (t) => {
   const plugin = 'NodeResourcesBalancedAllocation';
-  const config = configOf(plugin, { resources: [{ name: 'cpu' }, { name: 'a.io/gpu' }] });
-  const { decide } = cluster({ config, nodes: [node('a', tenOfEach), node('b', tenOfEach)] });
+  const config = pluginConfigText(plugin, { resources: [{ name: 'cpu' }, { name: 'a.io/gpu' }] });
+  const { decide } = createCluster({ config, nodes: [node('a', tenOfEach), node('b', tenOfEach)] });
   t.equal(scoresOf(decide(requesting({ cpu: '2', 'a.io/gpu': '8' })), plugin)?.a, 70);
   t.equal(scoresOf(decide(requesting({ cpu: '2' })), plugin)?.a, 100);
 });
@@ -123,7 +123,7 @@ t.test('images of all containers count, with or without a tag', async (t) => {
   });
   // Half of the nodes have 2,024 MiB: (1012 - 23) / (2000 - 23).
   t.strictSame(
-    scoresOf(cluster({ nodes: [node('a', { images }), node('b')] }).decide(incomingPod), 'ImageLocality'),
+    scoresOf(createCluster({ nodes: [node('a', { images }), node('b')] }).decide(incomingPod), 'ImageLocality'),
     { a: 50, b: 0 },
   );
 });

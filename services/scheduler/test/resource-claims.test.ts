@@ -5,7 +5,7 @@ import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { schedulePod } from '../src/framework/schedule-pod.js';
 import { HintTable } from '../src/queue/hint-table.js';
-import { cluster, feasibleNodes, listerOf, node, outcome, makePod } from './support.js';
+import { createCluster, feasibleNodes, listerOf, node, outcome, makePod } from './support.js';
 import { meta, onHost } from './volume-objects.js';
 
 const baseObject = (kind: string) => ({ apiVersion: 'resource.k8s.io/v1', kind, metadata: { name: 'gpu' } });
@@ -36,7 +36,7 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
     pool: { name: 'b', generation: 1, resourceSliceCount: 1 },
   };
   const writes: string[] = [];
-  const testCluster = cluster({
+  const testCluster = createCluster({
     nodes: [node('a'), node('b')],
     listers: {
       resourceClaims: listerOf(claims),
@@ -142,13 +142,13 @@ t.test('a pod is tried again if its claim changes, or if another claim frees its
   const table = new HintTable(clusterWithClaims(makeClaim('x')).profile);
   const helps = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
     table.helps('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
-  const [podClaim, otherClaim, busy] = [makeClaim('x'), makeClaim('y'), makeClaim('y', allocatedOn('b'))];
+  const [podClaim, otherClaim, allocatedClaim] = [makeClaim('x'), makeClaim('y'), makeClaim('y', allocatedOn('b'))];
   t.strictSame(
-    [helps(podClaim), helps(makeClaim('x', allocatedOn('b')), podClaim), helps(otherClaim, busy)],
+    [helps(podClaim), helps(makeClaim('x', allocatedOn('b')), podClaim), helps(otherClaim, allocatedClaim)],
     [true, true, true],
   );
   t.strictSame(
-    [helps(podClaim, podClaim), helps(otherClaim), helps(busy, busy), helps(podClaim, undefined, podWithClaims('x', 'z'))],
+    [helps(podClaim, podClaim), helps(otherClaim), helps(allocatedClaim, allocatedClaim), helps(podClaim, undefined, podWithClaims('x', 'z'))],
     [false, false, false, false],
   );
 });

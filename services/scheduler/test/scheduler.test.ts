@@ -43,12 +43,12 @@ async function setUp(t: Test, config = defaults, api = new MemoryApi(), kubernet
     await leading;
   });
   const on = (name: string) => (api.get('pods', `default/${name}`) as Pod | undefined)?.spec?.nodeName;
-  const condition = (name: string) =>
+  const scheduledCondition = (name: string) =>
     (api.get('pods', `default/${name}`) as Pod | undefined)?.status?.conditions?.find(
       ({ type }) => type === 'PodScheduled',
     );
   const put = (added: Pod) => api.put('pods', added);
-  return { api, scheduler, advance: advance, on, condition, put, metrics, kept };
+  return { api, scheduler, advance: advance, on, scheduledCondition, put, metrics, kept };
 }
 
 t.test('pods are spread over nodes, with an event for each', async (t) => {
@@ -66,10 +66,10 @@ t.test('pods are spread over nodes, with an event for each', async (t) => {
 t.test(
   'an unschedulable pod waits with a condition and an event until a suitable node is added',
   async (t) => {
-    const { api, advance: advance, on, condition, put } = await setUp(t);
+    const { api, advance: advance, on, scheduledCondition, put } = await setUp(t);
     put(makePod('p', withRequests('2')));
     await advance(500);
-    t.match(condition('p'), {
+    t.match(scheduledCondition('p'), {
       status: 'False',
       reason: 'Unschedulable',
       message: 'no nodes available to schedule pods',
@@ -78,7 +78,7 @@ t.test(
     await advance(5_000);
     const message =
       '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.';
-    t.match(condition('p'), { reason: 'Unschedulable', message });
+    t.match(scheduledCondition('p'), { reason: 'Unschedulable', message });
     t.match(api.events.at(-1), { reason: 'FailedScheduling', message });
     api.put('nodes', node('large'));
     await advance(5_000);
@@ -101,13 +101,13 @@ t.test('a burst of pods never overfills a node, even before the watch reports th
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
-  const { api, advance: advance, on: nodeOf, condition, put } = await setUp(t);
+  const { api, advance: advance, on: nodeOf, scheduledCondition, put } = await setUp(t);
   api.put('nodes', node('a'));
   api.refuse = (_method, path) => (path.endsWith('/binding') ? 500 : undefined);
   put(makePod('p', withRequests('4')));
   await advance(500);
   t.equal(nodeOf('p'), undefined);
-  t.match(condition('p'), { status: 'False', reason: 'SchedulerError', message: /refused/ });
+  t.match(scheduledCondition('p'), { status: 'False', reason: 'SchedulerError', message: /refused/ });
   api.refuse = undefined;
   await advance(3_000);
   t.equal(nodeOf('p'), 'a');
@@ -167,11 +167,11 @@ t.test('a terminated pod frees its resources', async (t) => {
 });
 
 t.test('scheduling gates delay a pod; without them it is scheduled', async (t) => {
-  const { api, advance: advance, on, condition, put, scheduler } = await setUp(t);
+  const { api, advance: advance, on, scheduledCondition, put, scheduler } = await setUp(t);
   api.put('nodes', node('a'));
   put(makePod('p', { schedulingGates: [{ name: 'g' }] }));
   await advance(1_000);
-  t.equal(condition('p'), undefined, 'the condition is left to the apiserver');
+  t.equal(scheduledCondition('p'), undefined, 'the condition is left to the apiserver');
   t.match(scheduler.decisions('default/p'), [{ refused: [{ plugin: 'SchedulingGates' }] }]);
   put(makePod('p'));
   await advance(1_000);
@@ -371,11 +371,11 @@ t.test(
 );
 
 t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
-  const { api, advance: advance, on: nodeOf, condition, put } = await setUp(t);
+  const { api, advance: advance, on: nodeOf, scheduledCondition, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   put(makePod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
   await advance(1_000);
-  t.strictSame([nodeOf('p'), condition('p')], [undefined, undefined]);
+  t.strictSame([nodeOf('p'), scheduledCondition('p')], [undefined, undefined]);
   const claim = {
     apiVersion: 'resource.k8s.io/v1',
     kind: 'ResourceClaim',
@@ -384,7 +384,7 @@ t.test('a pod waits for an allocated ResourceClaim, then binds to the node of it
   };
   api.put('resourceclaims', claim);
   await advance(1_000);
-  t.match(condition('p')?.message, '3 cannot allocate all claims');
+  t.match(scheduledCondition('p')?.message, '3 cannot allocate all claims');
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['b'] }] }];
   api.put('resourceclaims', { ...claim, status: { allocation: { nodeSelector: { nodeSelectorTerms } } } });
   await advance(3_000);

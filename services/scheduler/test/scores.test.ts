@@ -3,7 +3,7 @@
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { feasibleNodesToFind } from '../src/framework/schedule-pod.js';
-import { type ClusterOptions, cluster, makeContainer, node, makePod, scoresOf, withRequests } from './support.js';
+import { type ClusterOptions, createCluster, makeContainer, node, makePod, scoresOf, withRequests } from './support.js';
 
 interface Case extends ClusterOptions {
   readonly title: string;
@@ -15,7 +15,7 @@ interface Case extends ClusterOptions {
 }
 
 const fit = 'NodeResourcesFit';
-const balanced = 'NodeResourcesBalancedAllocation';
+const balancePlugin = 'NodeResourcesBalancedAllocation';
 const strategy = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
@@ -117,7 +117,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'balance: equal shares',
-    plugin: balanced,
+    plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('2', '4Gi')),
     nodes: twoNodes,
     want: { a: 100, b: 100 },
@@ -125,14 +125,14 @@ const cases: readonly Case[] = [
   // CPU is 75% used and memory 25%. The standard deviation is 0.25, so the score is 75.
   {
     title: 'balance: unequal shares',
-    plugin: balanced,
+    plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('3', '2Gi')),
     nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'balance: a pod that evens out',
-    plugin: balanced,
+    plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
     pods: [makePod('x', { on: 'a', ...withRequests('1') })],
@@ -140,7 +140,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'balance: no score for a pod without requests',
-    plugin: balanced,
+    plugin: balancePlugin,
     incomingPod: makePod('p'),
     nodes: twoNodes,
     want: undefined,
@@ -200,19 +200,19 @@ const cases: readonly Case[] = [
 
 for (const { title, plugin, incomingPod, want, ...shape } of cases) {
   t.test(`${plugin}: ${title}`, async (t) => {
-    t.strictSame(scoresOf(cluster(shape).decide(incomingPod), plugin), want);
+    t.strictSame(scoresOf(createCluster(shape).decide(incomingPod), plugin), want);
   });
 }
 
 t.test('weights are those of Kubernetes', async (t) => {
-  const { weights } = cluster({ nodes: [] }).profile;
+  const { weights } = createCluster({ nodes: [] }).profile;
   const pluginNames = [
     'TaintToleration',
     'NodeAffinity',
     fit,
     'PodTopologySpread',
     'InterPodAffinity',
-    balanced,
+    balancePlugin,
     'ImageLocality',
   ];
   t.strictSame(
@@ -241,7 +241,7 @@ for (const [nodes, percentage, want] of [
 
 t.test('the next search starts where the last one ended', async (t) => {
   const nodes = Array.from({ length: 300 }, (_, index) => node(`n${index}`));
-  const { decide } = cluster({ nodes });
+  const { decide } = createCluster({ nodes });
   const visitedNodes = new Set<string>();
   for (let round = 0; round < 3; round += 1) {
     const decision = decide(makePod(`p${round}`));

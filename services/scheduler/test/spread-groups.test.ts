@@ -3,8 +3,8 @@
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import {
-  cluster,
-  configOf,
+  createCluster,
+  pluginConfigText,
   feasibleNodes,
   listerOf,
   node,
@@ -17,7 +17,7 @@ import { meta, nodes } from './volume-objects.js';
 
 t.test('pods that differ only in their node inclusion policies do not share cached counts', async (t) => {
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
-  const testCluster = cluster({
+  const testCluster = createCluster({
     nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],
     pods: [makePod('x', { on: 'a', labels: { app: 'web' } })],
   });
@@ -34,10 +34,10 @@ t.test('pods that differ only in their node inclusion policies do not share cach
 
 t.test("default constraints count the pods that match the pod's Services and its controller", async (t) => {
   const defaultConstraints = [{ maxSkew: 1, topologyKey: zone, whenUnsatisfiable: 'DoNotSchedule' }];
-  const config = configOf('PodTopologySpread', { defaultingType: 'List', defaultConstraints });
-  const [app, tier] = [{ app: 'web' }, { tier: 'front' }];
+  const config = pluginConfigText('PodTopologySpread', { defaultingType: 'List', defaultConstraints });
+  const [appLabel, tier] = [{ app: 'web' }, { tier: 'front' }];
   // Zone a has more pods with both labels, and zone b has more with either of them.
-  const pods = [{ ...app, ...tier }, app, app, tier, tier].map((labels, index) =>
+  const pods = [{ ...appLabel, ...tier }, appLabel, appLabel, tier, tier].map((labels, index) =>
     makePod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
   );
   const listerWith = <Spec>(kind: string, spec: Spec) =>
@@ -53,17 +53,17 @@ t.test("default constraints count the pods that match the pod's Services and its
   ] as const) {
     const listers = {
       services: listerWith('Service', { selector }),
-      replicaSets: listerWith('ReplicaSet', { selector: { matchLabels: app } }),
-      replicationControllers: listerWith('ReplicationController', { selector: app }),
+      replicaSets: listerWith('ReplicaSet', { selector: { matchLabels: appLabel } }),
+      replicationControllers: listerWith('ReplicationController', { selector: appLabel }),
     };
-    const incomingPod = makePod('p', { labels: { ...app, ...tier } });
+    const incomingPod = makePod('p', { labels: { ...appLabel, ...tier } });
     incomingPod.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
-    t.equal(feasibleNodes(cluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
+    t.equal(feasibleNodes(createCluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
   }
 });
 
 t.test('a nominated pod in the emptiest zone also raises the global minimum used for the skew', async (t) => {
-  const testCluster = cluster({ nodes, pods: [makePod('x', { on: 'b', ...withZoneSpread() })] });
+  const testCluster = createCluster({ nodes, pods: [makePod('x', { on: 'b', ...withZoneSpread() })] });
   testCluster.nominator.set(createPodInfo(makePod('first', withZoneSpread())), 'a');
   t.equal(feasibleNodes(testCluster, makePod('p', withZoneSpread())), 'a');
   testCluster.nominator.set(createPodInfo(makePod('second', withZoneSpread())), 'a');

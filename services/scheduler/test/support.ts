@@ -121,7 +121,7 @@ export interface TestCluster {
   decide(incomingPod: Pod, options?: { readonly dryRun?: boolean }): Decision;
 }
 
-export function cluster(shape: ClusterOptions): TestCluster {
+export function createCluster(shape: ClusterOptions): TestCluster {
   const { nodes, pods = [], listers = {}, config, actions = {} } = shape;
   const cache = new SchedulerCache();
   for (const member of nodes) cache.putNode(member);
@@ -221,7 +221,7 @@ export function feasibleNodes(testCluster: TestCluster, incomingPod: Pod): strin
 }
 
 /** Returns the text of a configuration with these arguments for one plugin. */
-export function configOf(name: string, args: object): string {
+export function pluginConfigText(name: string, args: object): string {
   const profiles = [{ pluginConfig: [{ name, args }] }];
   return JSON.stringify({
     apiVersion: 'kubescheduler.config.k8s.io/v1',

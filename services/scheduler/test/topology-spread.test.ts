@@ -4,7 +4,7 @@ import type { Pod, ReplicaSet, Service, TopologySpreadConstraint } from '@kubela
 import t from 'tap';
 import {
   type ClusterOptions,
-  cluster,
+  createCluster,
   hostname,
   listerOf,
   node,
@@ -19,7 +19,7 @@ const nodes = [
   node('a2', { labels: { [zone]: 'a' } }),
   node('b1', { labels: { [zone]: 'b' } }),
 ];
-const constraint = (overrides: Partial<TopologySpreadConstraint> = {}): TopologySpreadConstraint => ({
+const makeConstraint = (overrides: Partial<TopologySpreadConstraint> = {}): TopologySpreadConstraint => ({
   maxSkew: 1,
   topologyKey: zone,
   whenUnsatisfiable: 'DoNotSchedule',
@@ -28,14 +28,14 @@ const constraint = (overrides: Partial<TopologySpreadConstraint> = {}): Topology
 });
 const podWithSpread = (...topologySpreadConstraints: TopologySpreadConstraint[]) =>
   makePod('p', { labels: { app: 'a' }, topologySpreadConstraints });
-let counter = 0;
+let podCount = 0;
 const boundPod = (
   on: string,
   labels: Record<string, string> = { app: 'a' },
   overrides: Parameters<typeof makePod>[1] = {},
 ) => {
-  counter += 1;
-  return makePod(`x${counter}`, { on, labels, ...overrides });
+  podCount += 1;
+  return makePod(`x${podCount}`, { on, labels, ...overrides });
 };
 const skewMessage = (count: number, nodeCount = 3) =>
   `0/${nodeCount} nodes are available: ${count} node(s) didn't match pod topology spread constraints.`;
@@ -51,88 +51,88 @@ const inZoneA = {
 const taintedC = node('c1', { labels: { [zone]: 'c' }, taints: [{ key: 'k', effect: 'NoSchedule' }] });
 
 const filterCases: readonly (Partial<ClusterOptions> & { title: string; incomingPod: Pod; want: string })[] = [
-  { title: 'the emptier zone', incomingPod: podWithSpread(constraint()), pods: [boundPod('a1')], want: 'b1' },
+  { title: 'the emptier zone', incomingPod: podWithSpread(makeConstraint()), pods: [boundPod('a1')], want: 'b1' },
   {
     title: 'even zones, either of them',
-    incomingPod: podWithSpread(constraint()),
+    incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'a larger skew is allowed',
     incomingPod: podWithSpread(
-      constraint({ maxSkew: 2, topologyKey: zone }),
-      constraint({ topologyKey: hostname }),
+      makeConstraint({ maxSkew: 2, topologyKey: zone }),
+      makeConstraint({ topologyKey: hostname }),
     ),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'by host',
-    incomingPod: podWithSpread(constraint({ topologyKey: hostname })),
+    incomingPod: podWithSpread(makeConstraint({ topologyKey: hostname })),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'no place keeps the skew',
-    incomingPod: podWithSpread(constraint()),
+    incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1')],
     nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zone]: 'b' }, cpu: '0', pods: '0' })],
     want: "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'a node without the label',
-    incomingPod: podWithSpread(constraint({ topologyKey: 'rack' })),
+    incomingPod: podWithSpread(makeConstraint({ topologyKey: 'rack' })),
     want: "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
   },
   {
     title: 'nodes without the label are no domain',
-    incomingPod: podWithSpread(constraint()),
+    incomingPod: podWithSpread(makeConstraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'pods of other namespaces do not count',
-    incomingPod: podWithSpread(constraint()),
+    incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('b1', { app: 'a' }, { namespace: 'other' })],
     want: 'a1',
   },
   {
     title: 'terminating pods do not count',
-    incomingPod: podWithSpread(constraint()),
+    incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1'), boundPod('b1', { app: 'a' }, { deleting: true })],
     want: 'b1',
   },
   {
     title: 'other pods do not count',
-    incomingPod: podWithSpread(constraint()),
+    incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1', { app: 'b' }), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'a pod that does not select itself',
-    incomingPod: { ...podWithSpread(constraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
+    incomingPod: { ...podWithSpread(makeConstraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
     pods: [boundPod('a1')],
     want: 'b1',
   },
   {
     title: 'minDomains: too few domains count as an empty one',
-    incomingPod: podWithSpread(constraint({ minDomains: 3 })),
+    incomingPod: podWithSpread(makeConstraint({ minDomains: 3 })),
     pods: [boundPod('a1'), boundPod('b1')],
     want: skewMessage(3),
   },
   {
     title: 'minDomains: enough domains',
-    incomingPod: podWithSpread(constraint({ minDomains: 2 })),
+    incomingPod: podWithSpread(makeConstraint({ minDomains: 2 })),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'nodeAffinityPolicy Honor: domains it may not use do not count',
     incomingPod: {
-      ...podWithSpread(constraint()),
-      spec: { ...podWithSpread(constraint()).spec, containers: [], ...inZoneA },
+      ...podWithSpread(makeConstraint()),
+      spec: { ...podWithSpread(makeConstraint()).spec, containers: [], ...inZoneA },
     },
     pods: [boundPod('a1')],
     want: 'a2',
@@ -140,9 +140,9 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
   {
     title: 'nodeAffinityPolicy Ignore: domains that the pod may not use count',
     incomingPod: {
-      ...podWithSpread(constraint()),
+      ...podWithSpread(makeConstraint()),
       spec: {
-        ...podWithSpread(constraint({ nodeAffinityPolicy: 'Ignore' })).spec,
+        ...podWithSpread(makeConstraint({ nodeAffinityPolicy: 'Ignore' })).spec,
         containers: [],
         ...inZoneA,
       },
@@ -152,14 +152,14 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
   },
   {
     title: 'nodeTaintsPolicy Ignore: a tainted domain counts',
-    incomingPod: podWithSpread(constraint()),
+    incomingPod: podWithSpread(makeConstraint()),
     nodes: [...nodes, taintedC],
     pods: [boundPod('a1'), boundPod('b1')],
     want: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Honor: a tainted domain does not count',
-    incomingPod: podWithSpread(constraint({ nodeTaintsPolicy: 'Honor' })),
+    incomingPod: podWithSpread(makeConstraint({ nodeTaintsPolicy: 'Honor' })),
     nodes: [...nodes, taintedC],
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
@@ -167,7 +167,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
   {
     title: 'matchLabelKeys: only the same revision counts',
     incomingPod: {
-      ...podWithSpread(constraint({ matchLabelKeys: ['rev'] })),
+      ...podWithSpread(makeConstraint({ matchLabelKeys: ['rev'] })),
       metadata: { name: 'p', namespace: 'default', labels: { app: 'a', rev: '2' } },
     },
     pods: [boundPod('b1', { app: 'a', rev: '1' }), boundPod('a1', { app: 'a', rev: '2' })],
@@ -175,18 +175,18 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
   },
   {
     title: 'two constraints must both hold',
-    incomingPod: podWithSpread(constraint(), constraint({ topologyKey: hostname })),
+    incomingPod: podWithSpread(makeConstraint(), makeConstraint({ topologyKey: hostname })),
     pods: [boundPod('b1')],
     want: 'a1',
   },
 ];
 
 for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(incomingPod)), want));
+  t.test(title, async (t) => t.equal(outcome(createCluster({ nodes, ...shape }).decide(incomingPod)), want));
 }
 
 const soft = (overrides: Partial<TopologySpreadConstraint> = {}) =>
-  constraint({ whenUnsatisfiable: 'ScheduleAnyway', ...overrides });
+  makeConstraint({ whenUnsatisfiable: 'ScheduleAnyway', ...overrides });
 const services = listerOf<Service>([
   {
     apiVersion: 'v1',
@@ -267,7 +267,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   { title: 'defaults: a bare pod', incomingPod: plain, pods: [boundPod('a1')], want: undefined },
   {
     title: 'defaults: none when the pod has its own',
-    incomingPod: podWithSpread(constraint({ maxSkew: 9 })),
+    incomingPod: podWithSpread(makeConstraint({ maxSkew: 9 })),
     listers: { services },
     want: undefined,
   },
@@ -293,6 +293,6 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, incomingPod, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(incomingPod), 'PodTopologySpread'), want),
+    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).decide(incomingPod), 'PodTopologySpread'), want),
   );
 }

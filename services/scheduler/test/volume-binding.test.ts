@@ -4,7 +4,7 @@ import { type PersistentVolume, type PersistentVolumeClaim, statusErrors } from 
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { volumeBinding } from '../src/plugins/volume-binding.js';
-import { cluster, listerOf, makePod } from './support.js';
+import { createCluster, listerOf, makePod } from './support.js';
 import {
   boundPvc,
   makePvc,
@@ -30,7 +30,7 @@ function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume
   const incomingPod = podWithPvcs(...claims.map(({ metadata }) => metadata.name));
   const state = { claims, pods: [incomingPod], nodes: [...nodes], nowMs: 0, meanwhile: () => {} };
   const writes: string[] = [];
-  const { handle, cache } = cluster({
+  const { handle, cache } = createCluster({
     nodes: state.nodes,
     listers: {
       storageClasses,
@@ -109,11 +109,11 @@ t.test('the wait for a volume ends as soon as its outcome is known', async (t) =
 });
 
 t.test('a refused write fails the binding, and an unexpected error is rethrown', async (t) => {
-  const bindWith = (error: Error) => {
+  const bindFailingWith = (error: Error) => {
     const { handle, bind } = reserveNodeA([dynamicPvc], []);
     handle.actions.selectNode = () => Promise.reject(error);
     return bind();
   };
-  t.equal(await bindWith(statusErrors.badRequest('no')), 'binding volumes: no');
-  await t.rejects(bindWith(new TypeError('bug')), TypeError);
+  t.equal(await bindFailingWith(statusErrors.badRequest('no')), 'binding volumes: no');
+  await t.rejects(bindFailingWith(new TypeError('bug')), TypeError);
 });

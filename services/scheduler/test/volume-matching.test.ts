@@ -3,11 +3,11 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { cluster, feasibleNodes, listerOf, node, outcome, makePod, zone } from './support.js';
+import { createCluster, feasibleNodes, listerOf, node, outcome, makePod, zone } from './support.js';
 import {
   boundPvc,
   makePvc,
-  csi,
+  csiSource,
   csiNode,
   meta,
   nodes,
@@ -52,7 +52,7 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
   ];
   for (const [title, volumes, expected] of cases) {
     const listers = { storageClasses, claims: listerOf([dataPvc]), volumes: listerOf(volumes) };
-    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs('data')), expected, title);
+    t.equal(feasibleNodes(createCluster({ nodes, listers }), podWithPvcs('data')), expected, title);
   }
 });
 
@@ -68,7 +68,7 @@ t.test('a PVC that names a volume counts as bound only once the binding is marke
     claims: listerOf(claims),
     volumes: listerOf([volume('v', { storageClassName: 'x', ...onHost('b') })]),
   };
-  const { decide } = cluster({ nodes, listers });
+  const { decide } = createCluster({ nodes, listers });
   t.equal(outcome(decide(podWithPvcs('done'))), 'b');
   t.match(outcome(decide(podWithPvcs('late', 'begun'))), /unbound immediate/);
   t.match(outcome(decide(podWithPvcs('late', 'done'))), /1 node.* node affinity, 2 node.* find available/);
@@ -89,7 +89,7 @@ t.test('the PVC of an ephemeral volume must be controlled by its pod', async (t)
       claims: listerOf([makePvc('p-v', { storageClassName: 'made' }, { metadata })]),
     };
     t.equal(
-      feasibleNodes(cluster({ nodes, listers }), makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
+      feasibleNodes(createCluster({ nodes, listers }), makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] })),
       expected,
     );
   }
@@ -120,7 +120,7 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
         { ...storageCapacity, ...difference },
       ]),
     };
-    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs('data')), expected);
+    t.equal(feasibleNodes(createCluster({ nodes, listers }), podWithPvcs('data')), expected);
   }
 });
 
@@ -135,7 +135,7 @@ t.test("a node's limit counts attached volumes, and those that will be provision
       boundPvc('attached', 'v'),
       boundPvc('plain', 'w'),
     ]),
-    volumes: listerOf([volume('v', csi('1')), volume('w')]),
+    volumes: listerOf([volume('v', csiSource('1')), volume('w')]),
     csiNodes: listerOf([csiNode('a', 1), csiNode('b', 1)]),
     volumeAttachments: listerOf(
       [spec, { ...spec, source: {} }].map((spec) => ({ spec, ...baseObject('VolumeAttachment', 'v') })),
@@ -146,7 +146,7 @@ t.test("a node's limit counts attached volumes, and those that will be provision
     [['x', 'y'], ''],
     [['attached', 'plain'], 'ab'],
   ] as const)
-    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs(...pvcNames)), expected, pvcNames.join());
+    t.equal(feasibleNodes(createCluster({ nodes, listers }), podWithPvcs(...pvcNames)), expected, pvcNames.join());
 });
 
 t.test('pods on a node share a disk only if both are read-only, and never share an EBS volume', async (t) => {
@@ -164,7 +164,7 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
     const podDisks = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
     t.strictSame(
       podDisks.map((diskUnderTest) =>
-        feasibleNodes(cluster({ nodes, pods }), makePod('p', { volumes: [diskUnderTest, disk('own', false)] })),
+        feasibleNodes(createCluster({ nodes, pods }), makePod('p', { volumes: [diskUnderTest, disk('own', false)] })),
       ),
       [readers, 'b', 'b', 'ab'],
     );
@@ -177,7 +177,7 @@ t.test(
     const region = { 'topology.kubernetes.io/region': 'r' };
     const volumes = listerOf([volume('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
     const extraNodes = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
-    const testCluster = cluster({
+    const testCluster = createCluster({
       nodes: [...nodes, ...extraNodes],
       listers: { volumes, claims: listerOf([boundPvc('data', 'v')]) },
     });

@@ -86,4 +86,4 @@ export const csiNode = (name: string, volumeLimit: number): CSINode => ({
   metadata: { name },
   spec: { drivers: [{ name: 'd', nodeID: name, allocatable: { count: volumeLimit } }] },
 });
-export const csi = (volumeHandle: string) => ({ csi: { driver: 'd', volumeHandle } });
+export const csiSource = (volumeHandle: string) => ({ csi: { driver: 'd', volumeHandle } });

@@ -4,11 +4,11 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, cluster, listerOf, outcome, makePod, zone } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, outcome, makePod, zone } from './support.js';
 import {
   boundPvc,
   makePvc,
-  csi,
+  csiSource,
   csiNode,
   meta,
   nodes,
@@ -223,7 +223,7 @@ const cases: readonly Case[] = [
     title: 'a node at its volume limit is rejected',
     incomingPod: podWithPvcs('y'),
     claims: [boundPvc('x', 'v1'), boundPvc('y', 'v2')],
-    volumes: [volume('v1', csi('1')), volume('v2', csi('2'))],
+    volumes: [volume('v1', csiSource('1')), volume('v2', csiSource('2'))],
     csiNodes: [csiNode('a', 1), csiNode('b', 1)],
     pods: [user('x', 'a', 'x')],
     want: 'b',
@@ -233,7 +233,7 @@ const cases: readonly Case[] = [
     incomingPod: podWithPvcs('x'),
     nodes: nodes.slice(0, 1),
     claims: [boundPvc('x', 'v1')],
-    volumes: [volume('v1', csi('1'))],
+    volumes: [volume('v1', csiSource('1'))],
     csiNodes: [csiNode('a', 1)],
     pods: [user('x', 'a', 'x')],
     want: 'a',
@@ -242,7 +242,7 @@ const cases: readonly Case[] = [
     title: 'all nodes are at their volume limit',
     incomingPod: podWithPvcs('y'),
     claims: [boundPvc('y', 'v2')],
-    volumes: [volume('v2', csi('2'))],
+    volumes: [volume('v2', csiSource('2'))],
     csiNodes: [csiNode('a', 0), csiNode('b', 0)],
     want: noNodesMessage('2 node(s) exceed max volume count'),
   },
@@ -261,13 +261,13 @@ const listers = ({
 
 for (const { title, incomingPod, want, claims = [], volumes = [], csiNodes = [], ...shape } of cases) {
   t.test(title, async (t) => {
-    const testCluster = cluster({ nodes, ...shape, listers: listers({ claims, volumes, csiNodes }) });
+    const testCluster = createCluster({ nodes, ...shape, listers: listers({ claims, volumes, csiNodes }) });
     t.equal(outcome(testCluster.decide(incomingPod)), want);
   });
 }
 
 t.test('a volume that is reserved for one pod is not used for the next one', async (t) => {
-  const testCluster = cluster({
+  const testCluster = createCluster({
     nodes,
     listers: listers({ claims: [makePvc('x'), makePvc('y')], volumes: [volume('v', onHost('b'))] }),
   });
@@ -284,7 +284,7 @@ t.test('a volume that is reserved for one pod is not used for the next one', asy
 t.test('a pod is bound after its PVCs', async (t) => {
   const dataPvc = makePvc('data', { storageClassName: 'made' });
   const selections: string[] = [];
-  const testCluster = cluster({
+  const testCluster = createCluster({
     nodes,
     listers: { ...listers({ claims: [dataPvc] }), pods: listerOf([podWithPvcs('data')]) },
     actions: {

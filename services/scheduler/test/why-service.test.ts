@@ -80,6 +80,6 @@ t.test('decisions are looked up by pod key, and API defaults are applied to a wh
 t.test('invalid requests are refused with a reason', async (t) => {
   await t.rejects(query('debug.decisions', {}), { code: 'invalidArgument' });
   await t.rejects(query('debug.whatIf', { pod: { kind: 'Node' } }), { code: 'invalidArgument' });
-  const broken = { ...makePod('q'), spec: { containers: 'none' } };
-  await t.rejects(query('debug.whatIf', { pod: broken }), { code: 'invalidArgument', message: /Pod/ });
+  const invalidPod = { ...makePod('q'), spec: { containers: 'none' } };
+  await t.rejects(query('debug.whatIf', { pod: invalidPod }), { code: 'invalidArgument', message: /Pod/ });
 });

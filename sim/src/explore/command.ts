@@ -7,14 +7,14 @@ import type { Bounds } from './group.js';
  * The limits of each search. The first two searches take under a minute on an idle CPU, and the third takes
  * several minutes.
  */
-const boundsDefault: readonly Bounds[] = [
+const defaultBounds: readonly Bounds[] = [
   { members: 3, campaigns: 2, proposals: 1, crashes: 0, deviations: 0 },
   { members: 3, campaigns: 2, proposals: 1, crashes: 1, deviations: 0 },
   { members: 3, campaigns: 2, proposals: 0, crashes: 1, deviations: 1 },
 ];
 
 /**
- * Model-checks the Raft core: runs one exhaustive search per entry of `boundsDefault` and prints its result.
+ * Model-checks the Raft core: runs one exhaustive search per entry of `defaultBounds` and prints its result.
  * Stops and returns false at the first safety violation.
  */
 export async function runExplore(options: {
@@ -26,7 +26,7 @@ export async function runExplore(options: {
 }): Promise<boolean> {
   const { statesMax, plantedBug, json, print, progress } = options;
   const core = await importWith('@kubelab/etcd-raft/core', plantedBug);
-  for (const bounds of boundsDefault) {
+  for (const bounds of defaultBounds) {
     const result = explore(bounds, {
       statesMax,
       core,

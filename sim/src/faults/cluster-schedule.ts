@@ -7,7 +7,7 @@ import { type HostFault, partitionHost } from './host-fault.js';
  * An entry of a fault schedule. Entries are independent, so a failing schedule can be shrunk by dropping
  * entries.
  */
-export interface ClusterEntry {
+export interface ClusterFaultEntry {
   readonly id: number;
   readonly atMs: number;
   readonly faults: readonly HostFault[];
@@ -52,8 +52,8 @@ export function drawClusterFaults(
   random: Random,
   hosts: FaultHosts,
   { everyMsMax, fromMs, untilMs }: { everyMsMax: number; fromMs: number; untilMs: number },
-): ClusterEntry[] {
-  const entries: ClusterEntry[] = [];
+): ClusterFaultEntry[] {
+  const entries: ClusterFaultEntry[] = [];
   const all = [...hosts.all, ...hosts.watchers];
   for (let atMs = fromMs; atMs < untilMs; atMs += random.next() * everyMsMax) {
     const host = all[random.int(all.length)] ?? '';

@@ -29,9 +29,9 @@ export class FaultInjector {
   }
 
   /** Records and injects the faults of one entry of a schedule. */
-  begin(id: number, faults: readonly HostFault[]): void {
+  startFaults(id: number, faults: readonly HostFault[]): void {
     for (const [index, fault] of faults.entries()) {
-      this.announce(
+      this.recordFault(
         index === 0 ? `${id}` : `${id}.${index}`,
         fault,
         describeBriefly(fault),
@@ -45,7 +45,7 @@ export class FaultInjector {
    * Adds a fault to the timeline and the recording, without injecting it. A fault without `durationMs` lasts
    * until heal().
    */
-  announce(id: string, fault: object, text: string, durationMs: number | undefined): void {
+  recordFault(id: string, fault: object, text: string, durationMs: number | undefined): void {
     const { note, recorder, simulation } = this.#dependencies;
     note(`[${id}] ${text}`);
     recorder?.fault(id, fault, text, durationMs);

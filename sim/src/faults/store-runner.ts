@@ -13,7 +13,7 @@ import {
 
 /** The time limit for a series of leader crashes (the fault kind `hunt`), in case no leader is elected. */
 const huntMsMax = 6_000;
-const checkEveryMs = 5;
+const leaderPollMs = 5;
 const corruptionDownMs = 120;
 
 /**
@@ -49,7 +49,7 @@ export class FaultRunner {
   }
 
   start(faults: readonly StoreEntry[]): void {
-    for (const fault of faults) this.#simulation.schedule(fault.atMs, () => this.#begin(fault));
+    for (const fault of faults) this.#simulation.schedule(fault.atMs, () => this.#startFault(fault));
   }
 
   heal(): void {
@@ -75,19 +75,19 @@ export class FaultRunner {
     });
   }
 
-  #begin({ id, target, fault }: StoreEntry): void {
+  #startFault({ id, target, fault }: StoreEntry): void {
     const members = this.#store.members();
     const name = target === 'leader' ? this.#store.leader() : members[target ?? 0];
     if (name === undefined) return;
-    if (typeof fault === 'function') this.injector.begin(id, fault(name, members));
-    else this.#beginSimulated(id, fault, name);
+    if (typeof fault === 'function') this.injector.startFaults(id, fault(name, members));
+    else this.#startSimulatedFault(id, fault, name);
   }
 
-  #beginSimulated(id: number, fault: SimulatedFault, name: string): void {
+  #startSimulatedFault(id: number, fault: SimulatedFault, name: string): void {
     const { injector } = this;
     const durationMs = fault.kind === 'failingDisk' ? fault.durationMs : 0;
     const text = describeSimulatedFault(fault, name);
-    injector.announce(`${id}`, fault, text, fault.kind === 'rot' ? undefined : durationMs);
+    injector.recordFault(`${id}`, fault, text, fault.kind === 'rot' ? undefined : durationMs);
     if (fault.kind === 'hunt') this.#crashLeaders([...fault.strikes]);
     else if (fault.kind === 'rot') this.#corruptLog(name, fault.at);
     else if (fault.kind === 'failingDisk') {
@@ -107,7 +107,7 @@ export class FaultRunner {
     const crashNextLeader = () => {
       if (this.#simulation.nowMs >= this.#huntUntilMs) return;
       const leader = this.#store.leader();
-      if (leader === undefined) return this.#simulation.schedule(checkEveryMs, crashNextLeader);
+      if (leader === undefined) return this.#simulation.schedule(leaderPollMs, crashNextLeader);
       const strike = strikes.shift();
       if (strike === undefined) {
         this.#huntUntilMs = 0;
@@ -119,7 +119,7 @@ export class FaultRunner {
         if (this.#simulation.nowMs >= this.#huntUntilMs) return;
         this.#store.note(`the hunted ${leader} crashes`);
         this.injector.inject({ kind: 'kill', target: leader, durationMs: strike.downMs });
-        this.#simulation.schedule(checkEveryMs, crashNextLeader);
+        this.#simulation.schedule(leaderPollMs, crashNextLeader);
       });
     };
     crashNextLeader();
@@ -131,12 +131,12 @@ export class FaultRunner {
    */
   #corruptLog(name: string, position: number): void {
     const isMember = this.#store.members().includes(name);
-    if (this.#isHealed || !isMember || !this.#store.canSpare(name)) return;
+    if (this.#isHealed || !isMember || !this.#store.hasQuorumWithout(name)) return;
     if (this.#operator.busy) {
       this.#simulation.schedule(corruptionDownMs, () => this.#corruptLog(name, position));
       return;
     }
-    this.#store.condemn(name);
+    this.#store.markCorrupt(name);
     this.#store.crash(name);
     this.#simulation.schedule(corruptionDownMs / 2, () => {
       const flipped = this.#store.rot(name, position);

@@ -50,7 +50,7 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
   const drawCrash = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
   const drawCrashes = () => Array.from({ length: 4 + random.int(leaderCrashesMax - 4) }, drawCrash);
   const rates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
-  const brokenDisk = (): TargetedFault =>
+  const drawDiskFault = (): TargetedFault =>
     random.next() < 0.5
       ? { target: member(), fault: { kind: 'failingDisk', durationMs: drawMs() } }
       : faultOn(member(), { kind: 'disk', full: true, durationMs: drawMs() });
@@ -65,7 +65,7 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
     [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
     [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
     [1, () => faultOn(member(), { kind: 'disk', durationMs: drawMs(), fsyncDelayMs: 20 + upTo(300) })],
-    [1, brokenDisk],
+    [1, drawDiskFault],
     [1, () => ({ fault: { kind: 'hunt', strikes: drawCrashes() } })],
     [1, () => faultOn(member(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
     [0.4, () => ({ target: member(), fault: { kind: 'rot', at: random.next() } })],

@@ -3,7 +3,7 @@
 
 import type { Interval } from '@kubelab/history/availability';
 import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
-import { brokenInvariants } from '@kubelab/history/invariants';
+import { violatedInvariants } from '@kubelab/history/invariants';
 import type { Period, ServiceCaller } from './clients.js';
 import type { ObservedEvent } from './scene.js';
 import type { Fault } from './schedule.js';
@@ -221,7 +221,7 @@ const checks: Readonly<Record<string, Check>> = {
   toldConnections,
   workedAgain,
   noFalseHealth,
-  invariants: (_truth, incidents) => incidents.flatMap(brokenInvariants),
+  invariants: (_truth, incidents) => incidents.flatMap(violatedInvariants),
 };
 
 /** Returns each disagreement between the reports and the truth, with the name of its check. */

@@ -15,7 +15,7 @@ const writeEveryMs = 300;
 const fastWritesAfterErrorMs = 1_000;
 const idleSlowdownFactor = 7;
 const unsampledTraceparent = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
-const connectEveryMs = 100;
+const connectIntervalMs = 100;
 const tls = tlsOf('kubernetes-admin', ['system:masters']);
 export const podPort = 8_080;
 
@@ -35,7 +35,7 @@ export class SteadyWriter {
    */
   readonly waits: Period[] = [];
   /** After this time the write rate drops, unless a write is pending. Writes are expensive to simulate. */
-  alertUntilMs = 0;
+  fastWritesUntilMs = 0;
   #pendingSinceMs: number | undefined;
 
   constructor(world: World) {
@@ -69,7 +69,7 @@ export class SteadyWriter {
         } catch (error) {
           if (!(error instanceof ApiError)) throw error;
           // Another failure often follows soon, and the slow write rate would miss it.
-          this.alertUntilMs = Math.max(this.alertUntilMs, clock.nowMs() + fastWritesAfterErrorMs);
+          this.fastWritesUntilMs = Math.max(this.fastWritesUntilMs, clock.nowMs() + fastWritesAfterErrorMs);
         }
         if (idleConnection !== transport) await transport.close();
       };
@@ -77,7 +77,7 @@ export class SteadyWriter {
     timers.setInterval(() => {
       tickCount += 1;
       const isDue =
-        clock.nowMs() < this.alertUntilMs ||
+        clock.nowMs() < this.fastWritesUntilMs ||
         this.#pendingSinceMs !== undefined ||
         tickCount % idleSlowdownFactor === 0;
       if (isDue) void writers[tickCount % writers.length]?.();
@@ -118,7 +118,7 @@ export class ServiceCaller {
         counter.add(`default/${service}`, isServed ? 'succeeded' : 'failed', timeMs);
         if (!isServed) this.failures.push({ service, timeMs });
       }
-    }, connectEveryMs);
+    }, connectIntervalMs);
     return { address: server.address, role: () => 'serving', ready: () => true, stop: () => server.close() };
   }
 }

@@ -26,14 +26,14 @@ export class Trial {
   readonly scene: IncidentScene;
   /** The exports of the history service module. `retold` overwrites them to plant a bug. */
   readonly #history: object;
-  readonly #caller: ServiceCaller;
+  readonly #serviceCaller: ServiceCaller;
   readonly #writer: SteadyWriter;
   readonly #admin: ReturnType<IncidentScene['cluster']['person']>;
 
   private constructor(scene: IncidentScene, caller: ServiceCaller, history: object) {
     this.#history = history;
     this.scene = scene;
-    this.#caller = caller;
+    this.#serviceCaller = caller;
     this.#admin = scene.cluster.person('author');
     this.#writer = new SteadyWriter(scene.simulation.world('writer'));
   }
@@ -72,13 +72,13 @@ export class Trial {
       // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
       const leadMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, planned.gapMs);
       await scene.advanceSeconds(Math.max(0, planned.gapMs - leadMs) / 1_000);
-      this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
+      this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
       await scene.advanceSeconds(leadMs / 1_000);
       if (planned.gapMs > 0) earlier.push(...(await scene.summaries(startedAtMs)));
       const isFree = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
       const fallbackVictims = planned.action === 'change' ? [] : scene.cluster.store.members();
-      const victim = [...this.#candidates(planned), ...fallbackVictims].find(isFree) ?? '';
+      const victim = [...this.#candidateVictims(planned), ...fallbackVictims].find(isFree) ?? '';
       const fault = { ...planned, victim, fromMs: scene.nowMs, toMs: Number.POSITIVE_INFINITY };
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));
@@ -99,7 +99,7 @@ export class Trial {
         .map((ms) => scene.simulation.startMs + ms)
         .filter((ms) => ms > startedAtMs),
       waits: this.#writer.waits.splice(0),
-      failures: this.#caller.failures.splice(0),
+      failures: this.#serviceCaller.failures.splice(0),
     };
     return { truth, incidents: await scene.incidents(startedAtMs) };
   }
@@ -124,14 +124,14 @@ export class Trial {
     if (
       !hasLeaders ||
       !scene.cluster.isReady() ||
-      (this.#caller.failures.at(-1)?.timeMs ?? 0) > scene.nowMs - 3_000
+      (this.#serviceCaller.failures.at(-1)?.timeMs ?? 0) > scene.nowMs - 3_000
     )
       return false;
     return (await scene.summaries(startMs)).every(({ state }) => state === 'resolved');
   }
 
   /** Returns the hosts or Services that a fault can target, in order of preference. */
-  #candidates({ role, action }: PlannedFault): string[] {
+  #candidateVictims({ role, action }: PlannedFault): string[] {
     const { store, machines } = this.scene.cluster;
     if (action === 'change') return patchedServices;
     if (role === 'leader' || role === 'follower')
@@ -155,10 +155,10 @@ export class Trial {
         () => this.#patchService(victim, specPatch(victim, podPort)),
       ],
     }[fault.action];
-    this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
+    this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
     await inject?.();
     await this.#admin.world.timers.sleep(fault.durationMs);
-    this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;
+    this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
     await repair?.();
     fault.toMs = scene.nowMs;
   }
@@ -172,7 +172,7 @@ export class Trial {
     await this.#patchService(fault.victim, spec);
     fault.fromMs = this.scene.nowMs;
     const hasFailed = () =>
-      this.#caller.failures.some(
+      this.#serviceCaller.failures.some(
         ({ service: name, timeMs }) => name === fault.victim && timeMs > fault.fromMs,
       );
     while (!hasFailed()) await this.#admin.world.timers.sleep(500);

@@ -100,20 +100,20 @@ async function shrinkFailure(
   { progress }: Output,
 ): Promise<ClusterRunResult> {
   const { seed, violation } = result;
-  let best = result;
+  let smallestFailure = result;
   await shrinkSchedule(
     result.schedule,
     async (schedule) => {
       const rerun = await runClusterSeed({ seed, plantedBug, minutes, schedule, withLogs: logs });
       if (rerun.violation?.property !== violation?.property) return false;
-      best = rerun;
+      smallestFailure = rerun;
       return true;
     },
     ({ faults, clients }, runs) =>
       progress(`shrinking: ${faults.length} faults, ${clients.length} actions after ${runs} runs `),
   );
   progress('');
-  return best;
+  return smallestFailure;
 }
 
 function flagsOf({ minutes }: ClusterCommand): string[] {
@@ -160,22 +160,22 @@ async function runPlantedBugs(
   const { from, seeds: count = plantedSeedsMax, jobs } = command;
   let missed = 0;
   for (const planted of bugs) {
-    let caught: ClusterRunResult | undefined;
+    let detectingRun: ClusterRunResult | undefined;
     const { seconds } = await runSeeds<ClusterRunResult>(
       { from, count, jobs, planted, flags: flagsOf(command) },
       (result) => {
         progress(`${planted}: ${result.seed} `);
-        if (result.violation !== undefined) caught = result;
-        return caught === undefined;
+        if (result.violation !== undefined) detectingRun = result;
+        return detectingRun === undefined;
       },
     );
     progress('');
     const elapsed = `${seconds.toFixed(0).padStart(4)} s`;
-    if (caught === undefined) missed += 1;
+    if (detectingRun === undefined) missed += 1;
     print(
-      caught === undefined
+      detectingRun === undefined
         ? `${planted.padEnd(bugColumnWidth)} NOT caught in ${count} seeds, ${elapsed}`
-        : `${planted.padEnd(bugColumnWidth)} seed ${String(caught.seed).padEnd(5)} ${elapsed}  ${caught.violation?.property}`,
+        : `${planted.padEnd(bugColumnWidth)} seed ${String(detectingRun.seed).padEnd(5)} ${elapsed}  ${detectingRun.violation?.property}`,
     );
   }
   print(`${bugs.length - missed} passed, ${missed} failed`);

@@ -193,13 +193,13 @@ function checkQuotas(history: History): string[] {
       history
         .list(kind)
         .filter((object) => object.metadata.namespace === metadata.namespace && isCounted(object)).length;
-    const actual = {
+    const actualUsage = {
       pods: countObjects('Pod', (pod) => !is<Pod>(pod, 'Pod') || !isTerminal(pod)),
       services: countObjects('Service'),
       persistentvolumeclaims: countObjects('PersistentVolumeClaim'),
       'count/jobs.batch': countObjects('Job'),
     };
-    return Object.entries(actual).flatMap(([name, actualCount]) =>
+    return Object.entries(actualUsage).flatMap(([name, actualCount]) =>
       status?.used?.[name] === String(actualCount)
         ? []
         : [`ResourceQuota ${metadata.name} counts ${status?.used?.[name]} ${name}, not ${actualCount}`],

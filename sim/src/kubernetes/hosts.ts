@@ -170,14 +170,14 @@ export class SimulatedCluster {
   person(name: string): { readonly world: World; readonly client: Client } {
     const world = this.#simulation.world(name);
     const tls = tlsOf('kubernetes-admin', ['system:masters']);
-    return { world, client: this.#client(world, tls, apiservers) };
+    return { world, client: this.#createClient(world, tls, apiservers) };
   }
 
   #addHost(name: string, component: string, start: StartComponent): void {
     this.#hosts.set(name, { component, start, startCount: 0, runningComponent: undefined });
   }
 
-  #client(world: World, tls: TlsMaterial, addresses: readonly Address[]): Client {
+  #createClient(world: World, tls: TlsMaterial, addresses: readonly Address[]): Client {
     const telemetry = silentTelemetry(world, 'client', world.host);
     this.#options.recorder?.follow(telemetry);
     return new Client(connectApiserver({ world, telemetry, links: createLinks() }, { addresses, tls }));

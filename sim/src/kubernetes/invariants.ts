@@ -48,7 +48,7 @@ export interface InvariantDependencies {
 export class ClusterInvariants {
   readonly #dependencies: InvariantDependencies;
   /** Number of pods allowed for a Deployment or ReplicaSet, by uid. */
-  readonly #allowed = new Map<string, SlidingMax>();
+  readonly #podLimits = new Map<string, SlidingMax>();
   /** When the pod with this name was last ready. Infinity while it is ready. */
   readonly #lastReadyMs = new Map<string, number>();
   /** ReplicaSets with more pods than allowed. */
@@ -95,13 +95,13 @@ export class ClusterInvariants {
 
   #setPodLimit(object: KubeObject, count: number): void {
     const uid = object.metadata.uid ?? '';
-    const recent = this.#allowed.get(uid) ?? new SlidingMax();
+    const recent = this.#podLimits.get(uid) ?? new SlidingMax();
     recent.set(count, this.#dependencies.nowMs());
-    this.#allowed.set(uid, recent);
+    this.#podLimits.set(uid, recent);
   }
 
   #podLimit(uid: string): number {
-    return this.#allowed.get(uid)?.max(this.#dependencies.nowMs()) ?? 0;
+    return this.#podLimits.get(uid)?.max(this.#dependencies.nowMs()) ?? 0;
   }
 
   /** The ReplicaSets of a Deployment must never ask for more pods than its replicas and surge allow. */
@@ -159,11 +159,11 @@ export class ClusterInvariants {
       .find(({ metadata }) => metadata.uid === owner);
     if (set?.spec?.podManagementPolicy === 'Parallel') return;
     const { name, namespace } = pod.metadata;
-    const [, base = '', ordinal = '0'] = /^(.*)-(\d+)$/.exec(name) ?? [];
+    const [, setName = '', ordinal = '0'] = /^(.*)-(\d+)$/.exec(name) ?? [];
     for (let lower = 0; lower < Number(ordinal); lower += 1) {
-      const key = `${namespace}/${base}-${lower}`;
+      const key = `${namespace}/${setName}-${lower}`;
       if (this.#dependencies.nowMs() - (this.#lastReadyMs.get(key) ?? Number.NEGATIVE_INFINITY) > staleMs)
-        this.#fail('order', change, `${name} is made before ${base}-${lower} is ready`);
+        this.#fail('order', change, `${name} is made before ${setName}-${lower} is ready`);
     }
   }
 
@@ -232,7 +232,7 @@ export class ClusterInvariants {
  * Two containers with the same pod name must never run at the same time, because pods of a
  * StatefulSet have unique identities.
  */
-export function checkIdentities(machines: ReadonlyMap<string, Machine>): Violation | undefined {
+export function checkNoDuplicatePods(machines: ReadonlyMap<string, Machine>): Violation | undefined {
   const holders = new Map<string, string>();
   for (const [name, machine] of machines)
     for (const pod of machine.runningSandboxes()) {

@@ -1,6 +1,6 @@
 import type { startControllerManager } from '@kubelab/controller-manager';
 import { createSimulation, type Simulation } from '@kubelab/world';
-import { type ClusterEntry, drawClusterFaults } from '../faults/cluster-schedule.js';
+import { type ClusterFaultEntry, drawClusterFaults } from '../faults/cluster-schedule.js';
 import { FaultInjector } from '../faults/injector.js';
 import { Violation } from '../invariants.js';
 import type { ControllerBug } from '../planted/bugs.js';
@@ -10,7 +10,7 @@ import type { Schedule } from '../shrink.js';
 import { convergenceProblems, holderOf } from './converged.js';
 import { History } from './history.js';
 import { SimulatedCluster } from './hosts.js';
-import { ClusterInvariants, checkIdentities } from './invariants.js';
+import { ClusterInvariants, checkNoDuplicatePods } from './invariants.js';
 import { type ClusterSettings, describeClusterSettings, drawClusterSettings } from './settings.js';
 import { Watcher, watcherHosts } from './watchers.js';
 import { type Action, drawActions, SimulatedUser } from './workload.js';
@@ -77,7 +77,7 @@ class ClusterRun {
   readonly #recorder: SimulationRecorder | undefined;
   readonly #history = new History();
   readonly #timeline: string[] = [];
-  readonly #faults: readonly ClusterEntry[];
+  readonly #faults: readonly ClusterFaultEntry[];
   readonly #actions: readonly Action[];
   readonly #faultMs: number;
   #violation: Violation | undefined;
@@ -151,7 +151,7 @@ class ClusterRun {
     const cluster = this.#cluster;
     for (const machine of cluster.machines.values())
       machine.onStart = () => {
-        const duplicate = checkIdentities(cluster.machines);
+        const duplicate = checkNoDuplicatePods(cluster.machines);
         if (duplicate !== undefined) this.#fail(duplicate);
       };
     cluster.start();
@@ -181,8 +181,8 @@ class ClusterRun {
       note: (text) => this.#note(text),
     });
     for (const { id, atMs, faults } of this.#faults)
-      simulation.schedule(atMs, () => injector.begin(id, faults));
-    for (const action of this.#actions) simulation.schedule(action.atMs, () => user.act(action));
+      simulation.schedule(atMs, () => injector.startFaults(id, faults));
+    for (const action of this.#actions) simulation.schedule(action.atMs, () => user.startAction(action));
     await this.#runUntil(this.#faultMs, () => false);
     injector.heal((name) => simulation.isUp(name) || cluster.restart(name));
     return this.#checkConvergence(user);
@@ -190,7 +190,7 @@ class ClusterRun {
 
   /** After the repair, the cluster must converge and then stay quiet. */
   async #checkConvergence(user: SimulatedUser): Promise<void> {
-    const hasConverged = () => user.busy === 0 && this.#convergenceProblems().length === 0;
+    const hasConverged = () => user.pendingActions === 0 && this.#convergenceProblems().length === 0;
     if (!(await this.#runUntil(convergeTimeoutMs, hasConverged)))
       return this.#failTimedOut('convergence', convergeTimeoutMs, this.#convergenceProblems());
     this.#note('the cluster is at rest again');
@@ -227,8 +227,8 @@ class ClusterRun {
       ...(cluster.isReady() ? [] : [`not ready: ${cluster.describeUnready()}`]),
       ...leaseProblems,
       ...convergenceProblems(this.#history, cluster.machines),
-      ...this.#watchers.flatMap((watcher) => watcher.complaints(this.#history)),
-      ...(cluster.store.areEqual() ? [] : [`the store's members differ: ${cluster.store.describeStates()}`]),
+      ...this.#watchers.flatMap((watcher) => watcher.findMismatches(this.#history)),
+      ...(cluster.store.haveConverged() ? [] : [`the store's members differ: ${cluster.store.describeStates()}`]),
     ];
   }
 

@@ -68,19 +68,19 @@ export class Watcher {
   }
 
   /** Lists the differences between the informer caches and etcd. */
-  complaints(history: History): string[] {
+  findMismatches(history: History): string[] {
     return this.#informers.flatMap(({ kind, informer }) => {
       const describe = (object: KubeObject, version: string | number | undefined) =>
         `${keyOf(object)}@${version}`;
-      const cached = informer.list().map((object) => describe(object, object.metadata.resourceVersion));
+      const cachedVersions = informer.list().map((object) => describe(object, object.metadata.resourceVersion));
       const stored = [...history.entries()]
         .filter(([, object]) => object.kind === kind.kind)
         .map(([key, object]) => describe(object, history.revisionOf(key)));
-      const missingVersions = stored.filter((line) => !cached.includes(line));
-      return missingVersions.length === 0 && cached.length === stored.length
+      const missingVersions = stored.filter((line) => !cachedVersions.includes(line));
+      return missingVersions.length === 0 && cachedVersions.length === stored.length
         ? []
         : [
-            `${this.#name} has ${cached.length} ${kind.resource}, the store ${stored.length}; it lacks [${missingVersions}]`,
+            `${this.#name} has ${cachedVersions.length} ${kind.resource}, the store ${stored.length}; it lacks [${missingVersions}]`,
           ];
     });
   }

@@ -111,7 +111,7 @@ export class SimulatedUser {
   readonly #client: Client;
   readonly #note: (line: string) => void;
   /** Number of unfinished actions. */
-  busy = 0;
+  pendingActions = 0;
 
   constructor(dependencies: { world: World; client: Client; note: (line: string) => void }) {
     this.#world = dependencies.world;
@@ -123,15 +123,15 @@ export class SimulatedUser {
     for (const [kind, object] of initialObjects()) await this.#create(kind, object);
   }
 
-  act(action: Action): void {
+  startAction(action: Action): void {
     this.#note(`(${action.id}) ${describeAction(action)}`);
-    this.busy += 1;
+    this.pendingActions += 1;
     this.#perform(action).then(
       () => {
-        this.busy -= 1;
+        this.pendingActions -= 1;
       },
       (error: unknown) => {
-        this.busy -= 1;
+        this.pendingActions -= 1;
         if (!(error instanceof ApiError)) throw error;
         this.#note(`(${action.id}) was given up: ${error.message}`);
       },
@@ -212,7 +212,7 @@ export class SimulatedUser {
    */
   async #drain(node: string): Promise<void> {
     const nodes = this.#client.for<Node>(nodeKind);
-    const cordon = (unschedulable: boolean) =>
+    const setUnschedulable = (unschedulable: boolean) =>
       this.#retry(async () => {
         const { resourceVersion } = (await nodes.get(undefined, node)).metadata;
         await nodes.patch({ name: node }, 'merge', {
@@ -220,7 +220,7 @@ export class SimulatedUser {
           spec: { unschedulable },
         });
       });
-    await cordon(true);
+    await setUnschedulable(true);
     const deadlineMs = this.#world.clock.monotonicMs() + drainMs;
     while (this.#world.clock.monotonicMs() < deadlineMs) {
       const podsOnNode = (await this.#listPods()).filter(({ spec, metadata }) => {
@@ -231,7 +231,7 @@ export class SimulatedUser {
       if (podsOnNode.length === 0) break;
       await this.#world.timers.sleep(2_000);
     }
-    await cordon(false);
+    await setUnschedulable(false);
   }
 
   async #evict(name: string): Promise<void> {

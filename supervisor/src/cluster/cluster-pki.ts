@@ -11,7 +11,7 @@ import { kubectlAddress } from './topology.js';
 /**
  * Returns the certificate requests of all components, with the addresses that each certificate must cover.
  */
-export function certificatesOf(cluster: ClusterOptions) {
+export function certificateRequestsOf(cluster: ClusterOptions) {
   const addresses = networkOf(cluster);
   return componentCertificates({
     ...topologyOf(cluster),
@@ -31,7 +31,7 @@ export function certificatesOf(cluster: ClusterOptions) {
 export async function prepareComponents(world: World, cluster: ClusterOptions): Promise<void> {
   const { pki } = clusterPaths(cluster.dataDirectory);
   const { ensurePki } = await import('@kubelab/pki');
-  await ensurePki(world, pki, certificatesOf(cluster));
+  await ensurePki(world, pki, certificateRequestsOf(cluster));
   await writePeerFiles(world, processDeployment(cluster), () => pki);
 }
 
@@ -67,14 +67,14 @@ export async function replaceCertificate(
   cluster: ClusterOptions,
   { name, expired }: { readonly name: string; readonly expired: boolean },
 ): Promise<void> {
-  const request = certificatesOf(cluster).find((certificate) => certificate.name === name);
+  const request = certificateRequestsOf(cluster).find((certificate) => certificate.name === name);
   if (request === undefined) throw new Error(`${name} has no certificate`);
   const { reissueCertificate } = await import('@kubelab/pki');
   await reissueCertificate(world, clusterPaths(cluster.dataDirectory).pki, request, { expired });
 }
 
 /** Returns when the component's certificate expired (RFC 3339), or null if it is valid. */
-export async function certificateExpired(
+export async function certificateExpiredAt(
   { disk, clock }: Pick<World, 'disk' | 'clock'>,
   { dataDirectory }: Pick<ClusterOptions, 'dataDirectory'>,
   name: string,

@@ -17,7 +17,7 @@ export {
   topologyOf,
 } from './cluster-options.js';
 export {
-  certificatesOf,
+  certificateRequestsOf,
   type KnownCluster,
   loadKnownCluster,
   loadOperatorTls,

@@ -15,7 +15,7 @@ import { type ClusterOptions, imageStorePath, registryConfigPath, topologyOf } f
  * the advertised address, if there is one.
  */
 export function processDeployment(options: ClusterOptions): ClusterLayout {
-  const address = (instance: Instance, port: string) => {
+  const addressOf = (instance: Instance, port: string) => {
     const loopback = local(localPort(instance, port, options.port));
     const servesApi = instance.description.identity.servesApi === true && port === 'secure';
     return addressText({ ...loopback, host: (servesApi && options.advertiseAddress) || loopback.host });
@@ -24,9 +24,9 @@ export function processDeployment(options: ClusterOptions): ClusterLayout {
     topology: topologyOf(options),
     network: network(options),
     settings: settings(options),
-    listen: address,
-    address,
-    advertised: address,
+    listen: addressOf,
+    address: addressOf,
+    advertised: addressOf,
     containerIp: () => undefined,
     dataDirectory: ({ name }) => `${options.dataDirectory}/${name}`,
     pki: `${options.dataDirectory}/pki`,

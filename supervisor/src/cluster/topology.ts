@@ -50,14 +50,14 @@ export function components(options: ClusterOptions): ComponentSpec[] {
   const deployment = processDeployment(options);
   return instancesOf(topologyOf(options)).map((instance) => {
     const { name, description } = instance;
-    const common = { name, kind: description.kind, entry: programOf(description.kind) };
+    const commonFields = { name, kind: description.kind, entry: programOf(description.kind) };
     if (options.containers === true)
-      return { ...common, args: [], listen: reachableAddress(options, instance, 'wire'), ports: [] };
+      return { ...commonFields, args: [], listen: reachableAddress(options, instance, 'wire'), ports: [] };
     const flags = flagsOf(deployment, instance).flatMap(([flag, value]) =>
       value === true ? [`--${flag}`] : [`--${flag}`, value],
     );
     return {
-      ...common,
+      ...commonFields,
       args: [...flags, '--log-file', `${options.dataDirectory}/logs/${name}.log`, '--exit-with-parent'],
       listen: local(localPort(instance, 'wire', options.port)),
       ports: Object.keys(description.ports).map((port) => localPort(instance, port, options.port)),

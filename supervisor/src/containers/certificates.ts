@@ -40,7 +40,7 @@ export async function prepareContainerPki(
   addresses: ContainerAddresses,
 ): Promise<TlsMaterial> {
   const { pki } = clusterPaths(dataDirectory);
-  const requests = containerCertificates(topology, addresses);
+  const requests = containerCertificateRequests(topology, addresses);
   await issueValidAndExpired(world, pki, requests);
   return operatorTls(world, pki);
 }
@@ -56,7 +56,7 @@ export async function addContainerCertificates(
   // Only new certificates are checked. Checking all would block the supervisor too long on a busy machine.
   const isNew = ({ name }: CertificateRequest) =>
     cluster.own?.[name]?.phase === 'joining' || !present.includes(expiredFile(`${name}.crt`));
-  const requests = certificatesInCompose(cluster, net).filter(isNew);
+  const requests = composeCertificateRequests(cluster, net).filter(isNew);
   if (requests.length > 0) await issueValidAndExpired(world, pki, requests);
 }
 
@@ -71,9 +71,9 @@ async function issueValidAndExpired(world: World, pki: string, requests: readonl
   await Promise.all(requests.map(issueExpired));
 }
 
-function certificatesInCompose(cluster: ClusterOptions, net: string): CertificateRequest[] {
+function composeCertificateRequests(cluster: ClusterOptions, net: string): CertificateRequest[] {
   const addresses = { net, anyAddress: false, address: cluster.published?.address ?? wildcardAddress };
-  return containerCertificates(topologyOf(cluster), addresses);
+  return containerCertificateRequests(topologyOf(cluster), addresses);
 }
 
 /** Gives a component a new certificate in the folder `pki` of the data directory. */
@@ -82,13 +82,13 @@ export async function renewContainerCertificate(
   cluster: ClusterOptions,
   { name, net }: { readonly name: string; readonly net: string },
 ): Promise<void> {
-  const request = certificatesInCompose(cluster, net).find((candidate) => candidate.name === name);
+  const request = composeCertificateRequests(cluster, net).find((candidate) => candidate.name === name);
   if (request === undefined) throw new Error(`${name} has no certificate`);
   const { reissueCertificate } = await import('@kubelab/pki');
   await reissueCertificate(world, clusterPaths(cluster.dataDirectory).pki, request);
 }
 
-function containerCertificates(
+function containerCertificateRequests(
   topology: Topology,
   { net, anyAddress, address }: ContainerAddresses,
 ): CertificateRequest[] {

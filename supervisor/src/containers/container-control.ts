@@ -37,7 +37,7 @@ export async function controlContainers(
   const previousStatuses = await Promise.all(controls.map((control) => control.settled()));
   const refusals = new Set(previousStatuses.flatMap((status) => refusalReason(status, action) ?? []));
   if (refusals.size > 0) throw new WireError('failedPrecondition', [...refusals].join('; '));
-  await Promise.all(controls.map((control) => control.carryOut(action, wholeNode)));
+  await Promise.all(controls.map((control) => control.perform(action, wholeNode)));
   return previousStatuses.map(({ state }) => (state === 'starting' || state === 'unresponsive' ? 'running' : state));
 }
 
@@ -79,7 +79,7 @@ class ContainerControl {
     }
   }
 
-  async carryOut(action: ControlAction, wholeNode: boolean): Promise<void> {
+  async perform(action: ControlAction, wholeNode: boolean): Promise<void> {
     const isStopped = this.#status?.state === 'stopped';
     const isPaused = this.#status?.state === 'paused';
     const isExpired = typeof this.#status?.certificateExpired === 'string';
@@ -135,7 +135,7 @@ class ContainerControl {
     const { clock, timers } = this.#dependencies.context.world;
     await this.#send(action, wholeNode);
     if (action === 'kill' || action === 'restart')
-      this.#target.announceRestart({ counts: action === 'kill' });
+      this.#target.expectRestart({ counts: action === 'kill' });
     const untilMs = clock.monotonicMs() + exitMsMax;
     while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
   }
@@ -145,7 +145,7 @@ class ContainerControl {
    * so that Docker starts the component again.
    */
   async #release(action: 'start' | 'renew'): Promise<void> {
-    this.#target.announceRestart({ counts: false });
+    this.#target.expectRestart({ counts: false });
     await this.#sendToHoldPort(action);
   }
 

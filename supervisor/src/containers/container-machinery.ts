@@ -29,11 +29,11 @@ export interface DriverDependencies extends ControlDependencies {
  * files to their key volumes (key-volumes.ts) and requests that components stop or restart themselves. The
  * CLI creates and removes the containers (reconfigure/docker-steps.ts).
  */
-export function containerDriver(dependencies: DriverDependencies): InstanceDriver {
+export function createContainerDriver(dependencies: DriverDependencies): InstanceDriver {
   const { containers, identities } = dependencies;
   const { world } = dependencies.context;
   const folderOf = (name: string) => `${identities}/${name}`;
-  const control = (container: WatchedContainer, action: ControlAction) =>
+  const applyAction = (container: WatchedContainer, action: ControlAction) =>
     controlContainers(
       dependencies,
       [container],
@@ -49,7 +49,7 @@ export function containerDriver(dependencies: DriverDependencies): InstanceDrive
     const requestedAtMs = await erasureRequestedAtMs(world, folderOf(container.spec.name));
     if (requestedAtMs === undefined || needsDocker !== undefined) return ready;
     if (state !== 'stopped' && !(Date.parse(startTime ?? '') < requestedAtMs)) return ready;
-    await control(container, 'restart');
+    await applyAction(container, 'restart');
     return false;
   };
   return {
@@ -67,7 +67,7 @@ export function containerDriver(dependencies: DriverDependencies): InstanceDrive
       const { state, needsDocker, certificateExpired } = await container.status();
       // Nothing to stop: admit.sh will keep the component from starting.
       if (needsDocker !== undefined || state === 'restarting') return;
-      await control(container, certificateExpired === null ? 'stop' : 'renew');
+      await applyAction(container, certificateExpired === null ? 'stop' : 'renew');
     },
     erase: async (name) => {
       if (await world.disk.exists(folderOf(name))) await requestErasure(world, folderOf(name));

@@ -11,7 +11,7 @@ import type { World } from '@kubelab/world';
 export function identityFiles(topology: Topology): ReadonlyMap<string, readonly string[]> {
   const filesOf = (name: string) => ['ca.crt', `${name}.crt`, `${name}.key`];
   // `slice(1)` skips ca.crt, which has no expired version.
-  const components = instancesOf(topology).map(({ name, description }): [string, string[]] => [
+  const componentEntries = instancesOf(topology).map(({ name, description }): [string, string[]] => [
     name,
     [
       ...filesOf(name),
@@ -20,7 +20,7 @@ export function identityFiles(topology: Topology): ReadonlyMap<string, readonly 
     ],
   ]);
   return new Map([
-    ...components,
+    ...componentEntries,
     ...['prometheus', adminName].map((name): [string, string[]] => [name, filesOf(name)]),
   ]);
 }
@@ -32,9 +32,9 @@ export async function copyKeys(
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<void> {
   await disk.makeDirectory(to);
-  const copy = async (file: string) => {
+  const copyFile = async (file: string) => {
     const mode = file.endsWith('.key') ? 0o600 : 0o644;
     await disk.writeFileAtomic(`${to}/${file}`, await disk.readFile(`${from}/${file}`), { mode });
   };
-  await Promise.all(files.map(copy));
+  await Promise.all(files.map(copyFile));
 }

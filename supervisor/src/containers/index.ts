@@ -1,5 +1,5 @@
 export { prepareContainerPki, renewContainerCertificate, wildcardAddress } from './certificates.js';
-export { containerDriver, storeChange } from './container-machinery.js';
+export { createContainerDriver, storeChange } from './container-machinery.js';
 export { startContainerSupervisor } from './container-supervisor.js';
 export {
   asInitialInstances,

@@ -42,9 +42,9 @@ export async function chooseInstances(
   const stored = await readCluster(world, dataDirectory);
   if (stored === undefined) {
     // After `down --volumes`, Compose starts the containers of the last topology.
-    const changed = topologyFromEnv(env, changedTopologyVariable);
-    if (changed !== undefined) await markReconfigured(world, dataDirectory);
-    return pickInstances(changed ?? composeInstances);
+    const changedTopology = topologyFromEnv(env, changedTopologyVariable);
+    if (changedTopology !== undefined) await markReconfigured(world, dataDirectory);
+    return pickInstances(changedTopology ?? composeInstances);
   }
   if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, composeInstances))
     return pickInstances(stored);

@@ -4,8 +4,8 @@ import { dialWire, queryTimeoutMs, type WireClient, type WireContext, withQueryT
 import type { NetworkErrorCode, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentSpec } from '../cluster/topology.js';
-import { componentStatus, statusFrom } from '../control/component-status.js';
-import { connectFailure } from '../control/connect-failure.js';
+import { queryComponentStatus, statusFrom } from '../control/component-status.js';
+import { probeForFailure } from '../control/connect-failure.js';
 import type { ComponentStatus } from '../control/contract.js';
 import { dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.js';
 
@@ -14,7 +14,7 @@ const fastResponseMs = 100;
 /** Docker restarts a container within this time, unless the user stopped the container. */
 const restartMs = 3_000;
 /** The timeout for an expected restart. Docker's backoff grows with each quick exit. */
-const announcedRestartMs = 30_000;
+const expectedRestartMs = 30_000;
 
 /**
  * Determines the state of a component in a container from the network alone. It keeps one connection, and
@@ -47,7 +47,7 @@ export class WatchedContainer {
       to: spec.name,
       // Counts restarts even while no client asks for the status.
       opened: () => void this.reported(),
-      closed: () => {
+      onClose: () => {
         this.#lostAtMs = context.world.clock.monotonicMs();
       },
     });
@@ -57,13 +57,13 @@ export class WatchedContainer {
    * Call this before terminating the process. If `counts` is true, the restart is added to `restarts`, as for
    * a kill.
    */
-  announceRestart({ counts }: { readonly counts: boolean }): void {
+  expectRestart({ counts }: { readonly counts: boolean }): void {
     this.#expectedRestart = { atMs: this.#context.world.clock.monotonicMs(), counts };
   }
 
   /** Returns the status that the component reports itself. */
   async reported(): Promise<ComponentStatus> {
-    const status = await componentStatus(this.#context.world, this.spec, this.client);
+    const status = await queryComponentStatus(this.#context.world, this.spec, this.client);
     const { startTime } = status;
     if (startTime !== undefined && startTime !== this.#startTime) {
       if (this.#startTime !== undefined && this.#expectedRestart?.counts !== false) this.#restarts += 1;
@@ -79,11 +79,11 @@ export class WatchedContainer {
     const fastResponse = await Promise.race([reported, world.timers.sleep(fastResponseMs)]);
     if (fastResponse !== undefined && fastResponse.state !== 'unresponsive') return fastResponse;
     const { listen } = this.spec;
-    const connect = (signal: AbortSignal) => connectFailure(world, listen, this.#tls, { signal });
-    const wirePortFailure = withQueryTimeout(world, connect, queryTimeoutMs - fastResponseMs).then(
+    const probeWirePort = (signal: AbortSignal) => probeForFailure(world, listen, this.#tls, { signal });
+    const wirePortFailure = withQueryTimeout(world, probeWirePort, queryTimeoutMs - fastResponseMs).then(
       (result) => ('value' in result ? result.value : 'timeout'),
     );
-    const holdPortFailure = await connectFailure(
+    const holdPortFailure = await probeForFailure(
       world,
       { ...listen, port: listen.port + holdPortOffset },
       this.#tls,
@@ -129,7 +129,7 @@ export class WatchedContainer {
       return { ...this.#placeholderStatus('unresponsive'), needsDocker };
     if (cause === 'frozen') return { ...this.#placeholderStatus('paused'), needsDocker };
     const nowMs = this.#context.world.clock.monotonicMs();
-    if (this.#expectedRestart !== undefined && nowMs - this.#expectedRestart.atMs < announcedRestartMs)
+    if (this.#expectedRestart !== undefined && nowMs - this.#expectedRestart.atMs < expectedRestartMs)
       return this.#placeholderStatus('restarting');
     return {
       ...this.#placeholderStatus(nowMs - this.#lostAtMs < restartMs ? 'restarting' : 'stopped'),

@@ -4,7 +4,7 @@ import type { TlsMaterial, World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { supervisorAddress } from '../cluster/topology.js';
-import { connectFailure } from './connect-failure.js';
+import { probeForFailure } from './connect-failure.js';
 import { type ClusterStatus, type ControlAction, supervisorMethods } from './contract.js';
 import { supervisorIsDown } from './docker-advice.js';
 import { describeOverload, LoadAwareDeadline } from './overload.js';
@@ -70,7 +70,7 @@ export async function isSupervisorListening(
   cluster: ClusterOptions,
   tls: TlsMaterial,
 ): Promise<boolean> {
-  const failure = await connectFailure(world, supervisorAddress(cluster), tls);
+  const failure = await probeForFailure(world, supervisorAddress(cluster), tls);
   return failure === undefined || (failure === 'timeout' && cluster.containers !== true);
 }
 
@@ -83,13 +83,13 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
   // Users pause and disconnect containers on purpose, so commands do not wait for a slow supervisor in a
   // container.
   const waitsIfSlow = cluster.containers !== true;
-  let connections = 0;
+  let openedConnections = 0;
   const client = dialWire(context, {
     addresses: [supervisorAddress(cluster)],
     tls,
     to: 'supervisor',
     opened: () => {
-      connections += 1;
+      openedConnections += 1;
     },
     ...(waitsIfSlow && { connectTimeoutMs: slowResponseMs, silenceMaxMs: slowResponseMs }),
   });
@@ -97,14 +97,14 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
     const deadline = new LoadAwareDeadline(world, slowResponseMs);
     const isRepeatable = repeatableMethods.includes(method);
     for (let attempt = 1; ; attempt += 1) {
-      const closedConnections = connections - Number(client.connected);
-      const absent = new AbortController();
+      const closedConnections = openedConnections - Number(client.connected);
+      const absenceAbort = new AbortController();
       // On a busy machine a handshake takes seconds, so the first dial is always awaited.
       const isAbsent = () => !client.connected && client.dialFailures > 0;
-      const absenceCheck = world.timers.setInterval(() => isAbsent() && absent.abort(), connectDeadlineMs);
+      const absenceTimer = world.timers.setInterval(() => isAbsent() && absenceAbort.abort(), connectDeadlineMs);
       const options = {
         deadlineMs: withinMs * (waitsIfSlow ? attempt : containerTimeoutFactor),
-        signal: absent.signal,
+        signal: absenceAbort.signal,
       };
       try {
         return (await client.request(method, { head, payload: noBytes }, options)).head;
@@ -113,14 +113,14 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
         const isLate = waitsIfSlow && isRepeatable && error.code === 'deadlineExceeded';
         if (client.connected && !isLate) throw new UsageError(error.message);
         // If no connection was open during this attempt, the request was not sent.
-        const mayRepeat = isRepeatable || connections === closedConnections;
-        const isClosed = error.code === 'canceled' && !absent.signal.aborted;
+        const mayRepeat = isRepeatable || openedConnections === closedConnections;
+        const isClosed = error.code === 'canceled' && !absenceAbort.signal.aborted;
         if (!waitsIfSlow || isClosed || !(await isSupervisorListening(world, cluster, tls))) {
           throw new NoSupervisor(cluster);
         }
         if (!mayRepeat || (await deadline.hasPassed())) throw await notRespondingError(world);
       } finally {
-        absenceCheck.cancel();
+        absenceTimer.cancel();
       }
     }
   };

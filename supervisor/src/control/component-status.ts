@@ -9,7 +9,7 @@ import type { ComponentStatus } from './contract.js';
  * Returns the status that a component reports itself. The caller must fill in `restarts` and
  * `certificateExpired`, which the component does not report.
  */
-export async function componentStatus(
+export async function queryComponentStatus(
   world: World,
   spec: ComponentSpec,
   client: WireClient,

@@ -13,7 +13,7 @@ const timeoutDefaultMs = 2_500;
  * Probes a component's RPC port with one TLS connection. Returns the error code, or undefined if the
  * handshake succeeds.
  */
-export async function connectFailure(
+export async function probeForFailure(
   { network }: Pick<World, 'network'>,
   address: Address,
   tls: TlsMaterial,

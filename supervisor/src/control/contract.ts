@@ -70,7 +70,7 @@ export interface Reconfiguration {
    */
   rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
   /** Starts an instance that an unfinished topology change keeps stopped. */
-  admit(name: string): Promise<void>;
+  startInstance(name: string): Promise<void>;
   /** Adds the unfinished changes to a status. */
   describe(status: ClusterStatus): ClusterStatus;
 }

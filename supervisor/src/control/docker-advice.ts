@@ -14,7 +14,7 @@ import type { ComponentStatus } from './contract.js';
  */
 export type UnresponsiveCause = 'gone' | 'ended' | 'frozen' | 'refusesTls' | 'unknown';
 
-export const containersAreDown =
+export const containersDownAdvice =
   "this cluster's containers are not running; start them with 'docker compose up -d'";
 
 export const supervisorIsDown =

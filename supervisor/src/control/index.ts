@@ -6,8 +6,8 @@ export {
   NoSupervisor,
   type SupervisorClient,
 } from './client.js';
-export { componentStatus } from './component-status.js';
-export { connectFailure } from './connect-failure.js';
+export { queryComponentStatus } from './component-status.js';
+export { probeForFailure } from './connect-failure.js';
 export {
   type ClusterStatus,
   type ComponentStatus,
@@ -16,7 +16,7 @@ export {
   supervisorMethods,
 } from './contract.js';
 export {
-  containersAreDown,
+  containersDownAdvice,
   dockerAdvice,
   mergeDockerAdvice,
   stopWithDockerAdvice,

@@ -16,13 +16,13 @@ const searchPath = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
  * Makes the ranges of pods and Services unreachable on this machine, except where a node has set a route.
  * Otherwise packets take the default route while nodes start or are down. Idempotent. Throws UsageError.
  */
-export async function closeRanges(world: World, cluster: ClusterOptions): Promise<void> {
+export async function blockRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesOf(world, cluster))
     await runIp(world, cluster, ['route', 'replace', ...routeOf(cluster, range)]);
   await blockForPods(world, cluster, hollowRanges(cluster));
 }
 
-/** Undoes `closeRanges`. Call it after all components and pods have exited. Idempotent. */
+/** Undoes `blockRanges`. Call it after all components and pods have exited. Idempotent. */
 export async function releaseRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesOf(world, cluster))
     await runIp(world, cluster, ['route', 'flush', 'type', ...routeOf(cluster, range)]);

@@ -23,7 +23,7 @@ export interface ProcessHost {
   readonly env: Readonly<Record<string, string>>;
   readonly logDirectory: string;
   /** Called when a component is ready for the first time since its start, and when it has exited. */
-  readonly changed?: () => void;
+  readonly onChange?: () => void;
 }
 
 /** Runs the process of one component and restarts it when it exits, unless it is stopped. */
@@ -150,14 +150,14 @@ export class ManagedProcess {
       lifeline: true,
       notice: (role) => {
         this.readyRole = role.trim();
-        this.#host.changed?.();
+        this.#host.onChange?.();
         return true;
       },
     });
     this.#child = child;
     this.#paused = false;
     this.#startedAtMs = world.clock.monotonicMs();
-    this.#errorFileCheck = world.timers.setInterval(() => void this.#boundErrorFile(), errorFileCheckMs);
+    this.#errorFileCheck = world.timers.setInterval(() => void this.#limitErrorFileSize(), errorFileCheckMs);
     this.#host.log.info({ name: this.spec.name, pid: child.pid }, 'component started');
     void child.exited.then((exit) => this.#onExit(exit));
   }
@@ -176,7 +176,7 @@ export class ManagedProcess {
     const error = await this.#readError();
     if (error !== undefined) this.lastError = error;
     if (this.spec.kind === 'etcd-raft') recordDataLoss(tracer, name, error);
-    this.#host.changed?.();
+    this.#host.onChange?.();
     log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: error }, 'component exited');
     if (wasStopped || this.#stayDown) return;
     const steady = world.clock.monotonicMs() - this.#startedAtMs >= backoffResetMs;
@@ -194,7 +194,7 @@ export class ManagedProcess {
    * Empties the file if it is too large. The process appends to it, so its next
    * output starts at the beginning.
    */
-  async #boundErrorFile(): Promise<void> {
+  async #limitErrorFileSize(): Promise<void> {
     try {
       const file = await this.#host.world.disk.open(this.#errorPath);
       try {

@@ -1,15 +1,15 @@
 import { dialWire, type WireClient, type WireContext } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
-import { certificateExpired } from '../cluster/cluster-pki.js';
+import { certificateExpiredAt } from '../cluster/cluster-pki.js';
 import type { ComponentSpec } from '../cluster/topology.js';
-import { componentStatus, statusFrom } from '../control/component-status.js';
+import { queryComponentStatus, statusFrom } from '../control/component-status.js';
 import type { ComponentStatus } from '../control/contract.js';
 import type { ManagedProcess } from './managed-process.js';
 
 /** Queries components for their status over their debug service. */
 export interface Prober {
-  componentStatus(managed: ManagedProcess): Promise<ComponentStatus>;
+  queryStatus(managed: ManagedProcess): Promise<ComponentStatus>;
   /** Closes the connection to a component that was removed. */
   forget(name: string): void;
   close(): void;
@@ -20,7 +20,7 @@ export function createProber(
   { tls, cluster }: { readonly tls: TlsMaterial; readonly cluster: ClusterOptions },
 ): Prober {
   const clients = new Map<string, WireClient>();
-  const clientFor = (spec: ComponentSpec): WireClient => {
+  const getClient = (spec: ComponentSpec): WireClient => {
     const existingClient = clients.get(spec.name);
     if (existingClient !== undefined) return existingClient;
     const client = dialWire(context, { addresses: [spec.listen], tls, to: spec.name });
@@ -28,16 +28,16 @@ export function createProber(
     return client;
   };
   return {
-    componentStatus: async (managed) => {
+    queryStatus: async (managed) => {
       const { spec } = managed;
       const reported =
         managed.state === 'running'
-          ? await componentStatus(context.world, spec, clientFor(spec))
+          ? await queryComponentStatus(context.world, spec, getClient(spec))
           : statusFrom(spec, undefined);
       // An expired certificate would explain why the component does not respond.
       const expired =
         reported.state === 'unresponsive'
-          ? await certificateExpired(context.world, cluster, spec.name)
+          ? await certificateExpiredAt(context.world, cluster, spec.name)
           : null;
       return { ...withProcessState(managed, reported), certificateExpired: expired };
     },

@@ -16,7 +16,7 @@ export class Processes implements InstanceDriver {
   readonly #prober: Prober;
   readonly #reconfigured: (cluster: ClusterOptions) => void;
   #cluster: ClusterOptions;
-  #byName = new Map<string, ManagedProcess>();
+  #processesByName = new Map<string, ManagedProcess>();
 
   constructor(
     host: ProcessHost,
@@ -39,11 +39,11 @@ export class Processes implements InstanceDriver {
 
   /** In the order of the status table. */
   get all(): ManagedProcess[] {
-    return [...this.#byName.values()];
+    return [...this.#processesByName.values()];
   }
 
   find(name: string): ManagedProcess | undefined {
-    return this.#byName.get(name);
+    return this.#processesByName.get(name);
   }
 
   /** Starts all processes, except new etcd members, which must first be added to the member list. */
@@ -68,7 +68,7 @@ export class Processes implements InstanceDriver {
     this.#cluster = cluster;
     const previousProcesses = this.all;
     this.#syncSpecs(components(cluster));
-    for (const managed of previousProcesses.filter(({ spec }) => !this.#byName.has(spec.name))) {
+    for (const managed of previousProcesses.filter(({ spec }) => !this.#processesByName.has(spec.name))) {
       await managed.stop(stopGraceMs);
       this.#prober.forget(managed.spec.name);
     }
@@ -77,7 +77,7 @@ export class Processes implements InstanceDriver {
 
   async isReady(name: string): Promise<boolean> {
     const managed = this.find(name);
-    return managed?.readyRole !== undefined && (await this.#prober.componentStatus(managed)).ready;
+    return managed?.readyRole !== undefined && (await this.#prober.queryStatus(managed)).ready;
   }
 
   async start(name: string): Promise<void> {
@@ -120,10 +120,10 @@ export class Processes implements InstanceDriver {
 
   #syncSpecs(specs: readonly ComponentSpec[]): void {
     const entries = specs.map((spec) => {
-      const managed = this.#byName.get(spec.name) ?? new ManagedProcess(this.#host, spec);
+      const managed = this.#processesByName.get(spec.name) ?? new ManagedProcess(this.#host, spec);
       managed.spec = spec;
       return [spec.name, managed] as const;
     });
-    this.#byName = new Map(entries);
+    this.#processesByName = new Map(entries);
   }
 }

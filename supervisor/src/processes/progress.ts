@@ -11,7 +11,7 @@ const responseTimeoutMs = 1_000;
  */
 export interface Progress {
   /** Call it when a component has become ready or has exited. */
-  changed(): void;
+  notifyChanged(): void;
   /** If exactly `ready` components are ready, first waits for a change or the timeout. */
   nextStatus(ready: number): Promise<ClusterStatus>;
 }
@@ -35,7 +35,7 @@ export function createProgress(
       waiters.add(wake);
     });
   return {
-    changed: () => {
+    notifyChanged: () => {
       for (const wake of [...waiters]) wake();
     },
     nextStatus: async (ready) => {

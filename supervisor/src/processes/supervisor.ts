@@ -8,7 +8,7 @@ import { apiUrl } from '../cluster/topology.js';
 import type { ClusterStatus, ControlAction } from '../control/contract.js';
 import { startReconfigurer } from '../reconfigure/reconfigurer.js';
 import { supervisorService } from '../service/service.js';
-import { closeRanges, releaseRanges } from './closed-ranges.js';
+import { blockRanges, releaseRanges } from './closed-ranges.js';
 import type { ManagedProcess, ProcessHost } from './managed-process.js';
 import { createProber, type Prober, reportedStatus } from './prober.js';
 import { Processes, stopGraceMs } from './processes.js';
@@ -62,25 +62,25 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   // A cluster in its own network namespace gets the routes that block the pod and Service ranges when the
   // namespace is created (assets/init.sh).
   const usesHostNetwork = options.pidNamespace === undefined;
-  if (usesHostNetwork) await closeRanges(context.world, cluster);
+  if (usesHostNetwork) await blockRanges(context.world, cluster);
   const reported = () => processes.all.map(reportedStatus);
   const progress = createProgress(context.world.timers, reported, () => status(), apiUrl(cluster));
-  const host = { ...options.host, tracer: context.telemetry.tracer, changed: progress.changed };
+  const host = { ...options.host, tracer: context.telemetry.tracer, onChange: progress.notifyChanged };
   const prober = createProber(context, { tls, cluster });
   const processes: Processes = new Processes(host, { cluster, prober, reconfigured });
   let stopped: Promise<void> | undefined;
-  let announceDone: () => void = () => {};
+  let resolveDone: () => void = () => {};
   const done = new Promise<void>((resolve) => {
-    announceDone = resolve;
+    resolveDone = resolve;
   });
 
   const status = async () => {
-    const now = await clusterStatus(processes, prober);
+    const now = await queryClusterStatus(processes, prober);
     const { pidNamespace } = options;
     return pidNamespace === undefined ? now : { ...now, pidNamespace };
   };
   const shutdown = () => {
-    stopped ??= stopEverything().finally(announceDone);
+    stopped ??= stopEverything().finally(resolveDone);
     return stopped;
   };
   const stopEverything = async () => {
@@ -103,7 +103,7 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     control: async (names, action, wholeNode) => {
       const targets = names.flatMap((name) => processes.find(name) ?? []);
       const previousStates = targets.map((managed) => managed.state);
-      await control({ processes, host }, targets, action, wholeNode);
+      await applyAction({ processes, host }, targets, action, wholeNode);
       return previousStates;
     },
     resumePods: async (name) => {
@@ -151,7 +151,7 @@ interface ControlDependencies {
   readonly host: ProcessHost;
 }
 
-async function control(
+async function applyAction(
   dependencies: ControlDependencies,
   targets: readonly ManagedProcess[],
   action: ControlAction,
@@ -211,8 +211,8 @@ async function restartWithNewCertificate(
   }
 }
 
-async function clusterStatus(processes: Processes, prober: Prober): Promise<ClusterStatus> {
-  const statuses = await Promise.all(processes.all.map((managed) => prober.componentStatus(managed)));
+async function queryClusterStatus(processes: Processes, prober: Prober): Promise<ClusterStatus> {
+  const statuses = await Promise.all(processes.all.map((managed) => prober.queryStatus(managed)));
   return {
     ready: statuses.every((component) => component.ready),
     api: apiUrl(processes.cluster),

@@ -52,7 +52,7 @@ export async function refuseMemberChange(dependencies: StepDependencies): Promis
   }
 }
 
-export function addLearner(dependencies: StepDependencies): Step {
+export function addLearnerStep(dependencies: StepDependencies): Step {
   return {
     text: `add ${dependencies.name} to etcd as a non-voting learner`,
     run: () =>

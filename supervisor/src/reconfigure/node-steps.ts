@@ -104,8 +104,8 @@ export function drain(dependencies: StepDependencies): Step {
   let giveUpMs = Number.POSITIVE_INFINITY;
   const evictAll = async (client: Client) => {
     if (dependencies.isForced()) giveUpMs = Math.min(giveUpMs, clock.monotonicMs() + forcedDrainMs);
-    const cordon = { spec: { unschedulable: true } };
-    await client.for<Node>(nodeKind).patch({ name }, 'merge', cordon).catch(ignoreNotFound);
+    const cordonPatch = { spec: { unschedulable: true } };
+    await client.for<Node>(nodeKind).patch({ name }, 'merge', cordonPatch).catch(ignoreNotFound);
     const pods = (await podsOn(client, name)).filter((pod) => !staysOnNode(pod));
     const removePod = async (pod: Pod) =>
       dependencies.isForced()

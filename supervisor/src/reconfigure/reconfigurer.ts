@@ -70,7 +70,7 @@ export class Reconfigurer implements Reconfiguration {
     return this.#serializeWrite(() => this.#saveTopology(edit(this.#cluster)));
   }
 
-  admit(name: string): Promise<void> {
+  startInstance(name: string): Promise<void> {
     return this.#options.machinery.start(name);
   }
 

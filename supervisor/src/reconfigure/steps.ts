@@ -2,7 +2,7 @@ import { type InstanceSettings, parseInstanceName, namesOnNode } from '@kubelab/
 import { components } from '../cluster/topology.js';
 import { recordCommand } from '../control/command-steps.js';
 import type { Change } from '../control/reconfigure-contract.js';
-import { addLearner, leaveStore, promote, refuseMemberChange } from './member-steps.js';
+import { addLearnerStep, leaveStore, promote, refuseMemberChange } from './member-steps.js';
 import { deleteNode, drain, eraseNode, labelNode, refuseNodeRemoval } from './node-steps.js';
 import type { Step, StepDependencies } from './step.js';
 
@@ -36,7 +36,7 @@ export function stepsOf(
 ): Step[] {
   const kind = kindOf(dependencies.name);
   if (phase === 'joining') {
-    if (kind === 'etcd-raft') return [addLearner(dependencies), createStartStep(dependencies), promote(dependencies)];
+    if (kind === 'etcd-raft') return [addLearnerStep(dependencies), createStartStep(dependencies), promote(dependencies)];
     return kind === 'kubelet' ? [createStartStep(dependencies), labelNode(dependencies)] : [createStartStep(dependencies)];
   }
   const stopStep = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');
@@ -50,8 +50,8 @@ export function stepsOf(
 /** Returns the instance, and for a node also its kube-proxy. */
 function namesOf({ name, cluster }: StepDependencies): string[] {
   const instance = parseInstanceName(name);
-  const colocated = instance?.description.kind === 'kubelet' ? namesOnNode(instance.index) : [name];
-  return components(cluster()).flatMap((spec) => (colocated.includes(spec.name) ? [spec.name] : []));
+  const colocatedNames = instance?.description.kind === 'kubelet' ? namesOnNode(instance.index) : [name];
+  return components(cluster()).flatMap((spec) => (colocatedNames.includes(spec.name) ? [spec.name] : []));
 }
 
 function createStartStep(dependencies: StepDependencies): Step {

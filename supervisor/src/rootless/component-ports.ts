@@ -33,9 +33,9 @@ export class ComponentPorts {
 
   follow(cluster: ClusterOptions): void {
     const desiredAddresses = componentAddresses(cluster);
-    for (const [port, close] of this.#requested) {
+    for (const [port, closeSocket] of this.#requested) {
       if (desiredAddresses.some((address) => address.port === port)) continue;
-      close?.();
+      closeSocket?.();
       this.#requested.delete(port);
     }
     for (const address of desiredAddresses.filter(({ port }) => !this.#requested.has(port))) {
@@ -44,8 +44,8 @@ export class ComponentPorts {
     }
   }
 
-  published({ port }: PublishedAddress, close: () => void): void {
-    if (this.#requested.has(port)) this.#requested.set(port, close);
-    else close();
+  published({ port }: PublishedAddress, closeSocket: () => void): void {
+    if (this.#requested.has(port)) this.#requested.set(port, closeSocket);
+    else closeSocket();
   }
 }

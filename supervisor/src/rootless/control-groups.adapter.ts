@@ -20,17 +20,17 @@ const componentsGroup = 'components';
 /** The CPU weight of all components together, relative to the pods of one node. */
 const componentsWeight = 10;
 /** cgroup v1 has a hierarchy for each controller. */
-const controllersOfV1 = ['cpu', 'cpuacct', 'memory', 'pids'];
+const v1Controllers = ['cpu', 'cpuacct', 'memory', 'pids'];
 
 /** Returns the folders of a group: one in version 2, one for each controller in version 1. */
 function foldersOf(group: string): string[] {
   return isUnified()
     ? [`${mountPoint}${group}`]
-    : controllersOfV1.map((controller) => `${mountPoint}/${controller}${group}`);
+    : v1Controllers.map((controller) => `${mountPoint}/${controller}${group}`);
 }
 
 /** Returns the group of a process, or undefined if it is outside of this cgroup namespace. */
-async function cgroupOf(pid: number | 'self'): Promise<string | undefined> {
+async function readCgroup(pid: number | 'self'): Promise<string | undefined> {
   // `0::/user.slice/x.scope`, or in version 1 `4:memory:/x`. Version 1 has the line `0::` for other purposes.
   const linePattern = isUnified() ? /^0::(\/.*)$/m : /^\d+:memory:(\/.*)$/m;
   const [, group] = linePattern.exec(await readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '')) ?? [];
@@ -57,7 +57,7 @@ export async function assignCgroup(
   pid: number,
   { dataDirectory, isRoot }: CgroupOwner,
 ): Promise<(() => Promise<void>) | undefined> {
-  const currentCgroup = await cgroupOf(pid);
+  const currentCgroup = await readCgroup(pid);
   if (currentCgroup === undefined) return undefined;
   const name = nodeNames(dataDirectory).cgroup;
   for (const group of parentsFor(currentCgroup, isRoot)) {
@@ -81,12 +81,12 @@ export async function assignCgroup(
 }
 
 /** Weights only count between sibling cgroups, so the cluster's share of the machine does not change. */
-async function prioritizeComponents(cluster: string): Promise<void> {
-  if (isUnified()) await enableControllers(`${mountPoint}${cluster}`);
+async function prioritizeComponents(clusterCgroup: string): Promise<void> {
+  if (isUnified()) await enableControllers(`${mountPoint}${clusterCgroup}`);
   const { file, normal } = isUnified()
     ? { file: 'cpu.weight', normal: 100 }
     : { file: 'cpu.shares', normal: 1024 };
-  for (const folder of foldersOf(`${cluster}/${componentsGroup}`)) {
+  for (const folder of foldersOf(`${clusterCgroup}/${componentsGroup}`)) {
     if (existsSync(`${folder}/${file}`))
       await writeFile(`${folder}/${file}`, String(normal * componentsWeight));
   }
@@ -94,7 +94,7 @@ async function prioritizeComponents(cluster: string): Promise<void> {
 
 /** Removes the group that a killed cluster has left, if it was started from the group of this process. */
 export async function removeStaleCgroup({ dataDirectory, isRoot }: CgroupOwner): Promise<void> {
-  for (const group of parentsFor((await cgroupOf('self')) ?? '', isRoot))
+  for (const group of parentsFor((await readCgroup('self')) ?? '', isRoot))
     await removeEverywhere(`${group}/${nodeNames(dataDirectory).cgroup}`);
 }
 
@@ -106,7 +106,7 @@ async function removeEverywhere(group: string): Promise<void> {
 
 /** Called inside the namespaces. Returns the parent of the pods' groups, or undefined if there is none. */
 export async function podsCgroupRoot(): Promise<string | undefined> {
-  const currentCgroup = await cgroupOf('self');
+  const currentCgroup = await readCgroup('self');
   const suffix = `/${componentsGroup}`;
   return currentCgroup?.endsWith(suffix) === true ? currentCgroup.slice(0, -suffix.length) : undefined;
 }

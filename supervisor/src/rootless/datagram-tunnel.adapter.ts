@@ -9,13 +9,13 @@ const lengthBytes = 2;
  * dropped while the stream's write buffer is full.
  */
 export function relayDatagrams(stream: Socket, udp: UdpSocket): void {
-  let buffered: Buffer = Buffer.alloc(0);
+  let pendingBytes: Buffer = Buffer.alloc(0);
   stream.on('data', (data: Buffer) => {
-    buffered = Buffer.concat([buffered, data]);
-    while (buffered.length >= lengthBytes && buffered.length >= lengthBytes + buffered.readUInt16BE()) {
-      const datagramEnd = lengthBytes + buffered.readUInt16BE();
-      udp.send(buffered.subarray(lengthBytes, datagramEnd));
-      buffered = buffered.subarray(datagramEnd);
+    pendingBytes = Buffer.concat([pendingBytes, data]);
+    while (pendingBytes.length >= lengthBytes && pendingBytes.length >= lengthBytes + pendingBytes.readUInt16BE()) {
+      const datagramEnd = lengthBytes + pendingBytes.readUInt16BE();
+      udp.send(pendingBytes.subarray(lengthBytes, datagramEnd));
+      pendingBytes = pendingBytes.subarray(datagramEnd);
     }
   });
   udp.on('message', (message) => {

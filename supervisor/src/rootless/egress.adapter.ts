@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import { tryPort } from '@kubelab/cloud-controller-manager';
 import { type Address, surviveAcceptErrors } from '@kubelab/world';
-import { addressAttemptMs } from '@kubelab/world/helpers';
+import { addressAttemptTimeoutMs } from '@kubelab/world/helpers';
 import { relayDatagrams } from './datagram-tunnel.adapter.js';
 import { join } from './join.adapter.js';
 
@@ -141,7 +141,7 @@ function openTcp(client: Socket, target: Address): void {
   const server = connect({
     ...target,
     allowHalfOpen: true,
-    autoSelectFamilyAttemptTimeout: addressAttemptMs,
+    autoSelectFamilyAttemptTimeout: addressAttemptTimeoutMs,
   });
   const refuse = (status: string) => {
     server.destroy();

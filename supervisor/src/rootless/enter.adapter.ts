@@ -3,8 +3,8 @@ import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { UsageError } from '@kubelab/terminal';
 import { assetPath } from './assets.js';
-import { bundledUnshare, systemPath } from './contract.js';
-import { availableIds, type Ids, mapIds } from './ids.adapter.js';
+import { bundledUnsharePath, systemPath } from './contract.js';
+import { findIdMappings, type Ids, mapIds } from './ids.adapter.js';
 
 export interface InsideOptions {
   /**
@@ -37,7 +37,7 @@ export interface InsideOptions {
  */
 export async function spawnInNamespaces(options: InsideOptions): Promise<ChildProcess> {
   const { ids, env, workingDirectory, outputPath } = options;
-  const [program = '', ...args] = commandLine(options);
+  const [program = '', ...args] = buildCommandLine(options);
   const output = outputPath === undefined ? undefined : openSync(outputPath, 'a', 0o600);
   const sink = output ?? 'ignore';
   const child = spawn(program, args, {
@@ -47,9 +47,9 @@ export async function spawnInNamespaces(options: InsideOptions): Promise<ChildPr
     stdio: ['ignore', sink, sink, 'ipc', 'pipe'],
   });
   if (output !== undefined) closeSync(output);
-  const channel = child.stdio[4] as Duplex;
-  channel.on('error', () => undefined); // The child exited; `waitForNamespaces` rejects.
-  await waitForNamespaces(child, channel);
+  const handshakePipe = child.stdio[4] as Duplex;
+  handshakePipe.on('error', () => undefined); // The child exited; `waitForNamespaces` rejects.
+  await waitForNamespaces(child, handshakePipe);
   try {
     if (ids !== undefined) await mapIds(child.pid ?? 0, ids);
   } catch (error) {
@@ -57,13 +57,13 @@ export async function spawnInNamespaces(options: InsideOptions): Promise<ChildPr
     throw error;
   }
   await options.prepare?.(child.pid ?? 0);
-  channel.end('mapped\n');
+  handshakePipe.end('mapped\n');
   return child;
 }
 
-function commandLine({ ids, command, cluster, launcher = [] }: InsideOptions): string[] {
+function buildCommandLine({ ids, command, cluster, launcher = [] }: InsideOptions): string[] {
   const user =
-    ids === undefined ? [] : [existsSync(bundledUnshare) ? bundledUnshare : 'unshare', '--user', '--'];
+    ids === undefined ? [] : [existsSync(bundledUnsharePath) ? bundledUnsharePath : 'unshare', '--user', '--'];
   // The script is passed as text: before its ids are mapped, root's shell cannot read other users' folders.
   const script = readFileSync(assetPath('enter.sh'), 'utf8');
   const networkArgs =
@@ -76,7 +76,7 @@ function commandLine({ ids, command, cluster, launcher = [] }: InsideOptions): s
 /** Deletes a folder with files that belong to users of the cluster's containers. */
 export async function removeInside(directory: string): Promise<void> {
   const child = await spawnInNamespaces({
-    ids: await availableIds(),
+    ids: await findIdMappings(),
     command: ['rm', '-rf', '--', directory],
     env: { LC_ALL: 'C' },
     workingDirectory: '/',
@@ -84,10 +84,10 @@ export async function removeInside(directory: string): Promise<void> {
   await new Promise<void>((resolve) => void child.once('exit', () => resolve()));
 }
 
-function waitForNamespaces(child: ChildProcess, channel: Duplex): Promise<void> {
+function waitForNamespaces(child: ChildProcess, handshakePipe: Duplex): Promise<void> {
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', () => reject(new UsageError('user namespaces cannot be created on this machine')));
-    channel.once('data', () => resolve());
+    handshakePipe.once('data', () => resolve());
   });
 }

@@ -20,7 +20,7 @@ export interface Ids {
 }
 
 /** Returns the UID and GID mappings that the current user may set up in a new user namespace. */
-export async function availableIds(): Promise<Ids> {
+export async function findIdMappings(): Promise<Ids> {
   const user = currentUser();
   if (user.id === 0) return idsOfRoot();
   const gid = process.getgid?.() ?? 0;

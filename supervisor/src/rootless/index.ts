@@ -1,7 +1,7 @@
-export { bundledUnshare, systemPath } from './contract.js';
+export { bundledUnsharePath, systemPath } from './contract.js';
 export { podsCgroupRoot, removeStaleCgroup } from './control-groups.adapter.js';
 export { spawnInNamespaces } from './enter.adapter.js';
-export { availableIds, currentUser } from './ids.adapter.js';
+export { findIdMappings, currentUser } from './ids.adapter.js';
 export { startInside } from './outside.js';
 export { publishedAddresses } from './published-services.js';
 export { removeImageFiles, removeContainerFiles } from './remove.js';

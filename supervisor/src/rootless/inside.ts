@@ -1,6 +1,6 @@
 import { Client, connectApiserver, EventRecorder } from '@kubelab/client';
 import { UsageError } from '@kubelab/terminal';
-import { Changing } from '@kubelab/wire';
+import { LiveValue } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import { clusterPaths } from '../cluster/cluster-file.js';
 import { loadKnownCluster } from '../cluster/cluster-pki.js';
@@ -38,7 +38,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
   const { node, root, childEnv: env } = host;
   const publish = (address: PublishedAddress) => channel.send({ type: 'publish', address });
   const componentPorts = new ComponentPorts(cluster, publish);
-  const apiservers = new Changing<readonly Address[]>(addressesOf(cluster, 'apiserver'));
+  const apiserverAddresses = new LiveValue<readonly Address[]>(addressesOf(cluster, 'apiserver'));
   const supervisor = await startSupervisor({
     cluster,
     tls,
@@ -46,11 +46,11 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
     pidNamespace: await readPidNamespace(),
     reconfigured: (nextCluster) => {
       componentPorts.follow(nextCluster);
-      apiservers.set(addressesOf(nextCluster, 'apiserver'));
+      apiserverAddresses.set(addressesOf(nextCluster, 'apiserver'));
     },
     host: { world, node, root, env, logDirectory: paths.logs, log },
   });
-  const transport = connectApiserver(context, { addresses: apiservers, tls });
+  const transport = connectApiserver(context, { addresses: apiserverAddresses, tls });
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelab' });
   const publisher = new ServicePublisher({ world, log, client, events, publish });
@@ -65,9 +65,9 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
     switch (message.type) {
       case 'port': {
         if (socket === undefined) return;
-        const close = serveOutside(world, socket, message.address);
+        const closeSocket = serveOutside(world, socket, message.address);
         // An address without a Service belongs to a component.
-        (message.address.service === '' ? componentPorts : publisher).published(message.address, close);
+        (message.address.service === '' ? componentPorts : publisher).published(message.address, closeSocket);
         return;
       }
       case 'refused':

@@ -30,7 +30,7 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
       else resolve();
     });
   const publish = async (address: PublishedAddress) => {
-    const socket = await (address.protocol === 'UDP' ? bind(address) : listen(address));
+    const socket = await (address.protocol === 'UDP' ? bindUdp(address) : listen(address));
     if (typeof socket === 'string') return send({ type: 'refused', address, code: socket });
     await send({ type: 'port', address }, socket);
     // The inner process has its own copy of the socket. Connections must not be accepted here.
@@ -67,7 +67,7 @@ function listen({ host, port }: PublishedAddress): Promise<OutsideSocket | strin
  * Binds a UDP socket, or returns the error code. Datagrams that arrive before the inner process has the
  * socket are lost.
  */
-function bind({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
+function bindUdp({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
     socket.once('error', (error: NodeJS.ErrnoException) => {

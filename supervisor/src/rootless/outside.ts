@@ -10,7 +10,7 @@ import type { RunningCluster } from '../processes/supervisor.js';
 import { componentAddresses } from './component-ports.js';
 import { egressSocketOf } from './contract.js';
 import { serveEgress } from './egress.adapter.js';
-import { availableIds } from './ids.adapter.js';
+import { findIdMappings } from './ids.adapter.js';
 import { serveInside } from './outside.adapter.js';
 import { lastLine, startInNamespaces } from './start-in-namespaces.js';
 import { startOutboundNetwork } from './way-out.adapter.js';
@@ -36,7 +36,7 @@ export async function startInside(
   const outputPath = `${clusterPaths(dataDirectory).logs}/inside.err`;
   await world.disk.remove(outputPath);
   const placement = placementOf(host, cluster);
-  const { single } = await availableIds();
+  const { single } = await findIdMappings();
   if (single !== undefined) onUnavailable('images that switch users');
   const egressSocket = egressSocketOf(dataDirectory);
   const ranges = routedRanges(cluster);

@@ -8,7 +8,7 @@ export function readPidNamespace(): Promise<string> {
 /** Maps the pid of each process in a pid namespace to its pid on this machine. */
 export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number, number>> {
   const hostPids = new Map<number, number>();
-  const addIfInside = async (pid: string) => {
+  const addIfInNamespace = async (pid: string) => {
     try {
       if ((await readlink(`/proc/${pid}/ns/pid`)) !== namespace) return;
       // NSpid lists the pid in each namespace, from the outermost to the process's own (proc(5)).
@@ -19,6 +19,6 @@ export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number
     }
   };
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-  await Promise.all(pids.map(addIfInside));
+  await Promise.all(pids.map(addIfInNamespace));
   return hostPids;
 }

@@ -7,13 +7,13 @@ import type { PublishedAddress } from './contract.js';
  */
 export function publishedAddresses({ metadata, spec, status }: Service): PublishedAddress[] {
   const service = `${metadata.namespace}/${metadata.name}`;
-  const balancers = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
+  const balancerIps = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
     ip?.startsWith('127.') === true && ipMode !== 'Proxy' ? [ip] : [],
   );
   return (spec?.ports ?? []).flatMap(({ port, nodePort, protocol = 'TCP' }) => {
     if (protocol !== 'TCP' && protocol !== 'UDP') return [];
-    const atNodes = nodePort === undefined || nodePort === 0 ? [] : [{ host: '127.0.0.1', port: nodePort }];
-    const atBalancers = spec?.type === 'LoadBalancer' ? balancers.map((host) => ({ host, port })) : [];
-    return [...atNodes, ...atBalancers].map((address) => ({ ...address, protocol, service }));
+    const nodePortAddresses = nodePort === undefined || nodePort === 0 ? [] : [{ host: '127.0.0.1', port: nodePort }];
+    const balancerAddresses = spec?.type === 'LoadBalancer' ? balancerIps.map((host) => ({ host, port })) : [];
+    return [...nodePortAddresses, ...balancerAddresses].map((address) => ({ ...address, protocol, service }));
   });
 }

@@ -44,11 +44,11 @@ export class ServicePublisher {
     this.#services.start();
   }
 
-  published(address: PublishedAddress, close: () => void): void {
+  published(address: PublishedAddress, closeSocket: () => void): void {
     const key = keyOf(address);
-    if (this.#desiredAddresses.has(key)) this.#requested.set(key, close);
+    if (this.#desiredAddresses.has(key)) this.#requested.set(key, closeSocket);
     else {
-      close();
+      closeSocket();
       this.#requested.delete(key);
     }
   }
@@ -73,9 +73,9 @@ export class ServicePublisher {
     this.#desiredAddresses.clear();
     for (const address of addresses) this.#desiredAddresses.set(keyOf(address), address);
     for (const key of this.#reported.keys()) if (!this.#desiredAddresses.has(key)) this.#reported.delete(key);
-    for (const [key, close] of this.#requested) {
-      if (this.#desiredAddresses.has(key) || close === undefined) continue;
-      close();
+    for (const [key, closeSocket] of this.#requested) {
+      if (this.#desiredAddresses.has(key) || closeSocket === undefined) continue;
+      closeSocket();
       this.#requested.delete(key);
     }
     for (const [key, address] of this.#desiredAddresses) {

@@ -3,7 +3,7 @@ import type { SupervisorHost } from '../control/host.js';
 import { allocatorSettings, supervisorFlags } from '../processes/process-settings.js';
 import { assignCgroup } from './control-groups.adapter.js';
 import { spawnInNamespaces } from './enter.adapter.js';
-import { availableIds, currentUser } from './ids.adapter.js';
+import { findIdMappings, currentUser } from './ids.adapter.js';
 import { systemdScopeFor } from './scope.adapter.js';
 
 export interface NamespacesOptions {
@@ -42,7 +42,7 @@ export async function startInNamespaces(
   const { launcher, limitsRequirement } = await systemdScopeFor(user);
   let removeGroup: Awaited<ReturnType<typeof assignCgroup>>;
   const child = await spawnInNamespaces({
-    ids: placement === 'user-namespace' ? await availableIds() : undefined,
+    ids: placement === 'user-namespace' ? await findIdMappings() : undefined,
     launcher,
     prepare: async (pid) => {
       removeGroup = await assignCgroup(pid, { dataDirectory, isRoot: user.id === 0 });

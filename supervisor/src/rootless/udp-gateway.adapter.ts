@@ -15,7 +15,7 @@ export function serveDatagramsOutside(world: World, socket: Socket, target: Addr
     world,
     // If nothing listens at the target yet, the flow closes, and the client's next datagram starts a new
     // flow.
-    choose: (_client, failedBackends) => (failedBackends.length === 0 ? inside : undefined),
+    chooseBackend: (_client, failedBackends) => (failedBackends.length === 0 ? inside : undefined),
   });
   return () => server.close();
 }

@@ -43,8 +43,8 @@ const programs: Readonly<Record<string, (pid: string, placement: Placement) => s
  */
 export async function startOutboundNetwork(pid: number, placement: Placement): Promise<string | undefined> {
   const reasons: string[] = [];
-  for (const [name, command] of Object.entries(programs)) {
-    const failure = await startProgram(command(String(pid), placement));
+  for (const [name, buildCommand] of Object.entries(programs)) {
+    const failure = await startProgram(buildCommand(String(pid), placement));
     if (failure === undefined) return undefined;
     if (!/not found/.test(failure)) reasons.push(`${name}: ${failure}`);
   }

@@ -20,8 +20,8 @@ export const restoreMethod = 'supervisor.restore';
 export const restoreVersionMethod = 'supervisor.restoreVersion';
 
 /** `admit` starts an etcd member that is kept stopped because it is being added or replaced. */
-const actions = ['stop', 'start', 'restart', 'resume', 'admit'] as const;
-export type RestoreAction = (typeof actions)[number];
+const restoreActions = ['stop', 'start', 'restart', 'resume', 'admit'] as const;
+export type RestoreAction = (typeof restoreActions)[number];
 
 /**
  * Clears the phases `joining` and `replacing`: a restore gives these members their data, so none has to join
@@ -55,11 +55,11 @@ export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Reco
     [restoreMethod]: async ({ head }, { peer }) => {
       requireAdministrator(peer);
       const { id, text, action: requested, names, wholeNode, settles } = propertiesOf(head);
-      const action = actions.find((candidate) => candidate === requested);
+      const action = restoreActions.find((candidate) => candidate === requested);
       if (action === undefined || typeof id !== 'string' || typeof text !== 'string' || !Array.isArray(names))
         throw new WireError(
           'invalidArgument',
-          `expected { id, text, action: ${actions.join(' | ')}, names }`,
+          `expected { id, text, action: ${restoreActions.join(' | ')}, names }`,
         );
       const targets = cluster.specs.map(({ name }) => name).filter((name) => names.includes(name));
       const isHealing = action !== 'stop' && action !== 'restart';
@@ -73,11 +73,11 @@ export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Reco
         causes: isHealing ? [{ kind: 'command.given', subject, withinMs: 600_000 }] : [],
       });
       if (settles === true) await cluster.reconfigurer?.rewrite(withSettledMembers);
-      const act = (name: string) =>
+      const applyAction = (name: string) =>
         action === 'admit'
-          ? cluster.reconfigurer?.admit(name)
+          ? cluster.reconfigurer?.startInstance(name)
           : cluster.control([name], action, wholeNode === true);
-      await Promise.all(targets.map(act));
+      await Promise.all(targets.map(applyAction));
       return { head: {}, payload: noBytes };
     },
   };

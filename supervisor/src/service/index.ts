@@ -6,4 +6,4 @@ export {
 } from './backup-methods.js';
 export { lockHandler, lockMethod } from './command-lock.js';
 export { reconfigureMethods } from './reconfigure-methods.js';
-export { controlHandler } from './service.js';
+export { createControlHandler } from './service.js';

@@ -56,7 +56,7 @@ export function supervisorService(
         head: withPendingChanges(await cluster.progress(isRecord(head) ? Number(head.ready) : 0)),
         payload: noBytes,
       }),
-      [supervisorMethods.control]: controlHandler(telemetry.tracer, cluster),
+      [supervisorMethods.control]: createControlHandler(telemetry.tracer, cluster),
       [supervisorMethods.shutdown]: async () => {
         cluster.shutdown();
         return { head: {}, payload: noBytes };
@@ -70,7 +70,7 @@ type ControllableCluster = Pick<SupervisedCluster, 'status' | 'control' | 'resum
 };
 
 /** Serves `supervisor.control`. */
-export function controlHandler(tracer: Tracer, cluster: ControllableCluster): UnaryHandler {
+export function createControlHandler(tracer: Tracer, cluster: ControllableCluster): UnaryHandler {
   return async (request, { peer }) => {
     const { name, action, wholeNode } = parseControlRequest(request.head);
     if (action === 'resume' && isRecord(request.head) && request.head.podsOnly === true) {
@@ -81,7 +81,7 @@ export function controlHandler(tracer: Tracer, cluster: ControllableCluster): Un
     }
     // When the chaos service powers off a node, it can exclude the node's kube-proxy with this field.
     const sparesProxy = isRecord(request.head) && request.head.sparesProxy === true;
-    const names = await affectedInstances(cluster, name, wholeNode && !sparesProxy);
+    const names = await findAffectedInstances(cluster, name, wholeNode && !sparesProxy);
     recordCommand(tracer, { action, targets: names, wholeNode, caller: peer });
     const states = await cluster.control(names, action, wholeNode);
     return { head: { names, states }, payload: noBytes };
@@ -99,7 +99,7 @@ function parseControlRequest(head: unknown): { name: string; action: ControlActi
   return { name: head.name, action, wholeNode: head.wholeNode === true };
 }
 
-async function affectedInstances(
+async function findAffectedInstances(
   cluster: ControllableCluster,
   name: string,
   wholeNode: boolean,

@@ -8,7 +8,7 @@ import { createLinks, type WireContext } from '@kubelab/wire';
 import { type Network, NetworkError, Simulation, type World } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
 import { SimulatedPods } from '../pods/index.js';
-import { componentsOf, supervisorHost } from './components.js';
+import { defineComponents, supervisorHost } from './components.js';
 import { createHostTelemetry } from './process-dependencies.js';
 import { type ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
 import { StoreMirror } from './store-mirror.js';
@@ -39,7 +39,7 @@ export class Cluster implements ProcessEnvironment {
     const world = this.simulation.world(supervisorHost);
     this.supervisor = { world, telemetry: createHostTelemetry(world, supervisorHost), links: createLinks() };
     this.pods = new SimulatedPods(this.simulation, { dnsIp: '10.96.0.10' });
-    this.processes = componentsOf(this.mirror, this.pods, site).map(
+    this.processes = defineComponents(this.mirror, this.pods, site).map(
       (definition) => new SimulatedProcess(this, definition),
     );
     // Disks respond instantly, so that the dashboard can read labs, logs and the history while time is

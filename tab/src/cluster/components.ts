@@ -35,7 +35,7 @@ const historyBytesMax = 64 * 2 ** 20;
 
 /**
  * Tokens are unsigned, because a browser's cryptography is asynchronous and not deterministic. Webhook calls
- * fail by default; `componentsOf` enables them for the apiservers on the simulated network.
+ * fail by default; `defineComponents` enables them for the apiservers on the simulated network.
  */
 export const apiserverSettings: Partial<ApiserverConfig> = {
   defaultTolerationSeconds: 5,
@@ -55,7 +55,7 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
  * Returns the components of the cluster that is simulated in a browser tab, with the settings that `kubelab
  * up` gives them.
  */
-export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Site): ComponentDefinition[] {
+export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site: Site): ComponentDefinition[] {
   const define = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
     names.map((name) => ({ name, kind, start }));
   const definePair = (kind: ComponentKind, start: ComponentDefinition['start']) =>

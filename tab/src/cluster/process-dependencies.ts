@@ -73,12 +73,12 @@ function viewableDebugService(options: DebugOptions): WireService {
   };
 }
 
-let batchDue: Promise<void> | undefined;
+let batchDelay: Promise<void> | undefined;
 
 /** All components share one timer, because each wakeup of a worker is expensive. */
 function nextBatch(): Promise<void> {
-  batchDue ??= realTimers.sleep(feedBatchMs).then(() => {
-    batchDue = undefined;
+  batchDelay ??= realTimers.sleep(feedBatchMs).then(() => {
+    batchDelay = undefined;
   });
-  return batchDue;
+  return batchDelay;
 }

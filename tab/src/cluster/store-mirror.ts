@@ -8,7 +8,7 @@ import {
   type WatchResponse,
 } from '@kubelab/store';
 
-const caller: Caller = {
+const internalCaller: Caller = {
   identity: undefined,
   token: undefined,
   trace: undefined,
@@ -27,7 +27,7 @@ export class StoreMirror {
   #source: EtcdServer | undefined;
 
   follow(server: EtcdServer): void {
-    server.watch({ ...allKeys, startRevision: this.#revision + 1 }, caller, {
+    server.watch({ ...allKeys, startRevision: this.#revision + 1 }, internalCaller, {
       deliver: ({ header, events }) => {
         if (header.revision >= this.#revision) this.#source = server;
         if (header.revision <= this.#revision) return true;
@@ -37,7 +37,7 @@ export class StoreMirror {
         return true;
       },
       writable: async () => undefined,
-      canceled: ({ compactRevision }) => {
+      onCanceled: ({ compactRevision }) => {
         if (compactRevision > 0) this.follow(server);
       },
     });
@@ -47,8 +47,8 @@ export class StoreMirror {
   reader(): Store {
     const refuse = () => Promise.reject(new StoreError('unavailable', 'this store is read-only'));
     return {
-      range: async (request) => this.#server().range({ ...request, serializable: true }, caller),
-      status: async () => this.#server().status(caller),
+      range: async (request) => this.#server().range({ ...request, serializable: true }, internalCaller),
+      status: async () => this.#server().status(internalCaller),
       watch: (request) => this.#watch(request),
       txn: refuse,
       compact: refuse,

@@ -1,7 +1,7 @@
 import { journalMethod, journalStream, operatorsGroup, requireOperator } from '@kubelab/component';
 import { tlsOf, wireAddressOf } from '@kubelab/sim/control-plane';
 import { type ClusterStatus, type ControlAction, supervisorMethods } from '@kubelab/supervisor/control';
-import { controlHandler } from '@kubelab/supervisor/service';
+import { createControlHandler } from '@kubelab/supervisor/service';
 import { noBytes, serveWire, type WireServer } from '@kubelab/wire';
 import type { SimulatedPods } from '../pods/index.js';
 import type { ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
@@ -38,7 +38,7 @@ export function serveSupervisor(
     stream: { [journalMethod]: journalStream(world, telemetry.journal) },
     unary: {
       [supervisorMethods.status]: async () => ({ head: await status(), payload: noBytes }),
-      [supervisorMethods.control]: controlHandler(telemetry.tracer, { specs, status, control, resumePods }),
+      [supervisorMethods.control]: createControlHandler(telemetry.tracer, { specs, status, control, resumePods }),
     },
   };
   const tls = tlsOf(world.host, [operatorsGroup]);

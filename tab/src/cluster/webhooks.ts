@@ -1,6 +1,6 @@
 import type { ApiserverConfig } from '@kubelab/apiserver';
 import { type NetworkClient, nodeErrorText } from '../pods/network/client.js';
-import { asFailure, ConnectError } from '../pods/network/contract.js';
+import { returnConnectError, ConnectError } from '../pods/network/contract.js';
 
 /**
  * Returns the function with which a simulated apiserver calls webhooks. It supports only webhooks behind
@@ -13,7 +13,7 @@ export function webhookCaller(client: NetworkClient): NonNullable<ApiserverConfi
     const { host, pathname: path } = new URL(url);
     const response = await client
       .request(connectTo, { method: 'POST', path, headers: { host }, body }, { timeoutMs })
-      .catch(asFailure);
+      .catch(returnConnectError);
     if (response instanceof ConnectError)
       throw new Error(nodeErrorText(response, 'context deadline exceeded'));
     return { code: response.status, text: response.body };

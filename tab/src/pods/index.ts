@@ -5,7 +5,7 @@ import { startKubeletOn } from '@kubelab/kubelet/machine';
 import type { MayChange } from '@kubelab/wire';
 import type { Address, Simulation, World } from '@kubelab/world';
 import { NetworkClient, nodeErrorText } from './network/client.js';
-import { asFailure, ConnectError, type Server } from './network/contract.js';
+import { returnConnectError, ConnectError, type Server } from './network/contract.js';
 import { dnsSockets } from './network/dns-sockets.js';
 import { PodNetwork } from './network/network.js';
 import { probeClientOver } from './network/probes.js';
@@ -62,7 +62,7 @@ export class SimulatedPods {
     this.#machines.set(nodeName, machine);
     const faults = this.#faults.get(nodeName) ?? new MachineFaults(machine);
     this.#faults.set(nodeName, faults);
-    faults.boot();
+    faults.powerOn();
     this.pauseMachine(nodeName, false);
     const { ip, podCidr } = machine;
     this.#simulation.network.alias(ip, world.host);
@@ -137,7 +137,7 @@ export class SimulatedPods {
   ): Promise<string | undefined> => {
     const { host, port, path } = target;
     const request = { method: 'GET', path, headers: { host: `${host}:${port}` } };
-    const response = await this.outsideClient(world).request(target, request, { timeoutMs }).catch(asFailure);
+    const response = await this.outsideClient(world).request(target, request, { timeoutMs }).catch(returnConnectError);
     const url = `http://${host}:${port}${path}`;
     if (response instanceof ConnectError)
       return `${url}: ${nodeErrorText(response, `no answer within ${timeoutMs} ms`)}`;

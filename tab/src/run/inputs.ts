@@ -41,15 +41,15 @@ export class TabError extends Error {
   override readonly name = 'TabError';
 }
 
-type Check = (value: unknown) => boolean;
+type FieldCheck = (value: unknown) => boolean;
 
 export const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
-const isText: Check = (value) => typeof value === 'string';
-const isTextOrNull: Check = (value) => value === null || isText(value);
+const isText: FieldCheck = (value) => typeof value === 'string';
+const isTextOrNull: FieldCheck = (value) => value === null || isText(value);
 const wireCall = { component: isText, method: isText, head: isObject };
 
-const checksByType = new Map<unknown, Readonly<Record<string, Check>>>(
-  Object.entries<Record<string, Check>>({
+const checksByType = new Map<unknown, Readonly<Record<string, FieldCheck>>>(
+  Object.entries<Record<string, FieldCheck>>({
     command: { line: isText },
     edited: { of: isCount, text: isTextOrNull },
     typed: { of: isCount, text: isText },
@@ -64,7 +64,7 @@ const checksByType = new Map<unknown, Readonly<Record<string, Check>>>(
     stream: wireCall,
     cancel: { of: isCount },
     drop: { message: isCount },
-  } satisfies Record<Input['type'], Record<string, Check>>),
+  } satisfies Record<Input['type'], Record<string, FieldCheck>>),
 );
 
 export function isInput(value: unknown): value is Input {

@@ -21,7 +21,7 @@ const speeds = { min: 0.001, max: 100 };
 
 export interface PlayerListener {
   /** `rate` is the actual speed, which is below the requested speed on a slow machine. */
-  changed(time: TimeState, rate: number): void;
+  onTimeChanged(time: TimeState, rate: number): void;
   /** The run has reached its maximum duration. */
   ended(): void;
   onError(error: unknown): void;
@@ -150,6 +150,6 @@ export class Player {
       readyAtMs: readyAtUs / 1_000,
     };
     this.#reportedRate = this.#isPlaying ? this.#rate : 0;
-    this.#listener.changed({ ...times, paused, speed, hash: messages.hash }, this.#reportedRate);
+    this.#listener.onTimeChanged({ ...times, paused, speed, hash: messages.hash }, this.#reportedRate);
   }
 }

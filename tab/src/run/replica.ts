@@ -21,7 +21,7 @@ export async function startRunWithTranscript(site: Site, seed: number): Promise<
  * run.
  */
 export class Replayer {
-  #copy: Promise<RunWithTranscript> | undefined;
+  #latestReplay: Promise<RunWithTranscript> | undefined;
   #goal: Moment | undefined;
 
   /** Stops early if `shouldContinue` returns false, or if a later call requests a different moment. */
@@ -31,13 +31,13 @@ export class Replayer {
     shouldContinue: (run: Run) => boolean = () => true,
   ): Promise<RunWithTranscript> {
     this.#goal = moment;
-    this.#copy = Promise.resolve(this.#copy).then(async (earlier) => {
-      const copy = earlier?.run.isPrefixOf(moment)
+    this.#latestReplay = Promise.resolve(this.#latestReplay).then(async (earlier) => {
+      const replay = earlier?.run.isPrefixOf(moment)
         ? earlier
         : await startRunWithTranscript(site, moment.seed);
-      await copy.run.replay(moment, () => this.#goal === moment && shouldContinue(copy.run));
-      return copy;
+      await replay.run.replay(moment, () => this.#goal === moment && shouldContinue(replay.run));
+      return replay;
     });
-    return this.#copy;
+    return this.#latestReplay;
   }
 }

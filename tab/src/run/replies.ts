@@ -12,7 +12,7 @@ export function splitUrl(url: string): { path: string; query: Record<string, str
   return { path, query: Object.fromEntries(new URLSearchParams(queryParts.join('?'))) };
 }
 
-function apiRequestOf({ method, url, headers, body = '' }: PageRequest): ApiRequest {
+function toApiRequest({ method, url, headers, body = '' }: PageRequest): ApiRequest {
   const { traceparent: trace, ...otherHeaders } = headers;
   return { method, ...splitUrl(url), headers: otherHeaders, body: Buffer.from(body), trace };
 }
@@ -41,7 +41,7 @@ export async function replyJson(reply: Replier, work: () => Promise<unknown>): P
 
 export async function replyToWrite(reply: Replier, api: ApiTransport, request: PageRequest): Promise<void> {
   try {
-    const { code, body } = await api.request(apiRequestOf(request));
+    const { code, body } = await api.request(toApiRequest(request));
     replyWhole(reply, code, new TextDecoder().decode(body));
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
@@ -59,7 +59,7 @@ export async function replyToRead(
   request: PageRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  const stream = await api.stream({ ...apiRequestOf(request), signal });
+  const stream = await api.stream({ ...toApiRequest(request), signal });
   reply({ type: 'head', status: stream.code });
   const decoder = new TextDecoder();
   for await (const { bytes } of stream)

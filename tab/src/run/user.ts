@@ -12,7 +12,7 @@ const retainedRepliesMax = 2_000;
 
 interface Stream {
   /** The request that opened the stream. */
-  readonly about: OpenStream;
+  readonly request: OpenStream;
   readonly replies: Reply[];
   /** Undefined after a replay or a reload, until the dashboard attaches. */
   reader: Replier | undefined;
@@ -27,7 +27,7 @@ export class User {
   readonly #shell: Shell;
   readonly #emitEvent: (event: ShellEvent) => void;
   readonly #clients: ComponentClients;
-  readonly #cancels = new Map<number, () => void>();
+  readonly #cancelHandlers = new Map<number, () => void>();
   readonly #edits = new Map<number, (text: string | undefined) => void>();
   readonly #keyboards = new Map<number, Tty>();
   readonly #streams = new Map<number, Stream>();
@@ -68,17 +68,17 @@ export class User {
       case 'stream':
         return this.#openStream(id, input, reader);
       case 'cancel':
-        this.#cancels.get(input.of)?.();
+        this.#cancelHandlers.get(input.of)?.();
         return this.#finishEdit(input.of, undefined);
     }
   }
 
   isRunning(id: number): boolean {
-    return this.#cancels.has(id);
+    return this.#cancelHandlers.has(id);
   }
 
   unattachedStreams(): OpenStream[] {
-    return [...this.#streams.values()].flatMap(({ about, reader }) => (reader === undefined ? [about] : []));
+    return [...this.#streams.values()].flatMap(({ request, reader }) => (reader === undefined ? [request] : []));
   }
 
   /** Called when the dashboard reloads. The streams stay open, so that the dashboard can attach again. */
@@ -90,7 +90,7 @@ export class User {
   attach({ component, method, head }: OpenStream, reader: Replier): number | undefined {
     const requestJson = JSON.stringify({ component, method, head });
     for (const [id, stream] of this.#streams) {
-      if (stream.reader !== undefined || JSON.stringify(stream.about) !== requestJson) continue;
+      if (stream.reader !== undefined || JSON.stringify(stream.request) !== requestJson) continue;
       stream.reader = reader;
       for (const reply of stream.replies) reader(reply);
       return id;
@@ -106,7 +106,7 @@ export class User {
     });
     stdin.onInterrupt(() => interrupt.abort());
     this.#keyboards.set(id, stdin);
-    this.#cancels.set(id, () => stdin.write(controlKeys.interrupt));
+    this.#cancelHandlers.set(id, () => stdin.write(controlKeys.interrupt));
     const writer = (stream: 'stdout' | 'stderr') => (text: string) =>
       this.#emitEvent({ id, type: 'output', stream, text });
     const edit = (name: string, text: string) =>
@@ -120,7 +120,7 @@ export class User {
       io.stderr(`${String(error)}\n`);
       return 1;
     });
-    this.#cancels.delete(id);
+    this.#cancelHandlers.delete(id);
     this.#keyboards.delete(id);
     this.#emitEvent({ id, type: 'exit', code });
   }
@@ -131,10 +131,10 @@ export class User {
   }
 
   #openStream(id: number, { component, method, head }: OpenStream, reader: Replier | undefined): void {
-    const stream: Stream = { about: { component, method, head }, replies: [], reader };
+    const stream: Stream = { request: { component, method, head }, replies: [], reader };
     const socket = relay(this.#clients, component, method);
     this.#streams.set(id, stream);
-    this.#cancels.set(id, () => socket.closed());
+    this.#cancelHandlers.set(id, () => socket.onClose());
     const send = (text: string) => {
       stream.reader?.({ type: 'data', text });
       if (stream.replies.length < retainedRepliesMax) stream.replies.push({ type: 'data', text });
@@ -142,7 +142,7 @@ export class User {
     };
     socket.opened(send, () => {
       this.#streams.delete(id);
-      this.#cancels.delete(id);
+      this.#cancelHandlers.delete(id);
       stream.reader?.({ type: 'end' });
     });
     socket.message(head);

@@ -3,14 +3,14 @@ import { ConnectionError } from '@kubelab/kubectl';
 import type { WireContext } from '@kubelab/wire';
 import { type Address, NetworkError, type TlsMaterial } from '@kubelab/world';
 
-const connectMs = 2_000;
+const connectTimeoutMs = 2_000;
 const normalClosure = 1000;
 
 /**
  * Returns kubectl's transport, which fails immediately if no apiserver accepts a connection. The transport of
  * connectApiserver() alone would wait until an apiserver recovers.
  */
-export function apiTransport(
+export function createApiTransport(
   wire: WireContext,
   addresses: readonly Address[],
   tls: TlsMaterial,
@@ -22,7 +22,7 @@ export function apiTransport(
         const connection = await wire.world.network.connect({
           address,
           tls,
-          timeoutMs: connectMs,
+          timeoutMs: connectTimeoutMs,
           messageBytesMax: 1_024,
         });
         connection.close(normalClosure, 'the apiserver listens');

@@ -8,7 +8,7 @@ const goingAway = 1001;
  * Creates the `World` for one invocation of kubectl or kubelab in the browser terminal. Its disk has the
  * user's files. end() simulates the exit of the process: no timer fires any more, and all connections close.
  */
-export function commandWorld(base: World, files: Files): { readonly world: World; end(): void } {
+export function createCommandWorld(base: World, files: Files): { readonly world: World; end(): void } {
   const connections: Connection[] = [];
   let hasExited = false;
   const end = () => {

@@ -50,7 +50,7 @@ export async function complete(sources: CompletionSources, line: string): Promis
     .split(/\s+/);
   const typed = words.pop() ?? '';
   const namespace = /\s(?:-n|--namespace)[= ]([\w-]+)\s/.exec(command)?.[1] ?? sources.namespace;
-  const matching = (await candidates({ ...sources, namespace }, words, typed)).filter(
+  const matching = (await findCandidates({ ...sources, namespace }, words, typed)).filter(
     (word) => word.startsWith(typed) && word.startsWith('-') === typed.startsWith('-'),
   );
   // Skips names that would need quoting: the names of files and RBAC roles can contain shell operators.
@@ -60,7 +60,7 @@ export async function complete(sources: CompletionSources, line: string): Promis
     .slice(0, candidatesMax);
 }
 
-async function candidates(
+async function findCandidates(
   sources: CompletionSources,
   [program, ...args]: readonly string[],
   typed: string,

@@ -41,7 +41,7 @@ const pvcSpec = (storage: string) => ({
   accessModes: ['ReadWriteOnce'],
   resources: { requests: { storage } },
 });
-const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.40';
+const agnhostImage = 'registry.k8s.io/e2e-test-images/agnhost:2.40';
 
 const examples = new Map(
   Object.entries<object | object[]>({
@@ -59,7 +59,7 @@ const examples = new Map(
       },
     }),
     'pods/probe/http-liveness': makePod('liveness-http', {
-      image: agnhost,
+      image: agnhostImage,
       args: ['liveness'],
       livenessProbe: { httpGet: { path: '/healthz', port: 8080 }, initialDelaySeconds: 3, periodSeconds: 3 },
     }),
@@ -85,7 +85,7 @@ const examples = new Map(
       name: 'count',
       ...scriptContainer('while sleep 1; do lines=$((lines + 1)); echo "line $lines of $HOSTNAME"; done'),
     }),
-    'admin/dns/dnsutils': makePod('dnsutils', { image: agnhost }),
+    'admin/dns/dnsutils': makePod('dnsutils', { image: agnhostImage }),
     'application/shell-demo': makePod('shell-demo', nginxWithVolume('pages'), { volumes: [{ name: 'pages' }] }),
     'application/deployment': nginxDeployment('1.14.2', 2),
     'application/deployment-update': nginxDeployment('1.16.1', 2),

@@ -1,14 +1,14 @@
 import { builtInKubectl, KubectlError, type ServerLink, userFiles, type Verb } from '@kubelab/kubectl';
 import type { Terminal } from '@kubelab/terminal';
 import { dialWire, type WireContext } from '@kubelab/wire';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import type { ShellContext } from '../contract.js';
 import type { Task } from '../pods/system/contract.js';
 import { ProgramError } from '../pods/system/errors.js';
 import { fork, killable, onAbort, pathOf, terminatedCode } from '../pods/system/task.js';
 import { Tty } from '../pods/system/tty.js';
-import { apiTransport } from './api-transport.js';
-import { commandWorld } from './command-world.js';
+import { createApiTransport } from './api-transport.js';
+import { createCommandWorld } from './command-world.js';
 import { documentedExample } from './documented-examples.js';
 import { defaultServer, Kubeconfig, adminUser } from './kubeconfig.js';
 import { runPodCommand } from './pod-command.js';
@@ -47,7 +47,7 @@ async function runInBackground(
   };
   const job = jobs.start({ ...task, stdout }, task.title ?? '', (child) => fork(child, 'kubectl', work));
   const removeAbortListener = onAbort(task.signal, () => job.killer.abort());
-  const code = await Promise.race([job.ended, aborted(listening.signal)]).finally(removeAbortListener);
+  const code = await Promise.race([job.ended, waitForAbort(listening.signal)]).finally(removeAbortListener);
   if (typeof code === 'number') return code;
   task.stderr(
     `Running in the background, so you can use curl in this terminal. To stop it, run 'kill %${job.number}'.\n`,
@@ -111,7 +111,7 @@ async function invoke(
   const { namespace, flags } =
     verb === 'config' ? { namespace: 'default', flags: [] } : resolveContext(task, contextName);
   const verbs = tabVerbs.map((verb): Verb => ({ ...verb, run: (run) => verb.run(run, task, session) }));
-  const { world, end } = commandWorld(context.wire.world, task.system.files);
+  const { world, end } = createCommandWorld(context.wire.world, task.system.files);
   const removeAbortListener = onAbort(task.signal, end);
   const environment = {
     reach: (server: string | undefined) =>
@@ -152,9 +152,9 @@ function createServerLink(
   if (addresses.length === 0)
     throw new KubectlError('in a browser tab, --server takes a URL such as https://apiserver-0');
   return {
-    transport: apiTransport(wire, addresses, tls),
+    transport: createApiTransport(wire, addresses, tls),
     server: server ?? defaultServer,
     inputIsTerminal: task.stdin instanceof Tty,
-    connect: (request) => runPodCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),
+    openStream: (request) => runPodCommand(task, dialWire(wire, { addresses, tls, to: 'apiserver' }), request),
   };
 }

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import type { Task } from '../pods/system/contract.js';
 import { linesOf } from '../pods/system/pipe.js';
 import { onAbort, pathOf } from '../pods/system/task.js';
-import { commandWorld } from './command-world.js';
+import { createCommandWorld } from './command-world.js';
 import { kubectl } from './kubectl.js';
 import { type Session, type ShellEnvironment, stdinBytes, terminalOf } from './session.js';
 
@@ -14,8 +14,8 @@ const columns = 110;
 /** The `kubelab` command of the browser terminal. It runs the real CLI against the simulated cluster. */
 export async function kubelab(session: Session, task: Task, args: readonly string[]): Promise<number> {
   if (args[0] === 'kubectl') return kubectl(session, task, args.slice(1));
-  const base = session.context.wire.world;
-  const { world, end } = commandWorld(base, task.system.files);
+  const baseWorld = session.context.wire.world;
+  const { world, end } = createCommandWorld(baseWorld, task.system.files);
   const stopped = new AbortController();
   onAbort(stopped.signal, end);
   const handlers: (() => Promise<void>)[] = [];
@@ -26,9 +26,9 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   );
   const removeAbortListener = onAbort(task.signal, () => {
     if (handlers.length === 0) return stopped.abort();
-    const cleaned = Promise.allSettled([execution, ...handlers.map((handler) => handler())]);
+    const cleanup = Promise.allSettled([execution, ...handlers.map((handler) => handler())]);
     session.cleanups.push(
-      Promise.race([cleaned, base.timers.sleep(cleanupMsMax)]).then(() => stopped.abort()),
+      Promise.race([cleanup, baseWorld.timers.sleep(cleanupMsMax)]).then(() => stopped.abort()),
     );
   });
   try {

@@ -20,7 +20,7 @@ export async function runPodCommand(
   });
   const input = stdin ? forwardStdin(task, stream, tty) : undefined;
   const stdout = (text: string) => {
-    input?.answered();
+    input?.onOutput();
     task.stdout(text);
   };
   const status = await printUntilStatus({ ...task, stdout }, stream)
@@ -48,7 +48,7 @@ function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean)
     release?.();
     send(controlKeys.interrupt);
   };
-  const answered = () => {
+  const onOutput = () => {
     release?.();
     if (tty && !isStopped) release = keyboard?.onInterrupt(interrupt);
   };
@@ -63,11 +63,11 @@ function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean)
     } while (tty && !isStopped && send(controlKeys.endOfInput));
     if (!isStopped) send('', true);
   };
-  answered();
+  onOutput();
   const removeAbortListener = onAbort(signal, stop);
   void pump();
   return {
-    answered,
+    onOutput,
     stop: () => {
       removeAbortListener();
       stop();

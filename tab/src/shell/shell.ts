@@ -77,7 +77,7 @@ export function startShell(context: ShellEnvironment): Shell {
     world,
     files: new Files(context.files, { node: hiddenMounts }),
     tasks: new Set<Task>(),
-    adviceIfMissing: "; 'help' lists the commands",
+    notFoundHint: "; 'help' lists the commands",
   };
   const persistentState = {
     jobs: new Jobs(new AbortController().signal),

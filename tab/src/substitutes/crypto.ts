@@ -16,14 +16,14 @@ interface Hash {
 }
 
 export function createHash(name: string): Hash {
-  return wrap(algorithmOf(name).create());
+  return wrap(requireAlgorithm(name).create());
 }
 
 export function createHmac(name: string, key: string | Uint8Array): Hash {
-  return wrap(hmac.create(algorithmOf(name), Buffer.from(key)));
+  return wrap(hmac.create(requireAlgorithm(name), Buffer.from(key)));
 }
 
-function algorithmOf(name: string): CHash {
+function requireAlgorithm(name: string): CHash {
   const algorithm = algorithms.get(name);
   if (algorithm === undefined) throw new Error(`the hash ${name} is not available in a browser tab`);
   return algorithm;

@@ -3,12 +3,12 @@ declare const location: { readonly href: string };
 declare function importScripts(url: string): void;
 declare const self: {
   readonly re2js?: {
-    readonly RE2JS: { compile(source: string, flags: number): Compiled };
+    readonly RE2JS: { compile(source: string, flags: number): CompiledPattern };
     readonly RE2JSSyntaxException: new () => Error;
   };
 };
 
-interface Compiled {
+interface CompiledPattern {
   matcher(text: string): unknown;
   re2(): unknown;
 }
@@ -28,11 +28,11 @@ export class RE2JSSyntaxException extends Error {}
 export const RE2JS = {
   /** The value of this flag in re2js. */
   LONGEST_MATCH: 16,
-  compile(source: string, flags = 0): Compiled {
-    let compiled = isPlainlyValid(source) ? undefined : compile(source, flags);
+  compile(source: string, flags = 0): CompiledPattern {
+    let compiledPattern = isPlainlyValid(source) ? undefined : loadAndCompile(source, flags);
     const getCompiled = () => {
-      compiled ??= compile(source, flags);
-      return compiled;
+      compiledPattern ??= loadAndCompile(source, flags);
+      return compiledPattern;
     };
     return { matcher: (text) => getCompiled().matcher(text), re2: () => getCompiled().re2() };
   },
@@ -48,7 +48,7 @@ export function isPlainlyValid(source: string): boolean {
   }
 }
 
-function compile(source: string, flags: number): Compiled {
+function loadAndCompile(source: string, flags: number): CompiledPattern {
   // The import is synchronous, so no virtual time passes.
   if (self.re2js === undefined) importScripts(location.href.replace(/worker(-\w+)\.js$/, 'patterns$1.js'));
   const { re2js } = self;

@@ -4,7 +4,7 @@ import { encodeMoment } from '../run/moment.js';
 import type { ActiveRun } from './routes.js';
 
 /** Returns the methods that the dashboard can call on the Web Worker, once the simulated cluster is ready. */
-export function callsOf({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
+export function createWorkerCalls({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
   const applyInput = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
   return {
     pause: () => player.updateSettings({ paused: true }),

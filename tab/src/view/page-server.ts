@@ -5,7 +5,7 @@ import { decodeMoment, encodeMoment, type Moment } from '../run/moment.js';
 import { Player } from '../run/player.js';
 import { Replayer, type RunWithTranscript, startRunWithTranscript } from '../run/replica.js';
 import type { Run } from '../run/run.js';
-import { callsOf } from './calls.js';
+import { createWorkerCalls } from './calls.js';
 import { type ActiveRun, type Exchange, reloadReason, serveRequest, serveSocket } from './routes.js';
 import { startViewer } from './viewer.js';
 
@@ -32,9 +32,9 @@ export class DashboardServer {
   #mayReplay = true;
   #unfollowTranscript = () => {};
 
-  constructor(site: Site, beginning: InitialState, post: Post, replayer = new Replayer()) {
+  constructor(site: Site, initialState: InitialState, post: Post, replayer = new Replayer()) {
     this.#post = post;
-    this.#playing = this.#begin(site, beginning, replayer);
+    this.#playing = this.#startRun(site, initialState, replayer);
     this.#playing.catch((error: unknown) => this.#fail(error));
   }
 
@@ -93,7 +93,7 @@ export class DashboardServer {
       case 'call': {
         const { name, args } = message;
         const value =
-          name === 'stopReplay' ? undefined : await Reflect.apply(callsOf(playing)[name], undefined, args);
+          name === 'stopReplay' ? undefined : await Reflect.apply(createWorkerCalls(playing)[name], undefined, args);
         return exchange.reply({ type: 'end', value });
       }
       case 'request':
@@ -107,27 +107,27 @@ export class DashboardServer {
     }
   }
 
-  async #begin(
+  async #startRun(
     site: Site,
-    beginning: InitialState,
+    initialState: InitialState,
     replayer: Replayer,
   ): Promise<ActiveRun & RunWithTranscript> {
-    const { copy, notice } =
-      'seed' in beginning
-        ? { copy: await startRunWithTranscript(site, beginning.seed), notice: undefined }
-        : await this.#replay(site, decodeMoment(beginning.moment), replayer);
-    const { run } = copy;
-    this.#streamHistory(copy);
+    const { startedRun, notice } =
+      'seed' in initialState
+        ? { startedRun: await startRunWithTranscript(site, initialState.seed), notice: undefined }
+        : await this.#replay(site, decodeMoment(initialState.moment), replayer);
+    const { run } = startedRun;
+    this.#streamHistory(startedRun);
     const player = new Player({ clock: realClock, timers: realTimers }, run, {
-      changed: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
+      onTimeChanged: (time, rate) => this.#post({ type: 'time', time, rate, moment: encodeMoment(run.moment()) }),
       ended: () => this.#setPhase({ type: 'ready', notice: timeLimitNotice }),
       onError: (error) => this.#fail(error),
     });
     const viewer = await startViewer(run.cluster, player.timersBetweenAdvances());
-    const { paused, speed } = 'moment' in beginning ? beginning : { paused: false, speed: 1 };
+    const { paused, speed } = 'moment' in initialState ? initialState : { paused: false, speed: 1 };
     await player.updateSettings({ paused, speed });
     this.#setPhase({ type: 'ready', ...(notice !== undefined && { notice }) });
-    return { ...copy, player, viewer };
+    return { ...startedRun, player, viewer };
   }
 
   /** Sends all past inputs and terminal output to the dashboard, and subscribes it to future ones. */
@@ -139,14 +139,14 @@ export class DashboardServer {
 
   async #replay(site: Site, moment: Moment, replayer: Replayer) {
     let reportAtMs = 0;
-    const copy = await replayer.reach(site, moment, (run) => {
+    const startedRun = await replayer.reach(site, moment, (run) => {
       if (realClock.monotonicMs() >= reportAtMs) {
         reportAtMs = realClock.monotonicMs() + progressEveryMs;
         this.#setPhase({ type: 'replaying', doneMs: run.nowUs / 1_000, totalMs: moment.atUs / 1_000 });
       }
       return this.#mayReplay;
     });
-    return { copy, notice: this.#divergenceNotice(copy.run, moment) };
+    return { startedRun, notice: this.#divergenceNotice(startedRun.run, moment) };
   }
 
   /** Returns a notice if the result of a replay may differ from the moment. */

@@ -1,6 +1,6 @@
 import { parseCall, readsOnly, type SocketHandler } from '@kubelab/dashboard';
 import type { OpenStream, PageRequest } from '@kubelab/dashboard/tab';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { TabError } from '../run/inputs.js';
 import type { Player } from '../run/player.js';
@@ -63,20 +63,20 @@ export async function serveSocket(playing: ActiveRun, url: string, exchange: Exc
   if (path !== `${dashboardPrefix}live` && path !== `${dashboardPrefix}stream`)
     throw new TabError("Simulated pods have no terminal. Use 'kubectl exec POD -- COMMAND'.");
   exchange.reply({ type: 'head', status: 200 });
-  if (path === `${dashboardPrefix}live`) connect(live.join(), exchange);
-  else if (readsOnly(method)) connect(live.relay(component, method), exchange);
+  if (path === `${dashboardPrefix}live`) attachHandler(live.join(), exchange);
+  else if (readsOnly(method)) attachHandler(live.relay(component, method), exchange);
   else
     exchange.receive = (head) =>
       serveRecordedStream(playing, { component, method, head: propertiesOf(head) }, exchange);
 }
 
-function connect(handler: SocketHandler, exchange: Exchange): void {
+function attachHandler(handler: SocketHandler, exchange: Exchange): void {
   const send = (text: string) => {
     exchange.reply({ type: 'data', text });
     return true;
   };
   exchange.receive = (value) => handler.message(value);
-  exchange.signal.addEventListener('abort', () => handler.closed());
+  exchange.signal.addEventListener('abort', () => handler.onClose());
   handler.opened(send, () => exchange.reply({ type: 'end' }));
 }
 
@@ -88,7 +88,7 @@ async function serveRecordedStream(
   const id = await player.inTurn(
     () => run.user.attach(stream, reply) ?? run.apply({ type: 'stream', ...stream }, reply),
   );
-  await aborted(signal);
+  await waitForAbort(signal);
   if (signal.reason === reloadReason) return;
   await player.inTurn(async () => {
     if (run.user.isRunning(id)) await run.apply({ type: 'cancel', of: id });

@@ -1,6 +1,6 @@
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { conversion, decimal, inputName, regex } from './text-grammar.js';
+import { randomConversion, decimal, inputName, regex } from './text-grammar.js';
 
 /**
  * Generates random awk programs, with which shell-subset.test.ts compares the simulated awk with mawk.
@@ -20,8 +20,8 @@ class AwkGrammar {
       `{ ${choose.many(1, 3, () => this.#statement(hasLoops ? 2 : 0, jumps), choose.one('; ', '\n'))} }`;
     const pattern = () =>
       choose.one(
-        () => this.#condition(1),
-        () => `${this.#condition(0)}, ${this.#condition(0)}`,
+        () => this.#randomCondition(1),
+        () => `${this.#randomCondition(0)}, ${this.#randomCondition(0)}`,
       );
     const rule = () =>
       choose.one(
@@ -45,9 +45,9 @@ class AwkGrammar {
       print,
       print,
       () =>
-        `printf "${conversion(choose, 's')}|${conversion(choose, 'di')}\\n", ${value()}, ${this.#randomNumber(1)}`,
+        `printf "${randomConversion(choose, 's')}|${randomConversion(choose, 'di')}\\n", ${value()}, ${this.#randomNumber(1)}`,
       () =>
-        `printf("${conversion(choose, 'feg')} ${conversion(choose, 'xXo')} %c\\n", ${decimal(choose)}, NR, 64 + NR)`,
+        `printf("${randomConversion(choose, 'feg')} ${randomConversion(choose, 'xXo')} %c\\n", ${decimal(choose)}, NR, 64 + NR)`,
       () => `{ y = ${value()}; ${target()} = y; print }`,
       () =>
         `{ ${choose.word('x $2 list[$1]')}${choose.one('++', '--', ' += NF', ' -= 0.5', ' /= 4')}; print x, $0 }`,
@@ -58,15 +58,15 @@ class AwkGrammar {
         `{ y = split(${this.#randomField()}, parts${choose.one('', ', ":"', ', "."', ', /[,:]/', ', " "')}); print y, parts[1], (parts[2] < 5) }`,
       () =>
         `{ ${choose.one('delete list[$1]', 'delete list', 'list[NR, 1]', 'y = list[$2]')}; y = 0; for (key in list) y++; print y }`,
-      () => `if (${this.#condition(1)}) ${choose.one(jumps, jumps, 'exit 3')}`,
+      () => `if (${this.#randomCondition(1)}) ${choose.one(jumps, jumps, 'exit 3')}`,
     ];
     if (depth === 0) return choose.one(...simple);
     const body = (innerJump: string) => `{ ${choose.many(1, 2, () => this.#statement(depth - 1, innerJump), '; ')} }`;
     const counter = `i${depth}`;
     return choose.one(
       ...simple,
-      () => `if (${this.#condition(1)}) ${body(jumps)}${choose.maybe(` else ${body(jumps)}`)}`,
-      () => `if (${this.#condition(1)}) print "yes"; else print "no"`,
+      () => `if (${this.#randomCondition(1)}) ${body(jumps)}${choose.maybe(` else ${body(jumps)}`)}`,
+      () => `if (${this.#randomCondition(1)}) print "yes"; else print "no"`,
       () => `for (${counter} = 1; ${counter} <= 2; ${counter}++) ${body(choose.word('break continue'))}`,
       () => `{ ${counter} = 2; while (${counter}-- > 0) ${body(choose.word('break continue'))} }`,
     );
@@ -122,14 +122,14 @@ class AwkGrammar {
       leaf,
       () => this.#randomNumber(depth),
       () => `(${operand()} "_" ${operand()})`,
-      () => `(${this.#condition(depth - 1)})`,
-      () => `(${this.#condition(depth - 1)} ? ${operand()} : ${operand()})`,
+      () => `(${this.#randomCondition(depth - 1)})`,
+      () => `(${this.#randomCondition(depth - 1)} ? ${operand()} : ${operand()})`,
       () => `${choose.word('toupper tolower length')}(${operand()})`,
       () => `substr(${operand()}, ${choose.integer(1, 4)}${choose.one('', `, ${choose.integer(0, 3)}`)})`,
     );
   }
 
-  #condition(depth: number): string {
+  #randomCondition(depth: number): string {
     const choose = this.#choose;
     const simple = [
       () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
@@ -145,7 +145,7 @@ class AwkGrammar {
     if (depth === 0) return choose.one(...simple);
     return choose.one(
       ...simple,
-      () => `${this.#condition(0)} ${choose.word('&& ||')} ${this.#condition(depth - 1)}`,
+      () => `${this.#randomCondition(0)} ${choose.word('&& ||')} ${this.#randomCondition(depth - 1)}`,
     );
   }
 }
@@ -155,7 +155,7 @@ function invocation(choose: Chooser, program: string): string {
   return `awk ${options}${quote(program)} ${choose.many(1, 2, () => inputName(choose), ' ')}`;
 }
 
-export function awkScript(choose: Chooser): string {
+export function randomAwkScript(choose: Chooser): string {
   return invocation(choose, new AwkGrammar(choose).program({ hasLoops: true }));
 }
 

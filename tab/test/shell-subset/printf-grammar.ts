@@ -3,15 +3,15 @@
 
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
-import { conversion, decimal } from './text-grammar.js';
+import { randomConversion, decimal } from './text-grammar.js';
 
 /**
  * Returns a format string, followed by enough arguments to apply the format up to twice. The last arguments
  * may be missing.
  */
 function formatAndArguments(choose: Chooser, letters: string): string[] {
-  const conversions = Array.from({ length: choose.integer(1, 3) }, () => conversion(choose, letters));
-  const argument = (used: string): string => {
+  const conversions = Array.from({ length: choose.integer(1, 3) }, () => randomConversion(choose, letters));
+  const randomArgument = (used: string): string => {
     if (/[sbc]$/.test(used)) return choose.one('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
     if (/[feEgG]$/.test(used)) return choose.maybe('-') + decimal(choose);
     return choose.one(
@@ -25,7 +25,7 @@ function formatAndArguments(choose: Chooser, letters: string): string[] {
       '9007199254740993',
     );
   };
-  const values = [...conversions, ...conversions].map(argument);
+  const values = [...conversions, ...conversions].map(randomArgument);
   const randomText = () => choose.one('', '|', ' ', '%%', '\\n', '\\t', '\\\\', '\\045', 'x');
   return [
     `[${conversions.map((used) => used + randomText()).join('')}]`,

@@ -38,7 +38,7 @@ export async function runSimulated(
     client: new SimulatedPods(simulation, { dnsIp: '10.96.0.10' }).outsideClient(world),
     programs,
     tasks: new Set(),
-    adviceIfMissing: '',
+    notFoundHint: '',
   };
   const printed = { stdout: '', stderr: '' };
   const writer = (stream: keyof typeof printed) => (text: string) => {

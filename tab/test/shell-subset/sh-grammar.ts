@@ -29,10 +29,10 @@ function prelude(choose: Chooser): string {
   return `p() { printf '<%s>' $# "$@"; echo; }; : > out; ${variables}; set -- ${args}; `;
 }
 
-function arithmetic(choose: Chooser, depth: number): string {
+function randomArithmetic(choose: Chooser, depth: number): string {
   const leaf = () => choose.word('n m $m e u 0 1 2 7 010 0x1f 4611686018427387904');
   if (depth === 0) return leaf();
-  const operand = () => arithmetic(choose, depth - 1);
+  const operand = () => randomArithmetic(choose, depth - 1);
   const binary = () => `${operand()} ${choose.word('+ - * + - * < <= > >= == != && ||')} ${operand()}`;
   return choose.one(
     leaf,
@@ -66,7 +66,7 @@ function parameter(choose: Chooser): string {
       `\${${name()}${choose.word('/ //')}${pattern(choose)}${choose.one('', '/', '/X', '/"x y"', '/$m')}}`,
     () =>
       `\${${name()}:${choose.one('0', '1', 'm', '$m', ' -2', 'm+1', '9')}${choose.maybe(`:${choose.word('0 2 m')}`)}}`,
-    () => `$((${arithmetic(choose, 2)}))`,
+    () => `$((${randomArithmetic(choose, 2)}))`,
     () => choose.one('$(echo "$a")', '$(printf "x y\\n\\n")', '`echo $b`', '$#'),
   );
 }
@@ -88,7 +88,7 @@ function randomWord(choose: Chooser): string {
   return choose.one(piece, piece, () => choose.many(2, 3, piece), braces);
 }
 
-function condition(choose: Chooser): string {
+function randomCondition(choose: Chooser): string {
   const text = () => choose.word('"$a" "$b" "$e" a ! -n =');
   const test = () =>
     choose.one(
@@ -109,7 +109,7 @@ function condition(choose: Chooser): string {
     'false',
     () => `[ ${choose.maybe('! ')}${choose.one(test, text)} ]`,
     () => `[[ ${extended()}${choose.many(0, 2, () => ` ${choose.word('&& ||')} ${extended()}`)} ]]`,
-    () => `((${arithmetic(choose, 2)}))`,
+    () => `((${randomArithmetic(choose, 2)}))`,
   );
 }
 
@@ -128,7 +128,7 @@ function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
     print,
     print,
     print,
-    () => condition(choose),
+    () => randomCondition(choose),
     () =>
       choose.one(
         'echo $?',
@@ -151,27 +151,27 @@ function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
       `echo ${choose.one('', '-n ', '-e ', '-n -e ', '-eE ')}${choose.one(words, "'a\\tb\\x41\\0101\\101\\q'")}`,
     () => `{ ${print()} ${choose.word('> >> &>')} out; p "$(cat out)" > out; cat < out; }`,
     () => `{ echo out; echo err >&2; } ${choose.one('2>&1', '2>&1 > out', '> out 2>&1', '2> out')}`,
-    () => `${condition(choose)} && ${choose.one('exit 5', ...jumps, ...jumps)}`,
+    () => `${randomCondition(choose)} && ${choose.one('exit 5', ...jumps, ...jumps)}`,
     () =>
       `grep -c${choose.maybe('i')}E ${quote(regex(choose, 'extended').replaceAll('\\t', 'b'))} ${inputName(choose)}`,
   );
 }
 
 /** `jumps` are the forms of `break`, `continue` and `return` that are valid at this place. */
-function command(choose: Chooser, depth: number, jumps: readonly string[]): string {
+function randomCommand(choose: Chooser, depth: number, jumps: readonly string[]): string {
   const simple = () => simpleCommand(choose, jumps);
   if (depth === 0) return simple();
   const list = (innerJumps: readonly string[]) =>
-    choose.many(1, 2, () => command(choose, depth - 1, innerJumps), choose.one('; ', '\n'));
+    choose.many(1, 2, () => randomCommand(choose, depth - 1, innerJumps), choose.one('; ', '\n'));
   const body = () => `do ${list([...jumps, 'break', 'continue', 'break 2', 'continue 2'])}; done`;
   const otherBranches = () =>
-    choose.maybe(`elif ${condition(choose)}; then p elif; `) + choose.maybe(`else ${list(jumps)}; `);
+    choose.maybe(`elif ${randomCondition(choose)}; then p elif; `) + choose.maybe(`else ${list(jumps)}; `);
   const counter = `i${depth}`;
   return choose.one(
     simple,
     simple,
     () =>
-      `{ ${choose.maybe('! ')}${condition(choose)} ${choose.word('&& ||')} ${simple()} ${choose.word('&& ||')} ${simple()}; }`,
+      `{ ${choose.maybe('! ')}${randomCondition(choose)} ${choose.word('&& ||')} ${simple()} ${choose.word('&& ||')} ${simple()}; }`,
     () => `if ${list(jumps)}; then ${list(jumps)}; ${otherBranches()}fi`,
     () => `for b${choose.one('', ` in ${choose.word('$a "$@" x{1,2} $e')}`)}; ${body()}`,
     () => `for ((${counter} = 0; ${counter} < 2; ${counter}++)); ${body()}`,
@@ -190,7 +190,7 @@ function command(choose: Chooser, depth: number, jumps: readonly string[]): stri
 export function shellScript(choose: Chooser): string {
   // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
   const document = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${parameter(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
-  return `${prelude(choose)}${choose.maybe(document)}${choose.many(1, 3, () => command(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
+  return `${prelude(choose)}${choose.maybe(document)}${choose.many(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;
 }
 
 /**
@@ -203,7 +203,7 @@ export function mutatedShellScript(choose: Chooser): string {
     const line = choose.one(
       () => `p ${randomWord(choose)}`,
       () => `p ${randomWord(choose)}`,
-      () => `${condition(choose)}; p $?`,
+      () => `${randomCondition(choose)}; p $?`,
     );
     const mutant = line.slice(0, 2) + choose.mutate(line.slice(2), tokens);
     if (!/[<>`]|\$\((?!\()|[ "']\/|~\/|\$[$!0]|\$\{[$!0]/.test(mutant)) return prelude(choose) + mutant;

@@ -55,7 +55,7 @@ export function regex(choose: Chooser, dialect: RegexDialect, { repeatsGroups = 
 }
 
 /** Returns a random printf conversion, such as `%-5d`, that ends with one of `letters`. */
-export function conversion(choose: Chooser, letters: string): string {
+export function randomConversion(choose: Chooser, letters: string): string {
   const letter = choose.one(...letters);
   const flags = 'sbc'.includes(letter) ? choose.maybe('-') : choose.many(0, 2, () => choose.one(...'-+ 0'));
   const precision = letter === 'c' ? '' : choose.maybe(`.${choose.integer(0, 7)}`);

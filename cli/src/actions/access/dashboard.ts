@@ -41,7 +41,7 @@ export async function dashboard(
   const environment = Object.entries(host.env).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value]],
   );
-  const code = await host.runForeground(opener, [link], Object.fromEntries(environment));
-  if (code !== 0)
+  const exitCode = await host.runForeground(opener, [link], Object.fromEntries(environment));
+  if (exitCode !== 0)
     throw new UsageError(`'${opener}' could not open the browser; open the link above yourself`);
 }

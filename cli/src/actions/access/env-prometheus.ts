@@ -12,8 +12,8 @@ import type { CommandHost } from '../../host/command-host.js';
  */
 export async function envPrometheus(host: CommandHost, dataDirectory: string): Promise<void> {
   const { cluster } = await requireCluster(host.world, dataDirectory);
-  const { below, path: pki } = locationOnHost(host, cluster, 'pki');
-  if (below === 'home')
+  const { relativeTo, path: pki } = locationOnHost(host, cluster, 'pki');
+  if (relativeTo === 'home')
     throw new UsageError(
       "Prometheus does not expand the '~' in KUBELAB_DATA; set it to a path that begins with / or ./, and run 'docker compose up' again",
     );
@@ -21,7 +21,7 @@ export async function envPrometheus(host: CommandHost, dataDirectory: string): P
   const comment = [
     'Scrapes all components of a kubelab cluster. Regenerate it after adding or removing components.',
     'prometheus --config.file=prometheus.yml --web.listen-address=127.0.0.1:9090',
-    ...(below === 'checkout' ? ['Its paths are relative, so save it next to docker-compose.yml.'] : []),
+    ...(relativeTo === 'checkout' ? ['Its paths are relative, so save it next to docker-compose.yml.'] : []),
   ];
   const jobs = Object.fromEntries(
     Object.entries(targets).map(([job, groups]) => [job, { static_configs: groups }]),

@@ -6,7 +6,7 @@ import {
   kubectlAddress,
   reachableAddress,
 } from '@kubelab/supervisor/cluster';
-import { connectFailure } from '@kubelab/supervisor/control';
+import { probeForFailure } from '@kubelab/supervisor/control';
 import { descriptionOf } from '@kubelab/topology';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { editInTerminal } from '../../features/access/editor.adapter.js';
@@ -24,9 +24,9 @@ export async function kubectl(
   args: readonly string[],
 ): Promise<number> {
   const knownCluster = await requireCluster(host.world, dataDirectory);
-  const code = await runKubectl(host, knownCluster, args);
-  if (code !== 0 && knownCluster.cluster.containers === true) await explainEndpointDown(host, knownCluster);
-  return code;
+  const exitCode = await runKubectl(host, knownCluster, args);
+  if (exitCode !== 0 && knownCluster.cluster.containers === true) await explainEndpointDown(host, knownCluster);
+  return exitCode;
 }
 
 const endpointInstance = { name: 'endpoint-0', index: 0, description: descriptionOf('endpoint') };
@@ -37,7 +37,7 @@ const endpointInstance = { name: 'endpoint-0', index: 0, description: descriptio
  */
 async function explainEndpointDown(host: CommandHost, knownCluster: KnownCluster): Promise<void> {
   const address = reachableAddress(knownCluster.cluster, endpointInstance, 'wire');
-  if ((await connectFailure(host.world, address, knownCluster.tls)) === undefined) return;
+  if ((await probeForFailure(host.world, address, knownCluster.tls)) === undefined) return;
   const { dockerRemedies } = await import('../../features/compose/docker-remedy.js');
   for (const line of await dockerRemedies(host, knownCluster, ({ kind }) => kind === 'endpoint'))
     host.terminal.progress(line);

@@ -1,10 +1,10 @@
 import { crdKind, type KubeObject } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { fetchExisting, withApi } from '../../features/addons/api.js';
-import { catalogue, readAddonObjects } from '../../features/addons/catalogue.js';
+import { addonCatalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonLabel, type DisableOptions } from '../../features/addons/contract.js';
 import { listCustomResources, removeAll, summaryOf } from '../../features/addons/remove.js';
-import { belongsTo } from '../../features/addons/state.js';
+import { belongsToAddon } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withWaitNotice } from '../../host/wait-notice.js';
 
@@ -15,7 +15,7 @@ export async function disable(
   name: AddonName,
   { deleteRoutes, timeout: timeoutMs }: DisableOptions,
 ): Promise<void> {
-  if (deleteRoutes && catalogue[name].usesGatewayApi !== true)
+  if (deleteRoutes && addonCatalogue[name].usesGatewayApi !== true)
     throw new UsageError(`${name} has no routes; omit --delete-routes`, 2);
   await withApi(host, dataDirectory, async (client) => {
     const remove = (title: string, objects: readonly KubeObject[]) =>
@@ -25,7 +25,7 @@ export async function disable(
         removeAll(host, client, { dataDirectory, name, objects, timeoutMs }),
       );
     const addonObjects = await readAddonObjects(host.world.disk, host.root, name);
-    const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsTo(name, object));
+    const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsToAddon(name, object));
     await remove(`the objects of ${name}`, present.toReversed());
     const { items: crds } = await client.for(crdKind).list({ labelSelector: `${addonLabel}=${name}` });
     // Keeps CRDs that are in use, because deleting a CRD also deletes all its objects.

@@ -3,7 +3,7 @@ import type { Client } from '@kubelab/client';
 import { UsageError } from '@kubelab/terminal';
 import { serviceUrls } from '../../features/access/service-urls.js';
 import { fetchExisting, pollUntil, withAddonLock, withApi } from '../../features/addons/api.js';
-import { catalogue, readAddonObjects } from '../../features/addons/catalogue.js';
+import { addonCatalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import {
   type AddonName,
   addonLabel,
@@ -11,13 +11,13 @@ import {
   type EnableOptions,
 } from '../../features/addons/contract.js';
 import {
-  apply,
+  applyObjects,
   controllerTimeoutMs,
   loadMissingCrds,
   untilReady,
   withAddonLabel,
 } from '../../features/addons/install.js';
-import { belongsTo, titleOf, explainNoImageSupport } from '../../features/addons/state.js';
+import { belongsToAddon, titleOf, explainNoImageSupport } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Applies an add-on. All preconditions are checked before the first object is written. */
@@ -27,21 +27,21 @@ export async function enable(
   name: AddonName,
   options: EnableOptions,
 ): Promise<void> {
-  const { usesGatewayApi = false, ranWith, usageHint } = catalogue[name];
+  const { usesGatewayApi = false, ranWith, usageHint } = addonCatalogue[name];
   if (options.definitions !== undefined && !usesGatewayApi)
     throw new UsageError(`${name} needs no CRDs; omit --definitions`, 2);
   await withApi(host, dataDirectory, async (client, inContainers) => {
     const imageProblem = explainNoImageSupport((await client.for<Node>(nodeKind).list()).items, inContainers);
     if (imageProblem !== undefined) throw new UsageError(imageProblem);
     const addonObjects = await readAddonObjects(host.world.disk, host.root, name);
-    const conflicting = (await fetchExisting(client, addonObjects)).find((object) => !belongsTo(name, object));
-    if (conflicting !== undefined)
+    const conflictingObject = (await fetchExisting(client, addonObjects)).find((object) => !belongsToAddon(name, object));
+    if (conflictingObject !== undefined)
       throw new UsageError(
-        `${titleOf(conflicting)} already exists and is not part of the add-on. Delete it, or label it ${addonLabel}=${name}`,
+        `${titleOf(conflictingObject)} already exists and is not part of the add-on. Delete it, or label it ${addonLabel}=${name}`,
       );
     const crds = usesGatewayApi ? await loadMissingCrds(host, client, options.definitions) : [];
     const objects = [...crds.map((crd) => withAddonLabel(crd, name)), ...addonObjects];
-    await withAddonLock(host, dataDirectory, () => apply(host, client, objects));
+    await withAddonLock(host, dataDirectory, () => applyObjects(host, client, objects));
     if (ranWith === undefined) host.terminal.progress(`note: the ${name} add-on is untested`);
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);

@@ -1,9 +1,9 @@
 import type { Client } from '@kubelab/client';
 import { columns } from '@kubelab/terminal';
 import { fetchExisting, podsOf, withApi } from '../../features/addons/api.js';
-import { catalogue, readAddonObjects } from '../../features/addons/catalogue.js';
+import { addonCatalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../../features/addons/contract.js';
-import { belongsTo, isWorkload, stateOf } from '../../features/addons/state.js';
+import { belongsToAddon, isWorkload, stateOf } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -30,9 +30,9 @@ export function listAddons(host: CommandHost, dataDirectory: string, output: 'ta
 }
 
 async function describe({ world, root }: CommandHost, client: Client, name: AddonName) {
-  const { description, ranWith = null } = catalogue[name];
+  const { description, ranWith = null } = addonCatalogue[name];
   const addonObjects = await readAddonObjects(world.disk, root, name);
-  const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsTo(name, object));
+  const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsToAddon(name, object));
   const containers = addonObjects.filter(isWorkload).flatMap(({ spec }) => spec?.template.spec?.containers ?? []);
   return {
     name,

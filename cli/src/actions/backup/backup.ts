@@ -8,7 +8,7 @@ import { ComponentCaller } from '../../features/backup/calls.js';
 import { writeAtomically } from '../../features/backup/files.adapter.js';
 import {
   type BackupSource,
-  backupPath,
+  resolveBackupPath,
   listVolumes,
   openSnapshot,
   respondingNodes,
@@ -33,7 +33,7 @@ export async function backup(
   options: BackupOptions,
 ): Promise<void> {
   const { world } = host;
-  const path = backupPath(host, file);
+  const path = resolveBackupPath(host, file);
   await withCommandLock(
     host,
     { target: await requireCluster(world, dataDirectory), command: 'backup' },

@@ -1,5 +1,5 @@
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
-import { containersAreDown, NoSupervisor } from '@kubelab/supervisor/control';
+import { containersDownAdvice, NoSupervisor } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
@@ -14,7 +14,7 @@ import {
 } from '../../features/backup/files.adapter.js';
 import { type Backup, describeBackup, loadBackup, planRestore } from '../../features/backup/plan.js';
 import { RunningClusterDriver } from '../../features/backup/running-site.js';
-import { backupPath } from '../../features/backup/sources.js';
+import { resolveBackupPath } from '../../features/backup/sources.js';
 import { runRestore } from '../../features/backup/steps.js';
 import { stoppedClusterDriver } from '../../features/backup/stopped-site.js';
 import { pendingBackupPaths } from '../../features/backup/waiting.js';
@@ -37,7 +37,7 @@ export async function restore(
   fileName: string,
   options: RestoreOptions,
 ): Promise<void> {
-  const file = await openFile(backupPath(host, fileName));
+  const file = await openFile(resolveBackupPath(host, fileName));
   try {
     const backup = await loadBackup(host.world, file);
     if (options.volumes === true && backup.archive.manifest?.withVolumes !== true)
@@ -124,7 +124,7 @@ async function stageForFirstStart(
   options: RestoreOptions,
 ): Promise<void> {
   const { world, terminal } = host;
-  if (dataDirectory === stateDirectory) throw new UsageError(containersAreDown);
+  if (dataDirectory === stateDirectory) throw new UsageError(containersDownAdvice);
   await confirm(
     host,
     options,

@@ -9,7 +9,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * Implements `kubelab by-hand binding`: prints the Binding that a scheduler would create for the first
  * unscheduled pod, so that the user can schedule the pod manually.
  */
-export async function binding(host: CommandHost, directory: string): Promise<void> {
+export async function printBinding(host: CommandHost, directory: string): Promise<void> {
   const cluster = await requireKind(host, directory, 'apiserver');
   const { items } = await withApi(host, cluster, (client) =>
     client.for<Pod>(podKind).list({ namespace: 'default' }),

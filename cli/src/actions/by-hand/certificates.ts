@@ -1,7 +1,7 @@
 import { ensurePki } from '@kubelab/pki';
 import {
   type ClusterOptions,
-  certificatesOf,
+  certificateRequestsOf,
   clusterPaths,
   subnetOf,
   writeCluster,
@@ -11,7 +11,7 @@ import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
 import { changeCluster, readByHandCluster } from '../../features/by-hand/folder.js';
 import { findTakenPort } from '../../features/by-hand/observe.js';
-import { completeCluster, emptyCluster, possibleInstances, shortPath } from '../../features/by-hand/plan.js';
+import { withAllComponents, emptyCluster, possibleInstances, shortPath } from '../../features/by-hand/plan.js';
 import { portForNewCluster } from '../../features/lifecycle/named-clusters.js';
 import { isPortInUse } from '../../features/machine/port.adapter.js';
 import { requireUsableOptions } from '../../features/machine/preflight.js';
@@ -22,7 +22,7 @@ import type { CommandHost } from '../../host/command-host.js';
  * Implements `kubelab by-hand certificates`, the first step of assembling a cluster manually. Creates the
  * cluster's folder and its certificates. A later call replaces the certificates that are missing or wrong.
  */
-export async function certificates(host: CommandHost, directory: string, port?: number): Promise<void> {
+export async function createCertificates(host: CommandHost, directory: string, port?: number): Promise<void> {
   const existingCluster = await readByHandCluster(host, directory);
   if (existingCluster !== undefined && port !== undefined && port !== existingCluster.port)
     throw new UsageError(
@@ -31,7 +31,7 @@ export async function certificates(host: CommandHost, directory: string, port?: 
   const cluster =
     existingCluster ?? (await createClusterDirectory(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
   const { pki } = clusterPaths(directory);
-  const certificateRequests = certificatesOf(completeCluster(cluster));
+  const certificateRequests = certificateRequestsOf(withAllComponents(cluster));
   await ensurePki(host.world, pki, certificateRequests).catch((error: Error) => {
     throw error instanceof DiskError ? error : new UsageError(error.message);
   });
@@ -59,7 +59,7 @@ async function createClusterDirectory(host: CommandHost, cluster: ClusterOptions
     throw new UsageError(
       `${dataDirectory} contains other files; choose a new directory with --name or --data`,
     );
-  await requireUsableOptions(world, completeCluster(cluster));
+  await requireUsableOptions(world, withAllComponents(cluster));
   const remedy = `choose other ports, for example with --port ${port + 1000}`;
   for (const instance of possibleInstances(cluster)) {
     const taken = await findTakenPort(cluster, instance);

@@ -25,8 +25,8 @@ export async function check(host: CommandHost, directory: string): Promise<numbe
     printHint(host, cluster, `${styled(terminal, 'red', 'problem:')} ${problem}`);
   if (problems.length > 0) return 1;
   const { nextStep } = progressOf(facts);
-  const advice = nextStep === undefined ? '' : ` Next is step ${nextStep.number} (${nextStep.title}): '${nextStep.command}'`;
-  printHint(host, cluster, `${styled(terminal, 'green', 'All is well.')}${advice}`);
+  const nextStepHint = nextStep === undefined ? '' : ` Next is step ${nextStep.number} (${nextStep.title}): '${nextStep.command}'`;
+  printHint(host, cluster, `${styled(terminal, 'green', 'All is well.')}${nextStepHint}`);
   return 0;
 }
 

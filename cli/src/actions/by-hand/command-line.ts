@@ -8,7 +8,7 @@ import type { CommandHost } from '../../host/command-host.js';
 const helpMsMax = 60_000;
 const helpBytesMax = 1 << 16;
 /** Longer flags push their explanation to the right instead of widening the column. */
-const columnMax = 56;
+const columnWidthMax = 56;
 
 /**
  * Reads each flag's description from the component's `--help` output, so that the descriptions are never out
@@ -40,7 +40,7 @@ export function explainedLines(
   descriptions: ReadonlyMap<string, string>,
 ): string[] {
   const flagTexts = flags.map(formatFlag);
-  const width = Math.max(...flagTexts.map(({ length }) => length).filter((length) => length <= columnMax));
+  const width = Math.max(...flagTexts.map(({ length }) => length).filter((length) => length <= columnWidthMax));
   return [
     `node ${programOf(description.kind)}`,
     ...flags.map(

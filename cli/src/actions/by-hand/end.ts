@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { requireByHand } from '../../features/by-hand/folder.js';
 import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/plan.js';
-import { componentProcesses } from '../../features/by-hand/processes.adapter.js';
+import { findComponentProcesses } from '../../features/by-hand/processes.adapter.js';
 import { stopGraceMs, terminateProcess } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';
 
@@ -17,7 +17,7 @@ export async function killOrStop(
 ): Promise<void> {
   const cluster = await requireByHand(host, directory);
   for (const name of componentNames) requireInstance(cluster, name);
-  const runningProcesses = (await componentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
+  const runningProcesses = (await findComponentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
   const inPod = runningProcesses.find(({ isInPod }) => isInPod);
   if (action === 'stop' && inPod !== undefined)
     throw new UsageError(

@@ -38,11 +38,11 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   if (isAdded(originalCluster, name) && learner === undefined) throw new UsageError(`${name} is already a member`);
   const withJoiningMember = (cluster: ClusterOptions) =>
     withoutEtcdBootstrap(withPhase(withInstance(cluster, member), name, 'joining'));
-  const added = components(withJoiningMember(originalCluster)).filter((spec) => spec.name === name);
+  const newMemberSpecs = components(withJoiningMember(originalCluster)).filter((spec) => spec.name === name);
   await changeMembers(host, originalCluster, async (members) => {
     // A member that is not in cluster.json yet is listed by its URL instead of its name.
     const present = (await members.list()).map((listedMember) => listedMember.name);
-    for (const spec of added)
+    for (const spec of newMemberSpecs)
       if (!present.includes(name) && !present.includes(`https://${addressText(spec.listen)}`))
         await members.addLearner(spec);
   });

@@ -71,9 +71,9 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
     await changeCluster(host, originalCluster.dataDirectory, (latest) => withInstance(latest, instance));
     return terminal.print(`${name} is already running (pid ${pid})`);
   }
-  const { cluster, flags: common } = await registerComponent(host, originalCluster, instance, facts);
+  const { cluster, flags: baseFlags } = await registerComponent(host, originalCluster, instance, facts);
   const paths = logPaths(cluster, name);
-  const flags: Flag[] = [...common, ['log-file', shortPath(host.root, paths.log)]];
+  const flags: Flag[] = [...baseFlags, ['log-file', shortPath(host.root, paths.log)]];
   await world.disk.remove(paths.errors);
   const child = await world.processes.spawn({
     command: host.node,

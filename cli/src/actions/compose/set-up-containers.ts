@@ -74,7 +74,7 @@ export async function setUpContainers(
     ...((await lacksHistory(host, options)) ? { withoutHistory: true } : {}),
   };
   const topology = options.anyAddress ? toSwarmTopology(topologyOf(cluster)) : topologyOf(cluster);
-  const admin = await prepareContainerPki(host.world, dataDirectory, topology, options);
+  const adminCredentials = await prepareContainerPki(host.world, dataDirectory, topology, options);
   await writeCluster(host.world, cluster);
   if (options.anyAddress)
     await host.world.disk.writeFileAtomic(
@@ -97,7 +97,7 @@ export async function setUpContainers(
   }
   await lock.release();
   const server = apiUrl(cluster);
-  const kubeconfigText = kubeconfig({ ...admin, server, clusterName: 'kubelab', userName: 'kubernetes-admin' });
+  const kubeconfigText = kubeconfig({ ...adminCredentials, server, clusterName: 'kubelab', userName: 'kubernetes-admin' });
   const written = await writeHostFiles(host.world, cluster, options.kubeconfigPath, kubeconfigText);
   if (options.ownerOf !== undefined) {
     const registryConfig = registryConfigPath(dirname(options.kubeconfigPath));

@@ -7,7 +7,7 @@ import {
   supervisorContainer,
 } from '@kubelab/supervisor/cluster';
 import {
-  containerDriver,
+  createContainerDriver,
   copyKeys,
   hasMoved,
   isReconfigured,
@@ -82,7 +82,7 @@ export async function superviseContainers(
     },
     startReconfigurer: async (containers) => {
       if (!reshapes) return undefined;
-      const machinery = containerDriver({ context, tls, reissue, containers, net, identities });
+      const machinery = createContainerDriver({ context, tls, reissue, containers, net, identities });
       // Distributes the keys again: the previous supervisor container may have lacked a new instance's
       // volume.
       if (await isReconfigured(world, dataDirectory)) await machinery.apply(cluster);
@@ -156,19 +156,19 @@ export function createSlowStartReporter(): (status: ClusterStatus, overload?: st
 function formatStallAdvice({ components: allComponents }: ClusterStatus): string[] {
   const pendingComponents = allComponents.filter(({ ready }) => !ready);
   // Components are listed in dependency order, so the first one that is stuck is the likely cause.
-  const cause = pendingComponents.find(({ state }) => state !== 'starting') ?? pendingComponents[0];
-  if (cause === undefined) return [];
+  const likelyCause = pendingComponents.find(({ state }) => state !== 'starting') ?? pendingComponents[0];
+  if (likelyCause === undefined) return [];
   const pendingNames = pendingComponents.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [
     `kubelab has made no progress for ${reportIntervalMs / 1_000} s; still waiting for: ${pendingNames}`,
     ...remediesOf(allComponents),
-    `Check the logs first: docker compose logs ${cause.name}`,
+    `Check the logs first: docker compose logs ${likelyCause.name}`,
   ];
 }
 
 function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, tookMs: number): Promise<void> {
   const kubelab = './kubelab';
-  const attempts: SuggestedCommand[] = [
+  const suggestions: SuggestedCommand[] = [
     [
       `${kubelab} kubectl create deployment nginx --image=nginx`,
       'start a pod (no kubectl installation needed)',
@@ -183,8 +183,8 @@ function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, took
   ];
   return printWelcome(host.terminal, knownCluster, {
     tookMs,
-    access: `export KUBECONFIG=${shellPathOnHost(host, knownCluster.cluster, 'kubeconfig')}`,
-    attempts,
+    kubeconfigCommand: `export KUBECONFIG=${shellPathOnHost(host, knownCluster.cluster, 'kubeconfig')}`,
+    suggestions,
     ending:
       "Run these in the checkout (on Windows: .\\kubelab). 'docker compose stop' stops the cluster and keeps its state.",
   });

@@ -15,8 +15,8 @@ export async function suiteKubectl(host: CommandHost, args: readonly string[]): 
   if (remainingArgs[flagIndex] === '--kubeconfig') kubeconfigPath = remainingArgs.splice(flagIndex, 2)[1];
   else if (remainingArgs[flagIndex]?.includes('=')) kubeconfigPath = remainingArgs.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
   if (kubeconfigPath === undefined || kubeconfigPath === '') throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
-  const { server, tls, contexts } = await readKubeconfig(host, kubeconfigPath);
-  if (contexts > 1)
+  const { server, tls, contextCount } = await readKubeconfig(host, kubeconfigPath);
+  if (contextCount > 1)
     throw new UsageError(
       `${kubeconfigPath} has several contexts, which the built-in kubectl does not support; install kubectl`,
     );

@@ -7,7 +7,7 @@ import { noBytes, type WireClient } from '@kubelab/wire';
 import { withWrapper } from '../../cluster/data-directory.js';
 import { callChaos, withEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { checkLines, formatExerciseTable, wrapParagraphs } from './lines.js';
+import { formatGoalResults, formatExerciseTable, wrapParagraphs } from './lines.js';
 
 const checkEveryMs = 1_000;
 
@@ -47,12 +47,12 @@ export async function checkExercise(
   const { terminal } = host;
   const exercise = await withEngine(host, dataDirectory, {}, (client) => untilPassed(host, client, wait));
   const { passed = false, goals = [] } = exercise.check ?? {};
-  const conclusion = passed
+  const conclusionLines = passed
     ? ['', styled(terminal, 'bold', 'Solved.'), ...wrapParagraphs(terminal, exercise.explanation ?? '')]
     : [];
   if (output === 'json') terminal.print(JSON.stringify(exercise, null, 2));
   else {
-    for (const line of [...checkLines(terminal, goals), ...conclusion, '']) terminal.print(line);
+    for (const line of [...formatGoalResults(terminal, goals), ...conclusionLines, '']) terminal.print(line);
     terminal.progress(
       passed
         ? "Start the next exercise, or clean up with 'kubelab exercise end'."

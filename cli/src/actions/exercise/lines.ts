@@ -30,7 +30,7 @@ export function formatExerciseTable({ exercises, solved, open }: ExerciseList): 
   return columns([['NAME', 'LEVEL', 'TOPIC', 'STATE', 'TITLE'], ...rows]);
 }
 
-export function checkLines(terminal: Terminal, goals: ExerciseCheck['goals']): string[] {
+export function formatGoalResults(terminal: Terminal, goals: ExerciseCheck['goals']): string[] {
   return goals.flatMap(({ text, met, saw: observed }) =>
     met
       ? [`${styled(terminal, 'green', 'ok')}       ${text}`]

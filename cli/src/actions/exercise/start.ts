@@ -32,7 +32,7 @@ export async function openExercise(
   const { cluster, tls } = await clusterOf(host, dataDirectory);
   const api = connectApi(host.wireContext('kubelab'), { cluster, tls });
   const live = new LiveLine(terminal);
-  const callerWith = (engine: WireClient): ExerciseCaller => ({
+  const createCaller = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => callChaos(engine, method, head),
     stream: (method, head) => eventsOf(engine, method, head),
     patch: createPatcher(api),
@@ -45,7 +45,7 @@ export async function openExercise(
       }),
   });
   const { title, symptom } = await withEngine(host, dataDirectory, {}, (engine) =>
-    startExercise(callerWith(engine), source),
+    startExercise(createCaller(engine), source),
   ).finally(() => {
     live.clear();
     return api.close();

@@ -75,7 +75,7 @@ export async function applyFlags(
   };
 }
 
-export function commandLine(host: CommandHost, args: readonly string[]): string {
+export function formatCommandLine(host: CommandHost, args: readonly string[]): string {
   return [invokedCommand(host), ...args.map(shellQuote)].join(' ');
 }
 

@@ -1,5 +1,5 @@
 import { hyphenated } from '@kubelab/chaos';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import { withOverrides } from '../../features/failover/cluster/config.js';
 import { exitCodes, type FailoverTest } from '../../features/failover/contract.js';
 import { readFailoverTest } from '../../features/failover/file/read.js';
@@ -13,7 +13,7 @@ import { interruptible } from '../../host/signals.adapter.js';
 import { appArguments, sourcePath, writePlan } from './app.js';
 import {
   applyFlags,
-  commandLine,
+  formatCommandLine,
   createProgressPrinter,
   exitWith,
   type FailoverFlags,
@@ -41,21 +41,21 @@ export interface NewClusterFlags
 /** Runs `kubelab test --scenario` or `--app` in a temporary cluster, and returns its exit code. */
 export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags): Promise<number> {
   if (flags.plan !== undefined)
-    return writePlan(host, flags, commandLine(host, ['test', '--scenario', flags.plan])).catch(
+    return writePlan(host, flags, formatCommandLine(host, ['test', '--scenario', flags.plan])).catch(
       exitWith(exitCodes.invalid),
     );
   const test = await readTest(host, flags).catch(exitWith(exitCodes.invalid));
   const overrides = clusterFlags.flatMap((name) =>
     flags[name] === undefined ? [] : [[name, String(flags[name])] as const],
   );
-  const command = commandLine(host, [
+  const command = formatCommandLine(host, [
     'test',
     ...(flags.scenario === undefined ? appArguments(flags) : ['--scenario', flags.scenario]),
     ...(flags.strict ? ['--strict'] : []),
     ...(flags.manifests ?? []).flatMap((path) => ['--manifests', path]),
     ...overrides.flatMap(([name, value]) => [`--${hyphenated(name)}`, value]),
   ]);
-  const configured = withOverrides(test, Object.fromEntries(overrides));
+  const configuredTest = withOverrides(test, Object.fromEntries(overrides));
   const parent = host.resolvePath(flags.directory ?? (host.env.TMPDIR || defaultDirectory));
   const cache = cacheSettings(host);
   const progress = createProgressPrinter(host);
@@ -75,16 +75,16 @@ export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags
     try {
       progress('starting a temporary cluster');
       const report = await testRun.run((warn) =>
-        cluster.start(configured, { parent, cache, signal, progress, warn }),
+        cluster.start(configuredTest, { parent, cache, signal, progress, warn }),
       );
-      const code = await publishReport(host, report, testRun, flags);
-      if (flags.keep && code !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
+      const exitCode = await publishReport(host, report, testRun, flags);
+      if (flags.keep && exitCode !== exitCodes.passed && !signal.aborted && cluster.dataDirectory !== undefined) {
         progress(
-          `the cluster runs until you press Ctrl-C: ${commandLine(host, ['--data', cluster.dataDirectory, 'dashboard'])}`,
+          `the cluster runs until you press Ctrl-C: ${formatCommandLine(host, ['--data', cluster.dataDirectory, 'dashboard'])}`,
         );
-        await aborted(signal);
+        await waitForAbort(signal);
       }
-      return code;
+      return exitCode;
     } finally {
       progress('removing the cluster');
       const removalError = await cluster.remove();

@@ -10,7 +10,7 @@ import { isLabName, runScenario, type ScenarioOptions } from '../faults/scenario
 import { appArguments, writePlan } from './app.js';
 import {
   applyFlags,
-  commandLine,
+  formatCommandLine,
   createProgressPrinter,
   exitWith,
   type FailoverFlags,
@@ -29,9 +29,9 @@ export async function runScenarioOrTest(
 ): Promise<number> {
   const exitAsInvalid = exitWith(exitCodes.invalid);
   const { scenario, plan } = flags;
-  const commandWith = (...args: string[]): string =>
-    `${commandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
-  if (plan !== undefined) return writePlan(host, flags, commandWith(plan)).catch(exitAsInvalid);
+  const formatRunCommand = (...args: string[]): string =>
+    `${formatCommandLine(host, ['scenario', 'run', ...args])}${clusterFlag(host.dataDirectory, dataDirectory)}`;
+  if (plan !== undefined) return writePlan(host, flags, formatRunCommand(plan)).catch(exitAsInvalid);
   const hasTestFlags = (flags.only ?? flags.report ?? flags.strict) !== undefined;
   if (scenario !== undefined && (await isLabName(host, scenario))) {
     if (hasTestFlags)
@@ -53,7 +53,7 @@ export async function runScenarioOrTest(
   const test = await readFailoverTest(host.world.disk, source, { renderer, isStrict: flags.strict })
     .then((fullTest) => applyFlags(host, fullTest, flags))
     .catch(exitAsInvalid);
-  const command = commandWith(
+  const command = formatRunCommand(
     ...(scenario === undefined ? appArguments(flags) : [scenario]),
     ...(flags.strict ? ['--strict'] : []),
   );

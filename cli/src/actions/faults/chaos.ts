@@ -68,13 +68,13 @@ export async function chaosList(
       return;
     }
     const nowMs = host.world.clock.nowMs();
-    const ago = (ms: number | undefined) =>
+    const formatAge = (ms: number | undefined) =>
       ms === undefined ? '-' : `${formatDuration(Math.max(0, Math.round((nowMs - ms) / 1_000)) * 1_000)} ago`;
     const rows = faults.map((record) => [
       record.id,
       record.state,
-      ago(record.injectedAtMs),
-      ago(record.healedAtMs),
+      formatAge(record.injectedAtMs),
+      formatAge(record.healedAtMs),
       record.origin,
       String(record.hits ?? '-'),
       `${record.text}${targetsSuffix(record)}${record.error === undefined ? '' : ` (${record.error})`}`,

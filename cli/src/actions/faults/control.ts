@@ -76,17 +76,17 @@ export async function control(
         : controlEach(host, client, request, names),
     );
     const unchanged = affectedComponents.filter(({ before: previousState }) => isNoOp(request, previousState));
-    const changed = affectedComponents.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
-    if (changed.length > 0) host.terminal.print(`${changed.join(' and ')} ${pastTense[request.action]}`);
+    const changedNames = affectedComponents.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
+    if (changedNames.length > 0) host.terminal.print(`${changedNames.join(' and ')} ${pastTense[request.action]}`);
     for (const target of unchanged)
       host.terminal.print(adaptQuotedCommands(host, dataDirectory, noOpMessage(request.action, target)));
-    if (changed.length === 0) return;
+    if (changedNames.length === 0) return;
     const lines =
       killReport === undefined ? [] : await withWaitNotice(host, 'the cluster to recover', killReport.awaitReportLines());
     for (const line of lines) host.terminal.progress(line);
     if (request.action === 'kill' && wait && killReport === undefined)
       host.terminal.progress("'kubelab incidents last --follow' shows how the cluster responds");
-    const undo = undoHint(request, changed);
+    const undo = undoHint(request, changedNames);
     if (undo !== undefined) host.terminal.progress(undo);
   } finally {
     await client.close();
@@ -105,7 +105,7 @@ async function controlEach(
 ): Promise<readonly AffectedComponent[]> {
   const names = new Set<string>();
   for (const target of targets) {
-    const resolvedNames = resolveTargets(target, await componentsOnceElected(host, client, target));
+    const resolvedNames = resolveTargets(target, await listComponentsAfterElection(host, client, target));
     if (resolvedNames.length === 0)
       throw new UsageError(`this cluster has no ${target}; 'kubelab status' lists its components`);
     if (request.wholeNode && !resolvedNames.every((name) => name.startsWith('node-')))
@@ -160,7 +160,7 @@ async function prepareKillReport(
   request: ControlRequest,
 ): Promise<{ readonly request: ControlRequest; readonly awaitReportLines: () => Promise<string[]> } | undefined> {
   if (request.wholeNode) return undefined;
-  const components = await componentsOnceElected(host, client, request.name);
+  const components = await listComponentsAfterElection(host, client, request.name);
   const [name, ...otherNames] = resolveTargets(request.name, components);
   const victim = otherNames.length === 0 ? components.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
@@ -173,7 +173,7 @@ async function prepareKillReport(
  * Returns the status of all components. Waits up to `roleWaitMs` if the target is a role that no instance
  * holds, as during an election.
  */
-async function componentsOnceElected(
+async function listComponentsAfterElection(
   { world }: CommandHost,
   client: SupervisorClient,
   target: string,

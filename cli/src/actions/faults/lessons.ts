@@ -29,7 +29,7 @@ export class LessonPresenter {
   }
 
   /** Resolves when the learner wants to continue. */
-  async begin({ lesson }: WaitingEvent): Promise<void> {
+  async present({ lesson }: WaitingEvent): Promise<void> {
     this.revealAnswer();
     const { explain, ask } = lesson;
     this.#print('', ...wrapText(explain, width));

@@ -46,10 +46,10 @@ export async function runScenario(
   const input = await readScenario(host, options);
   const head = { ...input.head, ...(step ? { step } : {}) };
   return withEngine(host, dataDirectory, options, async (client) => {
-    const isLab = options.output === 'text' && input.about === undefined;
+    const isLab = options.output === 'text' && input.intro === undefined;
     const lab = isLab ? (await fetchLabs(client)).find(({ name }) => name === options.scenario) : undefined;
     if (options.output === 'text') {
-      for (const line of introduction(host, input.about ?? lab)) host.terminal.print(line);
+      for (const line of introduction(host, input.intro ?? lab)) host.terminal.print(line);
     }
     const stream = client.openStream(
       liveMethods.run,
@@ -72,7 +72,7 @@ export async function runScenario(
         const event = parseScenarioEvent(message.head);
         if ('state' in event && event.state === 'waiting') {
           live.clear();
-          await lessons.begin(event);
+          await lessons.present(event);
           if (!interrupted) await client.request(liveMethods.proceed, { head: {}, payload: noBytes });
           continue;
         }
@@ -143,9 +143,9 @@ export async function listLabs(
 type ScenarioIntro = Pick<LabSummary, 'title' | 'goal' | 'look'>;
 
 /** Returns the purpose of the scenario and the commands to try in another terminal. */
-function introduction({ terminal, env }: CommandHost, about: ScenarioIntro | undefined): string[] {
-  if (about === undefined) return [];
-  const { title, goal, look } = about;
+function introduction({ terminal, env }: CommandHost, intro: ScenarioIntro | undefined): string[] {
+  if (intro === undefined) return [];
+  const { title, goal, look } = intro;
   return [
     styled(terminal, 'bold', title),
     ...(goal === '' ? [] : wrapText(goal, introductionWidth)),
@@ -164,7 +164,7 @@ interface ScenarioInput {
   /** The request for chaos-0. */
   readonly head: object;
   /** Undefined for a lab, whose introduction must be fetched from chaos-0. */
-  readonly about: ScenarioIntro | undefined;
+  readonly intro: ScenarioIntro | undefined;
 }
 
 /**
@@ -178,7 +178,7 @@ export async function isLabName(host: CommandHost, nameOrPath: string): Promise<
 
 async function readScenario(host: CommandHost, options: ScenarioOptions): Promise<ScenarioInput> {
   const nameOrPath = options.scenario;
-  if (await isLabName(host, nameOrPath)) return { head: { lab: nameOrPath }, about: undefined };
+  if (await isLabName(host, nameOrPath)) return { head: { lab: nameOrPath }, intro: undefined };
   try {
     const { text, files, scenario } = await readScenarioFile(
       host.world.disk,
@@ -186,7 +186,7 @@ async function readScenario(host: CommandHost, options: ScenarioOptions): Promis
       {},
       options.text,
     );
-    return { head: { scenario: text, files }, about: scenario };
+    return { head: { scenario: text, files }, intro: scenario };
   } catch (error) {
     if (error instanceof UserFileError) throw new UsageError(error.message, 2);
     throw error instanceof DiskError ? new UsageError(diskErrorText(error), 2) : error;

@@ -66,7 +66,7 @@ async function follow(
     else {
       live.clear();
       terminal.print(
-        statusLine(host, report).replace(report.state, styled(terminal, colours[report.state], report.state)),
+        statusLine(host, report).replace(report.state, styled(terminal, stateColours[report.state], report.state)),
       );
     }
     shownState = report.state;
@@ -107,7 +107,7 @@ async function writeCounterexampleDiagram(
   host.terminal.progress(`the counterexample diagram is in ${path}`);
 }
 
-const colours = {
+const stateColours = {
   off: 'dim',
   watching: 'yellow',
   clean: 'green',
@@ -142,7 +142,7 @@ export function formatVerdict(terminal: Terminal, report: VerdictReport): string
   const { state, sinceMs, store, watch, controllers, services } = report;
   const linearizabilityTexts = { true: 'linearizable', false: 'NOT linearizable', null: 'not checked yet' };
   const lines = [
-    styled(terminal, colours[state], `verdict: ${state}`),
+    styled(terminal, stateColours[state], `verdict: ${state}`),
     `  store        ${store.operations} operations, ${store.unknown} of unknown outcome: ${linearizabilityTexts[`${store.linearizable}`]}`,
     `  watches      ${watch.watches} watches, ${watch.events} events: ${watch.gaps} missed, ${watch.duplicates} repeated, ${watch.backwards} out of order`,
     `  controllers  ${controllers.converged ? `all ${controllers.kinds} kinds of objects have reached their desired state` : 'still working'}`,

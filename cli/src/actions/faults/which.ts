@@ -2,7 +2,7 @@ import { isTarget, roleOf, targetForms } from '@kubelab/chaos';
 import { resolveTargets } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { clusterOf } from '../../cluster/running-cluster.js';
-import { clusterStatus } from '../../features/compose/cluster-status.js';
+import { fetchClusterStatus } from '../../features/compose/cluster-status.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -26,7 +26,7 @@ export async function which(
 
 async function namesOf(host: CommandHost, dataDirectory: string, target: string): Promise<string[]> {
   if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetForms}`, 2);
-  const { components } = await clusterStatus(host, await clusterOf(host, dataDirectory));
+  const { components } = await fetchClusterStatus(host, await clusterOf(host, dataDirectory));
   const componentNames = resolveTargets(target, components);
   if (componentNames.length > 0) return componentNames;
   throw new UsageError(

@@ -62,12 +62,12 @@ export async function incidents(
       return;
     }
     if (savePath !== undefined && !follow) return;
-    const command = (args: string) => adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
-    const summary = ['', ...summaryLines(terminal, incident, command)];
+    const formatCommand = (args: string) => adaptQuotedCommands(host, dataDirectory, `'kubelab ${args}`).slice(1);
+    const summary = ['', ...summaryLines(terminal, incident, formatCommand)];
     const report = follow
       ? summary
       : [titleLine(terminal, incident), ...summary, '', ...timelineLines(terminal, incident, { all })];
-    for (const line of [...report, '', ...closingLines(terminal, incident, command)]) terminal.print(line);
+    for (const line of [...report, '', ...closingLines(terminal, incident, formatCommand)]) terminal.print(line);
   };
   await withHistory(host, dataDirectory, print, waitWhileBusy);
 }

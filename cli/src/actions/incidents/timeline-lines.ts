@@ -2,7 +2,7 @@
 
 import { summaryOf } from '@kubelab/history/incident-summary';
 import {
-  counted,
+  pluralize,
   dateText,
   foldedText,
   hasRelapsed,
@@ -27,7 +27,7 @@ import {
 } from '@kubelab/history/timeline';
 import { printable } from '@kubelab/telemetry';
 import { columns, shellQuote, styled, type Terminal } from '@kubelab/terminal';
-import { componentName } from '../component-text.js';
+import { formatComponentName } from '../component-text.js';
 
 const stateStyles = { ongoing: 'red', recovered: 'yellow', resolved: 'green', unknown: 'yellow' } as const;
 /**
@@ -70,19 +70,19 @@ export function titleLine(terminal: Terminal, { id, title, startMs }: Incident):
 type CommandFormatter = (args: string) => string;
 
 /** Returns the impact, cause, recovery and next step. */
-export function summaryLines(terminal: Terminal, incident: Incident, command: CommandFormatter): string[] {
+export function summaryLines(terminal: Terminal, incident: Incident, formatCommand: CommandFormatter): string[] {
   const availableWidth = (terminal.columns ?? 0) - headingWidth - 1;
   const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
   const related = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
   // Advice is not wrapped, so that the commands in it can be copied.
-  const advice = (text: string) =>
-    printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, args: string) => command(args));
+  const formatAdvice = (text: string) =>
+    printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, args: string) => formatCommand(args));
   return [...summaryOf(incident), { heading: 'Related', paragraphs: related }].flatMap(
     ({ heading, paragraphs }) =>
       paragraphs
         .flatMap((text) =>
           heading === 'Next step'
-            ? styled(terminal, 'yellow', advice(text))
+            ? styled(terminal, 'yellow', formatAdvice(text))
             : wrapWithHangingIndent(width, text),
         )
         .map(
@@ -98,7 +98,7 @@ export function timelineLines(
   { all }: { readonly all: boolean },
 ): string[] {
   const rows = all ? timelineRows(incident, { all }) : mainRows(incident);
-  const legend = `${rows.length} of ${counted(incident.stepCount, 'step')}; * marks the main chain, <- names the cause`;
+  const legend = `${rows.length} of ${pluralize(incident.stepCount, 'step')}; * marks the main chain, <- names the cause`;
   return [
     `${styled(terminal, 'bold', 'Timeline'.padEnd(headingWidth))}${styled(terminal, 'dim', legend)}`,
     ...rowLines(terminal, incident, rows),
@@ -148,17 +148,17 @@ export function stepLines(
     ...wrapText(width, waited).map((text) => styled(terminal, 'yellow', text)),
     ...wrapText(width, foldedNote).map((text) => styled(terminal, 'dim', text)),
   ];
-  const who = componentName(terminal, step.instance, widths.who);
+  const who = formatComponentName(terminal, step.instance, widths.who);
   return [
     `${styled(terminal, step.isMain ? 'bold' : 'dim', prefix)}  ${who}  ${firstLine}`,
     ...otherLines.map((text) => `${' '.repeat(widths.indent)}${text}`),
   ];
 }
 
-export function closingLines(terminal: Terminal, incident: Incident, command: CommandFormatter): string[] {
+export function closingLines(terminal: Terminal, incident: Incident, formatCommand: CommandFormatter): string[] {
   return [
     styled(terminal, 'dim', 'To see more:'),
-    ...furtherCommands(incident).map((args) => `  ${command(args)}`),
+    ...furtherCommands(incident).map((args) => `  ${formatCommand(args)}`),
   ];
 }
 

@@ -1,6 +1,6 @@
 import { clusterPaths } from '@kubelab/supervisor/cluster';
 import { columns, styled } from '@kubelab/terminal';
-import { clusterDirectories, describeCluster, nameOf } from '../../features/lifecycle/named-clusters.js';
+import { listClusterDirectories, describeCluster, nameOf } from '../../features/lifecycle/named-clusters.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Lists the default cluster, the named clusters and the cluster in the `--data` directory. */
@@ -9,7 +9,7 @@ export async function listClusters(
   dataDirectory: string,
   output: 'table' | 'json',
 ): Promise<void> {
-  const directories = new Set([...(await clusterDirectories(host)), dataDirectory]);
+  const directories = new Set([...(await listClusterDirectories(host)), dataDirectory]);
   const descriptions = await Promise.all(
     [...directories].flatMap((directory) =>
       [directory, clusterPaths(directory).compose].map((folder) =>

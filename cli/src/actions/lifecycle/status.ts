@@ -2,7 +2,7 @@ import { unfinishedChange } from '@kubelab/supervisor/control';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { formatEmptyServices } from '../../cluster/empty-services.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
-import { clusterStatus } from '../../features/compose/cluster-status.js';
+import { fetchClusterStatus } from '../../features/compose/cluster-status.js';
 import { hasPendingWork } from '../../features/compose/docker-note.js';
 import { healthOf, probeApi } from '../../features/lifecycle/health.js';
 import { remediesOf } from '../../features/lifecycle/remedies.js';
@@ -17,7 +17,7 @@ export async function status(
 ): Promise<number> {
   const { terminal } = host;
   const knownCluster = await clusterOf(host, dataDirectory);
-  const pending = clusterStatus(host, knownCluster);
+  const pending = fetchClusterStatus(host, knownCluster);
   const [reported, empty] = await Promise.all([pending, probeApi(host, knownCluster, pending)]);
   const { health, text: healthText } = healthOf(reported, empty !== undefined);
   if (output === 'json') {

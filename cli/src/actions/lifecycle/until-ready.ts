@@ -42,7 +42,7 @@ async function followStart(
   terminal: Terminal,
   progress: RunningCluster['progress'],
   startedMs: number,
-  activeFaults: () => Promise<readonly string[]> = async () => [],
+  listActiveFaults: () => Promise<readonly string[]> = async () => [],
 ): Promise<void> {
   const printedNames = new Set<string>();
   const elapsed = () => world.clock.monotonicMs() - startedMs;
@@ -66,8 +66,8 @@ async function followStart(
     if (status?.ready === true) return;
     const unreadyComponents = components.filter((component) => !isFullyReady(component));
     const needed = unreadyComponents.filter((component) => !isOptional(component, components));
-    const broken = needed.find(isBroken);
-    if (broken !== undefined) throw new UsageError(`${broken.name} cannot start: ${lastErrorOf(broken)}`);
+    const crashingComponent = needed.find(isBroken);
+    if (crashingComponent !== undefined) throw new UsageError(`${crashingComponent.name} cannot start: ${lastErrorOf(crashingComponent)}`);
     if (needed.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = elapsed();
     else if (unreadyComponents.every(isBroken) || elapsed() - lastBlockedAtMs > stragglerMs) {
       for (const component of unreadyComponents) terminal.progress(warningAbout(component));
@@ -76,7 +76,7 @@ async function followStart(
     // A fault injected in the previous run may keep components down. Healing it needs a running cluster, so
     // `up` succeeds with a warning.
     const isStuck = unreadyComponents.length > 0 && elapsed() - lastReadyAtMs > stragglerMs;
-    const faults = isStuck ? await activeFaults() : [];
+    const faults = isStuck ? await listActiveFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(unreadyComponents, faults));
     if (await deadline.hasPassed()) throw notReadyError(status, elapsed());
     if (status === undefined || readyCount === previousReadyCount) await world.timers.sleep(pollMs);

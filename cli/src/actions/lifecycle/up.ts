@@ -146,16 +146,16 @@ async function prepare(
     await withCommandLock(host, { target: dataDirectory, command: 'up' }, () =>
       restorePendingBackup(host, cluster, tls.caPem),
     );
-  const addresses = await reserveSubnet(world, cluster, tls);
-  if (addresses === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
+  const addressClaim = await reserveSubnet(world, cluster, tls);
+  if (addressClaim === undefined && cluster.runtime === 'namespace' && placementOf(host, cluster) === 'machine')
     await requireUnusedPodRange(world, cluster);
-  if (addresses === undefined)
+  if (addressClaim === undefined)
     terminal.progress(
       'warning: another cluster on this machine uses the same addresses for pods and Services, so pods that use the same port ' +
         `may fail to start. To avoid this, choose another port, for example --port ${port + 1000}`,
     );
   const release = async () => {
-    await addresses?.close();
+    await addressClaim?.close();
     await lock.release();
   };
   return { tls, release };
@@ -275,12 +275,12 @@ async function printUpWelcome(
 ): Promise<void> {
   const { cluster } = knownCluster;
   const merged = options.mergeKubeconfig ? await mergeOrWarn(host, cluster) : undefined;
-  const access =
+  const kubeconfigCommand =
     merged === undefined
       ? `export KUBECONFIG=${shellQuote(clusterPaths(cluster.dataDirectory).kubeconfig)}`
       : `kubectl config use-context ${merged.context}   # already selected; stays in ${merged.path} until the cluster stops`;
   const kubelab = `${invokedCommand(host)}${clusterFlag(host.dataDirectory, cluster.dataDirectory)}`;
-  const attempts: SuggestedCommand[] = [
+  const suggestions: SuggestedCommand[] = [
     [
       `kubectl apply -f ${host.example('echo.yaml')}`,
       `start three pods and a Service (no kubectl? use ${kubelab} kubectl)`,
@@ -296,7 +296,7 @@ async function printUpWelcome(
   const ending = options.detached
     ? `The cluster is running in the background. Check it with '${kubelab} status', stop it with '${kubelab} down'.`
     : 'Ctrl-C stops the cluster and keeps its state.';
-  await printWelcome(host.terminal, knownCluster, { tookMs: options.tookMs, access, attempts, ending });
+  await printWelcome(host.terminal, knownCluster, { tookMs: options.tookMs, kubeconfigCommand, suggestions, ending });
   if (options.unavailable.length > 0)
     host.terminal.progress(
       `note: not available here: ${options.unavailable.join(', ')}. Run '${kubelab} doctor' for details.`,

@@ -8,9 +8,9 @@ export type SuggestedCommand = readonly [command: string, about: string];
 export interface Welcome {
   readonly tookMs: number;
   /** The command that points the user's kubectl at the cluster. */
-  readonly access: string;
+  readonly kubeconfigCommand: string;
   /** The commands that are suggested under "Try:". */
-  readonly attempts: readonly SuggestedCommand[];
+  readonly suggestions: readonly SuggestedCommand[];
   /** Says how to stop the cluster. */
   readonly ending: string;
 }
@@ -28,21 +28,21 @@ export const hasDashboard = (cluster: ClusterOptions): boolean =>
 export async function printWelcome(
   terminal: Terminal,
   knownCluster: KnownCluster,
-  { tookMs, access, attempts, ending }: Welcome,
+  { tookMs, kubeconfigCommand, suggestions, ending }: Welcome,
 ): Promise<void> {
   const bold = (text: string) => styled(terminal, 'bold', text);
-  const width = Math.max(...attempts.map(([command]) => command.length));
+  const width = Math.max(...suggestions.map(([command]) => command.length));
   const { minor, isStrict } = knownCluster.cluster.kubernetesVersion ?? oldestVersion;
   const lines = [
     '',
     `kubelab is ready at ${bold(apiUrl(knownCluster.cluster))} after ${(tookMs / 1000).toFixed(1)} s`,
     `Kubernetes 1.${minor}, with ${isStrict ? 'strict' : 'lenient'} validation`,
     '',
-    `  ${bold(access)}`,
+    `  ${bold(kubeconfigCommand)}`,
     ...(hasDashboard(knownCluster.cluster) ? [`  ${await linkOrErrorText(knownCluster)}`] : []),
     '',
     'Try:',
-    ...attempts.map(([command, about]) => `  ${command.padEnd(width)}  # ${about}`),
+    ...suggestions.map(([command, description]) => `  ${command.padEnd(width)}  # ${description}`),
     '',
     ending,
   ];

@@ -29,7 +29,7 @@ export function changeCluster(
     const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
     // With Compose, the wrapper script may have to run Docker first. It then resumes the change with `kubelab
     // finish`.
-    if (!(await docker?.accepted(encodeChangeState(state)))) await complete(session, state);
+    if (!(await docker?.startJoining(encodeChangeState(state)))) await completeChange(session, state);
   });
 }
 
@@ -43,17 +43,17 @@ export function finishChanges(host: CommandHost, dataDirectory: string): Promise
     const resumed = parseChangeState(host.env.KUBELAB_RESUME);
     if (docker !== undefined && resumed !== undefined) {
       await docker.resumed();
-      return complete(session, resumed);
+      return completeChange(session, resumed);
     }
     const names = Object.entries(knownCluster.cluster.own ?? {}).flatMap(([name, { phase }]) =>
       phase ? [name] : [],
     );
     const state: ChangeState = { action: 'finish', names, stage: 'follow' };
-    if (!(await docker?.interrupted(encodeChangeState(state)))) await complete(session, state);
+    if (!(await docker?.interrupted(encodeChangeState(state)))) await completeChange(session, state);
   });
 }
 
-async function complete(session: Session, state: ChangeState): Promise<void> {
+async function completeChange(session: Session, state: ChangeState): Promise<void> {
   const { action, names, stage } = state;
   if (stage === 'follow') for (const name of names) await follow({ ...session, action }, name);
   if (

@@ -190,9 +190,9 @@ function reproduceCommand(
   plan: Plan | undefined,
   steps: readonly number[],
 ): string {
-  const choice = ['--steps', steps.filter((step) => step > 0).join(',') || '0'];
-  if (plan !== undefined) choice.push('--plan', planText(plan));
-  return ['kubelab', 'shake', ...repeatedFlags, ...choice, scenario, '--', ...operator]
+  const selectionFlags = ['--steps', steps.filter((step) => step > 0).join(',') || '0'];
+  if (plan !== undefined) selectionFlags.push('--plan', planText(plan));
+  return ['kubelab', 'shake', ...repeatedFlags, ...selectionFlags, scenario, '--', ...operator]
     .map(shellQuote)
     .join(' ');
 }

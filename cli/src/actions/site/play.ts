@@ -31,7 +31,7 @@ interface MaterialTest {
 export async function testCustomMaterial(
   { world: { disk }, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   { exercises, labs }: CustomFolders,
-  built: BuiltSite,
+  builtSite: BuiltSite,
 ): Promise<void> {
   const tests = [
     ...(exercises === undefined ? [] : await exerciseTests(disk, exercises)),
@@ -43,7 +43,7 @@ export async function testCustomMaterial(
       terminal.print(`skipped ${title}: it does not run in a tab`);
       continue;
     }
-    const problem = await withTab(built, play);
+    const problem = await withTab(builtSite, play);
     const failureLabel = mustPass ? 'FAILED ' : 'WARNING';
     terminal.print(`${problem === undefined ? 'ok     ' : failureLabel} ${title}`);
     for (const line of problem?.trimEnd().split('\n') ?? []) terminal.print(`        ${line}`);

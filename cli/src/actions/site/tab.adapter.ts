@@ -10,7 +10,7 @@ export interface BuiltSite {
 }
 
 /** A command times out after this much simulated time. */
-const commandMinutesMax = 10;
+const commandTimeoutMinutes = 10;
 /** Command output is truncated to this many trailing characters. */
 const outputLengthMax = 8_000;
 const fastestSpeed = 100;
@@ -73,9 +73,9 @@ async function waitForCommandResult(nextMessage: () => Promise<FromWorker>): Ret
     if (message.type === 'reply' && message.reply.type === 'end' && message.reply.error)
       return failureResult(message.reply.error);
     if (message.type === 'time') {
-      deadlineAtMs ??= message.time.elapsedMs + commandMinutesMax * 60_000;
+      deadlineAtMs ??= message.time.elapsedMs + commandTimeoutMinutes * 60_000;
       if (message.time.elapsedMs > deadlineAtMs)
-        return failureResult(`it did not finish within ${commandMinutesMax} minutes`);
+        return failureResult(`it did not finish within ${commandTimeoutMinutes} minutes`);
     }
     if (message.type !== 'shell') continue;
     const { event } = message;

@@ -12,7 +12,7 @@ import { testCustomMaterial } from './play.js';
 const workerFolder = 'tab/dist/worker';
 const licensesFile = 'THIRD_PARTY_LICENSES.txt';
 /** Lists the generated assets, so that regenerating the site deletes only files that kubelab wrote. */
-const assetList = 'kubelab-files.txt';
+const assetListFile = 'kubelab-files.txt';
 /** The dashboard runs a simulated cluster in the browser tab if index.html contains this element. */
 const marker = '<meta name="kubelab-tab"';
 const contentSecurityPolicy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
@@ -30,15 +30,15 @@ interface SiteOptions extends CustomFolders {
  */
 export async function writeSite(host: SiteHost, folder: string, options: SiteOptions): Promise<void> {
   const { disk } = host.world;
-  const bundle = join(host.root, workerFolder);
+  const bundleFolder = join(host.root, workerFolder);
   if (options.onlyOwn && options.exercises === undefined && options.labs === undefined)
     throw new UsageError('--only-own needs --exercises or --labs', 2);
   await requireSiteFolder(disk, folder);
   const files = await readSiteFiles(disk, host.root, options);
-  const code = new Map<string, Uint8Array>();
-  for (const name of (await disk.list(bundle)).toSorted())
-    if (name !== licensesFile) code.set(name, await disk.readFile(join(bundle, name)));
-  const hash = createHash('sha256').update(Buffer.concat([...code.values()]));
+  const bundleFiles = new Map<string, Uint8Array>();
+  for (const name of (await disk.list(bundleFolder)).toSorted())
+    if (name !== licensesFile) bundleFiles.set(name, await disk.readFile(join(bundleFolder, name)));
+  const hash = createHash('sha256').update(Buffer.concat([...bundleFiles.values()]));
   const build = hash.update(JSON.stringify(files)).digest('hex').slice(0, 8);
   const isMaterial = ([path]: Site['files'][number]) => /^\w+\/(labs|exercises)\//.test(path);
   const material = `material-${build}.json`;
@@ -49,7 +49,7 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
     material,
   };
   const assets = new Map<string, string | Uint8Array>([[`site-${build}.json`, JSON.stringify(site)]]);
-  for (const [name, bytes] of code) assets.set(name.replace(/\.\w+$/, `-${build}$&`), bytes);
+  for (const [name, bytes] of bundleFiles) assets.set(name.replace(/\.\w+$/, `-${build}$&`), bytes);
   assets.set(material, JSON.stringify(files.filter(isMaterial)));
   if (options.play !== false) await testCustomMaterial(host, options, { site, assets });
   await uninterrupted(() => publish(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
@@ -63,16 +63,16 @@ export async function ensureWorker(host: CommandHost): Promise<void> {
   // The build writes this file last.
   if (await host.world.disk.exists(join(host.root, workerFolder, 'texts.json'))) return;
   host.terminal.progress('building the cluster for the browser ...');
-  const code = await host.runForeground(host.node, [join(host.root, 'scripts/build/tab.mjs')], host.childEnv);
-  if (code !== 0) throw new UsageError("cannot build the cluster for the browser; try 'npm run build'");
+  const exitCode = await host.runForeground(host.node, [join(host.root, 'scripts/build/tab.mjs')], host.childEnv);
+  if (exitCode !== 0) throw new UsageError("cannot build the cluster for the browser; try 'npm run build'");
 }
 
-interface Content extends Pick<CustomFolders, 'onlyOwn'> {
+interface SiteContent extends Pick<CustomFolders, 'onlyOwn'> {
   readonly build: string;
   readonly assets: Map<string, string | Uint8Array>;
 }
 
-async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn }: Content): Promise<void> {
+async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn }: SiteContent): Promise<void> {
   const { disk } = host.world;
   const dashboardFolder = join(host.root, 'services/dashboard/dist/site');
   for (const name of await disk.list(join(dashboardFolder, 'assets')))
@@ -97,7 +97,7 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
     'index.html',
     html.replace('<html', '<html class="system-font"').replace('<title>', `${metaTags}\n    <title>`),
   );
-  await writeSiteFile(`assets/${assetList}`, [...assets.keys()].join('\n'));
+  await writeSiteFile(`assets/${assetListFile}`, [...assets.keys()].join('\n'));
   for (const [name, data] of assets) await writeSiteFile(`assets/${name}`, data);
   const licenses = await Promise.all(
     [dashboardFolder, join(host.root, workerFolder)].map((sourceFolder) =>
@@ -122,8 +122,8 @@ async function missingFolders(disk: Disk, folder: string): Promise<string[]> {
 
 async function removeEarlierAssets(disk: Disk, folder: string): Promise<void> {
   const fileNames = await disk.list(folder);
-  if (!fileNames.includes(assetList)) return;
-  const earlier = new Set((await readUserFile(disk, join(folder, assetList))).split(/\r?\n/));
+  if (!fileNames.includes(assetListFile)) return;
+  const earlier = new Set((await readUserFile(disk, join(folder, assetListFile))).split(/\r?\n/));
   for (const name of fileNames) if (earlier.has(name)) await disk.remove(join(folder, name));
 }
 

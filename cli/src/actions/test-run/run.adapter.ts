@@ -56,22 +56,22 @@ export async function runTest(
     const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, ...inherited } = host.env;
     const env = { ...inherited, KUBECONFIG: cluster.kubeconfig.path };
     tree = await startProcessTree({ command, env, sharesTerminal });
-    const code = await tree.exited;
+    const exitCode = await tree.exited;
     await tree.end(leftoverGraceMs);
-    if (code !== 0 && flags.keep && received === undefined) {
-      await printAccess(host, cluster, code);
+    if (exitCode !== 0 && flags.keep && received === undefined) {
+      await printAccess(host, cluster, exitCode);
       await interrupted;
     }
-    return code;
+    return exitCode;
   } finally {
     await cluster.stop();
   }
 }
 
-async function printAccess({ terminal }: CommandHost, cluster: Cluster, code: number): Promise<void> {
+async function printAccess({ terminal }: CommandHost, cluster: Cluster, exitCode: number): Promise<void> {
   const link = await cluster.dashboardLink();
   terminal.progress(
-    `The command failed with exit code ${code}. The cluster keeps running until you press Ctrl-C.`,
+    `The command failed with exit code ${exitCode}. The cluster keeps running until you press Ctrl-C.`,
   );
   terminal.progress(`  kubeconfig  ${cluster.kubeconfig.path}`);
   terminal.progress(`  dashboard   ${link}`);

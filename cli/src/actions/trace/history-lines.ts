@@ -17,7 +17,7 @@ export function formatObjectHistory(
   const lines: string[] = [];
   let day = dayOf(nowMs);
   for (const [index, revision] of revisions.entries()) {
-    const { timeMs, because, firstCause, user } = revision;
+    const { timeMs, because: directCause, firstCause, user } = revision;
     if (timeMs !== null && dayOf(timeMs) !== day) {
       day = dayOf(timeMs);
       lines.push(dim(day));
@@ -26,9 +26,9 @@ export function formatObjectHistory(
     const author = styled(terminal, 'bold', authorOf(revision).padEnd(width));
     const lead = `${String(revision.revision).padStart(7)}  ${dim(formatTime(timeMs).padEnd(12))}`;
     lines.push(`${lead}  ${author}  ${summaryOf(revision, index === 0)}`);
-    const reason = because ?? (user === undefined ? undefined : `by ${user}`);
+    const reason = directCause ?? (user === undefined ? undefined : `by ${user}`);
     if (reason !== undefined) lines.push(`${indent}${dim(reason)}`);
-    const isNewCause = firstCause !== because && revision.traceId !== revisions[index - 1]?.traceId;
+    const isNewCause = firstCause !== directCause && revision.traceId !== revisions[index - 1]?.traceId;
     if (firstCause !== undefined && isNewCause) lines.push(`${indent}${dim(`root cause: ${firstCause}`)}`);
   }
   return lines;

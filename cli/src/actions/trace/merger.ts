@@ -31,8 +31,8 @@ export class TraceMerger {
   readonly #onLimitReached: () => void;
   readonly #seenMessages = new SeenMessageKinds();
   readonly #routine = new RoutineMessages();
-  readonly #bodies = new BodyPrinter();
-  readonly #connections = new ConnectionJoiner();
+  readonly #bodyPrinter = new BodyPrinter();
+  readonly #connectionJoiner = new ConnectionJoiner();
   #pending: MessageRecord[] = [];
   #printed = 0;
   /**
@@ -61,8 +61,8 @@ export class TraceMerger {
     }
     this.#seenMessages.add(record);
     this.#routine.observe(record);
-    if (this.#connections.add(record, this.#host.world.clock.monotonicMs())) return;
-    const storedRecord = this.#filter.bodies ? this.#bodies.keep(record) : record;
+    if (this.#connectionJoiner.add(record, this.#host.world.clock.monotonicMs())) return;
+    const storedRecord = this.#filter.bodies ? this.#bodyPrinter.keep(record) : record;
     if (matches(record, this.#filter)) this.#pending.push(storedRecord);
     // Without `follow`, the components' own limits bound the number of records.
     if (this.#filter.follow && this.#pending.length > pendingMax) this.flush(true);
@@ -102,7 +102,7 @@ export class TraceMerger {
 
   flush(flushesAll: boolean): void {
     const nowMs = flushesAll ? Number.POSITIVE_INFINITY : this.#host.world.clock.monotonicMs();
-    for (const record of this.#connections.take(nowMs))
+    for (const record of this.#connectionJoiner.take(nowMs))
       if (connectionMatches(record, this.#filter)) this.#pending.push(record);
     if (this.#wantsLatest) {
       if (!flushesAll) return;
@@ -122,7 +122,7 @@ export class TraceMerger {
       if (this.#printed >= (this.#filter.limit ?? Number.POSITIVE_INFINITY)) return;
       const { terminal } = this.#host;
       const { output } = this.#filter;
-      const lines = this.#bodies.linesOf(terminal, record, output) ?? [
+      const lines = this.#bodyPrinter.linesOf(terminal, record, output) ?? [
         output === 'json' ? JSON.stringify(record) : this.#dateOf(record) + formatRecord(terminal, record),
       ];
       if (lines.length === 0) continue;

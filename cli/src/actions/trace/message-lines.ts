@@ -1,6 +1,6 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import {
-  bodyLines,
+  formatBodyLines,
   type CapturedRecord,
   type ListedMessage,
   MessageArchive,
@@ -11,7 +11,7 @@ import { styled, type Terminal } from '@kubelab/terminal';
 import { bytesText } from '@kubelab/world/helpers';
 import { isConnection } from '../../features/trace/connection-filter.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
-import { componentName } from '../component-text.js';
+import { formatComponentName } from '../component-text.js';
 import { formatConnection, formatTraffic } from './connection-line.js';
 
 const messagesPerList = 1_000;
@@ -29,11 +29,11 @@ export function formatRecord(terminal: Terminal, record: MessageRecord): string 
   const traceId = record.trace?.slice(3, 11) ?? '';
   const { from, to } = record;
   const width = routeWidth - from.length - ' > '.length;
-  const route = `${componentName(terminal, from)} > ${componentName(terminal, to, width)}`;
+  const route = `${formatComponentName(terminal, from)} > ${formatComponentName(terminal, to, width)}`;
   const kind = styled(terminal, 'bold', record.kind);
   const size = bytesText(record.bytes);
-  const about = record.key === '' ? '' : `  ${record.key}`;
-  return `${styled(terminal, 'dim', time)}  ${route}  ${kind}${about}  ${size}  ${styled(terminal, 'dim', traceId)}`.trimEnd();
+  const keyText = record.key === '' ? '' : `  ${record.key}`;
+  return `${styled(terminal, 'dim', time)}  ${route}  ${kind}${keyText}  ${size}  ${styled(terminal, 'dim', traceId)}`.trimEnd();
 }
 
 /**
@@ -49,8 +49,8 @@ export class BodyPrinter {
    * Stores a message for later formatting. Call this for filtered-out messages too, because they may be
    * responses to requests that are printed.
    */
-  keep(captured: CapturedRecord): MessageRecord {
-    const listed = this.#archive.add(captured);
+  keep(record: CapturedRecord): MessageRecord {
+    const listed = this.#archive.add(record);
     this.#listed.set(listed, listed);
     return listed;
   }
@@ -75,7 +75,7 @@ function formatMessageDetails(terminal: Terminal, message: OpenedMessage): strin
     `  ${styled(terminal, 'bold', title)}`,
     ...lines.map((line) => `    ${line}`),
   ];
-  const contentOf = ({ body }: OpenedPart) => (body === undefined ? ['(not captured)'] : bodyLines(body));
+  const contentOf = ({ body }: OpenedPart) => (body === undefined ? ['(not captured)'] : formatBodyLines(body));
   return [
     formatRecord(terminal, message),
     `  ${styled(terminal, 'dim', purpose)}`,
@@ -85,7 +85,7 @@ function formatMessageDetails(terminal: Terminal, message: OpenedMessage): strin
       : section(`Response after ${Math.round(answer.afterMs) || 'less than 1'} ms`, contentOf(answer))),
     ...(answer === undefined && expectsAnswer ? section('No response yet', []) : []),
     ...writes.flatMap(({ object, revision, changes }) =>
-      section(`Changes to ${object}, revision ${revision}`, changes.flatMap(bodyLines)),
+      section(`Changes to ${object}, revision ${revision}`, changes.flatMap(formatBodyLines)),
     ),
     '',
   ];

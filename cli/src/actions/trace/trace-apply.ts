@@ -5,7 +5,7 @@ import type { Terminal } from '@kubelab/terminal';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import {
   type ApplyContext,
-  applyOne,
+  applyTarget,
   type Target,
   targetOf,
   waitUntilServing,
@@ -63,7 +63,7 @@ export async function traceApply(
     const targets: Target[] = [];
     for (const object of objects) {
       const target = await targetOf(applyContext.client, object, options.namespace);
-      await applyOne(applyContext, target);
+      await applyTarget(applyContext, target);
       targets.push(target);
     }
     notReady = await waitUntilServing(applyContext, targets);
@@ -74,27 +74,27 @@ export async function traceApply(
   }
   await host.world.timers.sleep(settleMs);
   const traceId = root.slice(3, 35);
-  const collected = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
-  printTrace(host, collected, options);
+  const collectedSpans = await collectSpans(host, cluster, traceId, tracer.spans(traceId));
+  printTrace(host, collectedSpans, options);
   for (const objectName of notReady) host.terminal.progress(`${objectName} was not ready within ${options.timeoutMs} ms`);
   return notReady.length === 0 ? 0 : 1;
 }
 
-function printTrace(host: CommandHost, collected: CollectedSpans, { output, all: showsAllSpans }: TraceApplyOptions): void {
-  if (output === 'json' && collected.silent.length > 0)
-    host.terminal.progress(`the trace may be incomplete: no response from ${collected.silent.join(', ')}`);
-  if (output === 'json') host.terminal.print(JSON.stringify(collected.spans, null, 2));
-  else for (const line of formatTrace(host.terminal, collected, showsAllSpans)) host.terminal.print(line);
+function printTrace(host: CommandHost, collectedSpans: CollectedSpans, { output, all: showsAllSpans }: TraceApplyOptions): void {
+  if (output === 'json' && collectedSpans.silent.length > 0)
+    host.terminal.progress(`the trace may be incomplete: no response from ${collectedSpans.silent.join(', ')}`);
+  if (output === 'json') host.terminal.print(JSON.stringify(collectedSpans.spans, null, 2));
+  else for (const line of formatTrace(host.terminal, collectedSpans, showsAllSpans)) host.terminal.print(line);
 }
 
 /** Formats the causal path from the apply to its final effect, then the tree of spans. */
-function formatTrace(terminal: Terminal, collected: CollectedSpans, showsAllSpans: boolean): string[] {
-  const { spans } = collected;
+function formatTrace(terminal: Terminal, collectedSpans: CollectedSpans, showsAllSpans: boolean): string[] {
+  const { spans } = collectedSpans;
   const effect = lastEffect(spans);
   const effectLabel = effect?.name === 'first proxied byte' ? 'the first byte' : 'the last write';
   const pathLines =
     effect === undefined
       ? []
       : formatCausalPath(terminal, `From the apply to ${effectLabel}`, causalPathTo(spans, effect));
-  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...formatSpanTree(terminal, collected, showsAllSpans)];
+  return [...pathLines, ...(pathLines.length === 0 ? [] : ['']), ...formatSpanTree(terminal, collectedSpans, showsAllSpans)];
 }

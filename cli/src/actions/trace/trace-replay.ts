@@ -31,12 +31,12 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
   for (const entry of entries) if ('message' in entry) routine.observe(entry.message);
   const player = new Player(host.terminal, header.startedAtMs, { ...options, routine });
   const { clock, timers } = host.world;
-  const beganMs = clock.monotonicMs();
+  const replayStartMs = clock.monotonicMs();
   const [firstEntry] = entries;
   for (const entry of entries) {
     const lines = player.formatEntry(entry);
     if (lines.length === 0) continue;
-    const dueMs = beganMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
+    const dueMs = replayStartMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
     const waitMs = dueMs - clock.monotonicMs();
     if (waitMs > batchWindowMs) await pause(timers, waitMs, stop.signal);
     if (stop.signal.aborted) return 0;

@@ -2,7 +2,7 @@ import { joinTrace, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
 import type { CollectedSpans } from '../../features/trace/collect-spans.js';
 import { spanSubject } from '../../features/trace/trace-way.js';
-import { componentName } from '../component-text.js';
+import { formatComponentName } from '../component-text.js';
 
 /** Limit of printed lines of a tree. `-o json` has no limit. */
 const linesMax = 2_000;
@@ -82,8 +82,8 @@ function isUserRequest({ kind, attributes }: SpanRecord): boolean {
   return kind === 'server' && !String(attributes['enduser.id'] ?? 'system:').startsWith('system:');
 }
 
-function splitBy<T>(items: readonly T[], belongs: (item: T) => boolean): readonly [T[], T[]] {
-  return [items.filter(belongs), items.filter((item) => !belongs(item))];
+function splitBy<T>(items: readonly T[], predicate: (item: T) => boolean): readonly [T[], T[]] {
+  return [items.filter(predicate), items.filter((item) => !predicate(item))];
 }
 
 function formatSpan(
@@ -106,15 +106,15 @@ function formatSpan(
   const error = errorText(terminal, span.error, showsAll);
   const times = styled(terminal, 'dim', `${offsetText} +${took} ms`);
   const name = styled(terminal, 'bold', span.name);
-  return `${times}  ${componentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', subject)}${links}${error}`.trimEnd();
+  return `${times}  ${formatComponentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', subject)}${links}${error}`.trimEnd();
 }
 
 /** Matches a resourceVersion conflict, which is harmless: the writer reads the object again and retries. */
-const conflict = /^Operation cannot be fulfilled on .* the object has been modified/;
+const conflictPattern = /^Operation cannot be fulfilled on .* the object has been modified/;
 
 function errorText(terminal: Terminal, error: string, showsAll: boolean): string {
   if (error === '') return '';
-  const isConflict = !showsAll && conflict.test(error);
+  const isConflict = !showsAll && conflictPattern.test(error);
   return ` ${isConflict ? styled(terminal, 'yellow', 'conflict: retried') : styled(terminal, 'red', error)}`;
 }
 

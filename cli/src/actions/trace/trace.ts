@@ -31,15 +31,15 @@ export async function trace(
   const follow = flags.follow || flags.bodies === true;
   if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
   const context = host.wireContext('kubelab-trace');
-  const about =
+  const targetObject =
     object === undefined ? undefined : await resolveNamedObject(context, knownCluster, { text: object, namespace });
-  const filter: TraceFilter = { ...flags, about, follow };
+  const filter: TraceFilter = { ...flags, about: targetObject, follow };
   const stop = new AbortController();
   const { signal } = stop;
   const merger = new TraceMerger(host, filter, () => stop.abort());
   const warn = (text: string) => host.terminal.progress(text);
   await withQueries(context, knownCluster, async (queries) => {
-    const pod = about?.kind.kind === 'Pod' && !filter.bodies ? `${about.namespace}/${about.name}` : undefined;
+    const pod = targetObject?.kind.kind === 'Pod' && !filter.bodies ? `${targetObject.namespace}/${targetObject.name}` : undefined;
     const take = merger.add.bind(merger);
     const traffic =
       pod && readPodTraffic({ context, knownCluster, queries, pod, forever: follow, signal, take, warn });

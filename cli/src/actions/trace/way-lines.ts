@@ -1,6 +1,6 @@
 import { styled, type Terminal } from '@kubelab/terminal';
 import { barWidth, formatTimeShares, type PathStep, spanSubject } from '../../features/trace/trace-way.js';
-import { componentName } from '../component-text.js';
+import { formatComponentName } from '../component-text.js';
 
 /**
  * Formats the chain of spans that led to an effect, for `kubelab trace`. Shows each step with its share of
@@ -18,7 +18,7 @@ export function formatCausalPath(terminal: Terminal, title: string, path: readon
     const times = `${styled(terminal, 'dim', offsetText)} ${tookMs.toFixed(1).padStart(8)} ms`;
     const name = styled(terminal, 'bold', span.name);
     const subject = styled(terminal, 'dim', spanSubject(span));
-    return `${times}  ${bar}  ${componentName(terminal, span.instance, width)}  ${name} ${subject}`.trimEnd();
+    return `${times}  ${bar}  ${formatComponentName(terminal, span.instance, width)}  ${name} ${subject}`.trimEnd();
   });
   const heading = `${title}: ${totalMs.toFixed(0)} ms in ${path.length} steps`;
   return [styled(terminal, 'bold', heading), '', ...lines, '', `Time spent: ${formatTimeShares(path, totalMs)}`];

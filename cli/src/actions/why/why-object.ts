@@ -10,7 +10,7 @@ import {
 import { printable } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
 import { type Diagnosis, isSameChange } from '../../features/why/diagnose-object.js';
-import { ago, historyNotes } from '../../features/why/notes.js';
+import { formatAgo, historyNotes } from '../../features/why/notes.js';
 import type { LastKnown } from '../../features/why/object-source.js';
 
 const styles = {
@@ -51,7 +51,7 @@ export function formatDiagnosis(terminal: Terminal, diagnosis: Diagnosis): strin
 
 /** Formats the warning that the API is down, with the source and age of the data used instead. */
 export function formatOutage({ reason, source, asOfMs, ageMs = 0 }: LastKnown): string[] {
-  const age = asOfMs === undefined ? 'of unknown age' : `as of ${formatTime(asOfMs)} (${ago(ageMs)})`;
+  const age = asOfMs === undefined ? 'of unknown age' : `as of ${formatTime(asOfMs)} (${formatAgo(ageMs)})`;
   const sourceLines = source === undefined ? [] : [`Using the last known objects from ${source}, ${age}.`];
   return [`The API is unavailable: ${reason}.`, ...sourceLines].map(printable);
 }

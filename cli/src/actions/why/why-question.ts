@@ -31,7 +31,7 @@ type Explainer = (terminal: Terminal, session: WhySession) => Promise<number>;
 export async function answerWhy(host: CommandHost, dataDirectory: string, query: WhyQuery): Promise<number> {
   const { terminal } = host;
   const explain = await parseQuery(host, query);
-  const attempt = () =>
+  const tryExplain = () =>
     withSession(host, dataDirectory, (session) => {
       const { lastKnown } = session.evidence;
       for (const line of lastKnown ? formatOutage(lastKnown) : []) {
@@ -42,8 +42,8 @@ export async function answerWhy(host: CommandHost, dataDirectory: string, query:
     });
   // If the chosen apiserver fails during the command, the second attempt uses another apiserver or the last
   // known state.
-  return attempt()
-    .catch((error: unknown) => (error instanceof ApiError ? attempt() : Promise.reject(error)))
+  return tryExplain()
+    .catch((error: unknown) => (error instanceof ApiError ? tryExplain() : Promise.reject(error)))
     .catch((error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
       throw new UsageError(

@@ -10,7 +10,7 @@ import {
   type VolumeAttachment,
 } from '@kubelab/api';
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
-import { chainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
+import { claimChainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
 import { type Client, isNotFound, splitKey } from '@kubelab/client';
 import { printable } from '@kubelab/telemetry';
 import { columns, UsageError } from '@kubelab/terminal';
@@ -39,7 +39,7 @@ async function linesOf(client: Client, podKey: string): Promise<string[]> {
     client.for<Event>(eventKind).list({ namespace, fieldSelector: 'type=Warning' }),
   ]);
   // Each chain links one of the pod's PVCs to its PersistentVolume and attachments.
-  const chains = chainsOf(pod, {
+  const chains = claimChainsOf(pod, {
     claims: claims.items,
     volumes: volumes.items,
     attachments: attachments.items,

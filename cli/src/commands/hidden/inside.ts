@@ -4,7 +4,7 @@ import type { AddCommand } from '../../flags/add-command.js';
  * Registers the internal command `kubelab inside`. `kubelab up` runs it inside new Linux namespaces to start
  * the cluster there.
  */
-export const addInside: AddCommand = (program, host, getDataDirectory) => {
+export const addInsideCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('inside', { hidden: true })
     .description("run a cluster in this user's namespaces")

@@ -6,7 +6,7 @@ import { choice } from '../../host/option-values.js';
  * Registers the internal command `kubelab prove`, a self-test that checks whether an OCI runtime can run
  * containers on this machine.
  */
-export const addSelfTest: AddCommand = (program, host, getDataDirectory) => {
+export const addSelfTestCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('prove', { hidden: true })
     .description('start a container, and run a command in it')

@@ -10,7 +10,7 @@ function collectPortMapping(text: string, mappings: Readonly<Record<string, numb
 }
 
 /** Registers the internal command that the one-shot `set-up` service of docker-compose.yml runs. */
-export const addSetUpContainers: AddCommand = (program, host, getDataDirectory) => {
+export const addSetUpContainersCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('set-up-containers', { hidden: true })
     .description('write certificates and kubeconfig for docker compose')

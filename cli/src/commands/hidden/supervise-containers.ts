@@ -2,7 +2,7 @@ import type { SuperviseOptions } from '../../actions/compose/supervise-container
 import type { AddCommand } from '../../flags/add-command.js';
 
 /** Registers the internal command that the `supervisor` service of docker-compose.yml runs. */
-export const addSuperviseContainers: AddCommand = (program, host, getDataDirectory) => {
+export const addSuperviseContainersCommand: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('supervise-containers', { hidden: true })
     .description('serve commands such as status and kill for Docker Compose, and print the welcome message')

@@ -5,7 +5,7 @@ import type { CommandHost } from '../../host/command-host.js';
 
 interface HostLocation {
   /** The folder to which the path is relative. Absent: the path is absolute. */
-  readonly below?: 'home' | 'checkout';
+  readonly relativeTo?: 'home' | 'checkout';
   readonly path: string;
 }
 
@@ -27,10 +27,10 @@ export function locationOnHost(
     file,
   );
   if (/^([a-z]:)?\//i.test(path)) return { path };
-  if (path.startsWith('~/')) return { below: 'home', path: path.slice(2) };
+  if (path.startsWith('~/')) return { relativeTo: 'home', path: path.slice(2) };
   const checkout = host.env.KUBELAB_HOST_DIRECTORY;
   return checkout === undefined
-    ? { below: 'checkout', path }
+    ? { relativeTo: 'checkout', path }
     : { path: posix.join(withForwardSlashes(checkout), path) };
 }
 
@@ -43,6 +43,6 @@ export function shellPathOnHost(
   cluster: ClusterOptions,
   file: string,
 ): string {
-  const { below, path } = locationOnHost(host, cluster, file);
-  return `${below === undefined ? '' : { home: '"$HOME"/', checkout: '"$PWD"/' }[below]}${shellQuote(path)}`;
+  const { relativeTo, path } = locationOnHost(host, cluster, file);
+  return `${relativeTo === undefined ? '' : { home: '"$HOME"/', checkout: '"$PWD"/' }[relativeTo]}${shellQuote(path)}`;
 }

@@ -44,7 +44,7 @@ function urlsOfService(service: Service, inContainers: boolean): ServiceUrl[] {
     // If only some ports have a NodePort, the others are not meant to be reached from outside.
     if (inContainers && hasNodePorts && port.nodePort === undefined) return [];
     const row = { namespace, name, type, port: `${port.port}/${port.protocol ?? 'TCP'}` };
-    const urls = addressesOf(service, port, inContainers).map((address) => `${schemeOf(port)}://${address}`);
+    const urls = reachableAddresses(service, port, inContainers).map((address) => `${schemeOf(port)}://${address}`);
     return urls.length === 0 ? [row] : urls.map((url) => ({ ...row, url }));
   });
 }
@@ -67,7 +67,7 @@ function urlsOfIngress(
     const portName = inContainers ? scheme : `${scheme}-alt`;
     const port = ingressService.spec?.ports?.find((candidate) => candidate.name === portName);
     if (port === undefined) return [];
-    const [hostPort] = addressesOf(ingressService, port, inContainers);
+    const [hostPort] = reachableAddresses(ingressService, port, inContainers);
     const row = { namespace, name, type: 'Ingress', port: `${port.port}/TCP` };
     return routes.map(({ host, path }) => ({
       ...row,
@@ -78,7 +78,7 @@ function urlsOfIngress(
 }
 
 /** Returns each HOST:PORT of this machine that leads to a port. */
-function addressesOf(service: Service, port: ServicePort, inContainers: boolean): string[] {
+function reachableAddresses(service: Service, port: ServicePort, inContainers: boolean): string[] {
   if (inContainers) return [publishedAddress(service, port) ?? []].flat();
   const addresses = publishedAddresses({ ...service, spec: { ...service.spec, ports: [port] } });
   return addresses.map(({ host, port: portNumber }) => `${host}:${portNumber}`);

@@ -17,7 +17,7 @@ interface Addon {
 }
 
 /** The add-ons that `kubelab addons enable` can install. Their manifests are in deploy/addons. */
-export const catalogue: Readonly<Record<AddonName, Addon>> = {
+export const addonCatalogue: Readonly<Record<AddonName, Addon>> = {
   prometheus: {
     description: 'metrics of apiservers, kubelets and annotated pods',
     ranWith: "conda-forge's Prometheus 2.34.0",
@@ -57,10 +57,10 @@ export async function readAddonObjects(disk: Disk, root: string, name: AddonName
   const readDeployFile = async <T>(path: string, parse: (text: string) => T) =>
     parseUserFile(`deploy/${path}`, await disk.readFile(`${root}/deploy/${path}`), parse);
   const configMaps: ConfigMap[] = [];
-  for (const [configMap, paths] of Object.entries(catalogue[name].configMaps ?? {})) {
+  for (const [configMapName, paths] of Object.entries(addonCatalogue[name].configMaps ?? {})) {
     const data: Record<string, string> = {};
     for (const path of paths) data[path.slice(path.lastIndexOf('/') + 1)] = await readDeployFile(path, String);
-    const metadata = { name: configMap, namespace: addonNamespace, labels: { [addonLabel]: name } };
+    const metadata = { name: configMapName, namespace: addonNamespace, labels: { [addonLabel]: name } };
     configMaps.push({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
   }
   return [...configMaps, ...(await readDeployFile(`addons/${name}.yaml`, parseManifests))];

@@ -40,7 +40,7 @@ export function withAddonLabel(object: KubeObject, name: AddonName): KubeObject 
   return { ...object, metadata: { ...object.metadata, labels } };
 }
 
-export function apply(host: CommandHost, client: Client, objects: readonly KubeObject[]): Promise<void> {
+export function applyObjects(host: CommandHost, client: Client, objects: readonly KubeObject[]): Promise<void> {
   const until = async (description: string, holds: () => Promise<boolean>) => {
     if (!(await pollUntil(host, controllerTimeoutMs, holds)))
       throw new UsageError(`timed out waiting until ${description}; see 'kubelab status'`);

@@ -13,7 +13,7 @@ type Workload = Deployment | DaemonSet;
 export const isWorkload = (object: KubeObject): object is Workload =>
   object.kind === 'Deployment' || object.kind === 'DaemonSet';
 
-export const belongsTo = (name: AddonName, { metadata }: KubeObject): boolean =>
+export const belongsToAddon = (name: AddonName, { metadata }: KubeObject): boolean =>
   metadata.labels?.[addonLabel] === name;
 
 /** Formats an object as `Deployment kube-system/traefik`. */

@@ -37,11 +37,11 @@ function remapAddress(ranges: readonly Cidr[], text: string): string | undefined
  */
 export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): string[] {
   const ranges = parseCidrs(network.serviceCidr);
-  const balancers = parseCidrs(network.loadBalancerCidr);
-  const added = listStoredObjects<ServiceCIDR>(keys, 'networking.k8s.io/servicecidrs/')
+  const loadBalancerRanges = parseCidrs(network.loadBalancerCidr);
+  const extraRanges = listStoredObjects<ServiceCIDR>(keys, 'networking.k8s.io/servicecidrs/')
     .filter(({ metadata }) => metadata.name !== 'kubernetes')
     .flatMap(({ spec }) => (spec?.cidrs ?? []).flatMap(parseCidrs));
-  const isStillValid = (address: string) => isInRanges([...ranges, ...added], address);
+  const isStillValid = (address: string) => isInRanges([...ranges, ...extraRanges], address);
   const taken = new Set<string>();
   let movedCount = 0;
   // The apiserver recreates the IPAddress objects for the new addresses.
@@ -69,7 +69,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     for (const address of oldIps) keys.delete(`${allocationPrefix}${address}`);
     for (const address of newIps) keys.put(`${allocationPrefix}${address}`, serviceKey);
     Object.assign(spec, { clusterIP: newIps[0], clusterIPs: newIps });
-    moveLoadBalancer(service, balancers);
+    moveLoadBalancer(service, loadBalancerRanges);
     return undefined;
   });
   editObjects<ServiceCIDR>(keys, 'networking.k8s.io/servicecidrs/', ({ metadata, spec }) => {

@@ -23,7 +23,7 @@ function nodeNumberOf(name: string): number | undefined {
 export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: boolean): string[] {
   const isMissing = (name: string) => nodeNumberOf(name) !== undefined && !target.nodes.includes(name);
   const missingNodes = new Set<string>();
-  const changed = new Set<string>();
+  const changedNodes = new Set<string>();
   editObjects<Node>(keys, 'core/nodes/', (node) => {
     const { name } = node.metadata;
     const nodeNumber = nodeNumberOf(name);
@@ -39,7 +39,7 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
       Object.assign(node, mergePatch(node, labelsAndTaintsPatch(node, settings) ?? {}));
     const podCIDRs = target.network.podCidr(nodeNumber).split(',');
     if (!hasOtherCa && node.spec?.podCIDRs?.join() === podCIDRs.join()) return undefined;
-    changed.add(name);
+    changedNodes.add(name);
     node.spec = { ...node.spec, podCIDR: podCIDRs[0] ?? '', podCIDRs };
     // Clearing the conditions makes the kubelet report its status immediately.
     node.status = { ...node.status, addresses: [], conditions: [] };
@@ -50,7 +50,7 @@ export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: 
     if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return undefined;
     if (isMissing(node) && isTiedToNode(pod)) return 'delete';
     if (isMissing(node)) delete pod.spec?.nodeName;
-    if (isMissing(node) || changed.has(node)) resetStatus(pod);
+    if (isMissing(node) || changedNodes.has(node)) resetStatus(pod);
     return undefined;
   });
   const moves = adaptVolumes(keys, target, isMissing);

@@ -30,7 +30,7 @@ export class ComponentCaller {
   /** Returns the response's head, or undefined if the call fails or times out. */
   async query(name: string, method: string, deadlineMs = 3_000): Promise<unknown> {
     try {
-      return (await this.#client(name).request(method, { head: {}, payload: noBytes }, { deadlineMs })).head;
+      return (await this.#getClient(name).request(method, { head: {}, payload: noBytes }, { deadlineMs })).head;
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return undefined;
@@ -39,7 +39,7 @@ export class ComponentCaller {
 
   async request(name: string, method: string, head: object): Promise<void> {
     try {
-      const client = await this.#connected(name);
+      const client = await this.#connect(name);
       await client.request(method, { head, payload: noBytes }, { deadlineMs: callTimeoutMs });
     } catch (error) {
       throw toCallError(name, error);
@@ -83,22 +83,22 @@ export class ComponentCaller {
 
   async #openStream(name: string, method: string, head: object) {
     const options = { deadlineMs: Number.POSITIVE_INFINITY };
-    return (await this.#connected(name)).openStream(method, { head, payload: noBytes }, options);
+    return (await this.#connect(name)).openStream(method, { head, payload: noBytes }, options);
   }
 
   /**
    * Connects with a short timeout first, so that a call with a long deadline still fails quickly if its
    * component is down.
    */
-  async #connected(name: string): Promise<WireClient> {
-    const client = this.#client(name);
+  async #connect(name: string): Promise<WireClient> {
+    const client = this.#getClient(name);
     const probe = name === 'supervisor' ? 'supervisor.status' : 'debug.ready';
     if (!client.connected)
       await client.request(probe, { head: {}, payload: noBytes }, { deadlineMs: connectTimeoutMs });
     return client;
   }
 
-  #client(name: string): WireClient {
+  #getClient(name: string): WireClient {
     if (this.#isClosed) throw new CallFailed(`${name} was not called because the command is exiting`);
     const { cluster, tls } = this.#cluster;
     const cachedClient = this.#clients.get(name);

@@ -58,8 +58,8 @@ export function planRestore(
   notes.push(...versionNotes(minors));
   const allVolumes = listStoredObjects<PersistentVolume>(keys, 'core/persistentvolumes/');
   // Deduplicates by path, because two PersistentVolumes may refer to the same disk.
-  const byPath = new Map(allVolumes.map((volume) => [archivePathOf(volume) ?? '', volume]));
-  const volumes = [...byPath].flatMap(([path, volume]) => {
+  const volumesByPath = new Map(allVolumes.map((volume) => [archivePathOf(volume) ?? '', volume]));
+  const volumes = [...volumesByPath].flatMap(([path, volume]) => {
     const entries = withVolumes ? archive.volumes.get(path) : undefined;
     const node = nodeOf(volume);
     return entries === undefined ? [] : [{ path, entries, node: target.nodes.find((name) => name === node) }];
@@ -73,7 +73,7 @@ export function planRestore(
       `the data of ${counted(allVolumes.length - volumes.length, 'volume')} is not restored; existing data is left unchanged, and other volumes are empty`,
     );
   if (withVolumes) notes.push(...archive.gaps.map((gap) => `the backup is incomplete: ${gap}`));
-  const otherDisks = [...byPath.keys()].filter(
+  const otherDisks = [...volumesByPath.keys()].filter(
     (path) => path.startsWith('disks/') && !(withVolumes && archive.volumes.has(path)),
   );
   return {

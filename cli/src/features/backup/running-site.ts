@@ -22,7 +22,7 @@ const waitMs = 120_000;
  * components, and then only warns.
  */
 const readyMs = 45_000;
-const admitMs = 15_000;
+const admitTimeoutMs = 15_000;
 const pollMs = 150;
 
 const isDown = ({ state }: ComponentStatus) => state === 'stopped' || state === 'restarting';
@@ -49,7 +49,7 @@ export class RunningClusterDriver implements RestoreDriver {
   readonly #nodes: readonly string[];
   #members: readonly string[] = [];
   /** The components that resume() waits for. Set by halt(). */
-  #awaited: readonly string[] = [];
+  #componentsToAwait: readonly string[] = [];
 
   constructor(host: CommandHost, knownCluster: KnownCluster, backup: BackupInfo) {
     const context = host.wireContext('kubelab');
@@ -66,7 +66,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async prepare(needsNodes: boolean): Promise<readonly string[]> {
     const { cluster } = this.#knownCluster;
     const staying = Object.keys(storeMembers(cluster));
-    await this.#admit(staying.filter((name) => cluster.own?.[name]?.phase !== undefined));
+    await this.#admitMembers(staying.filter((name) => cluster.own?.[name]?.phase !== undefined));
     const members = await this.#statusOf(namesIn(cluster, 'etcd-raft'));
     // With Docker Compose, skips a member that is being removed and is already down.
     this.#members = members
@@ -74,16 +74,16 @@ export class RunningClusterDriver implements RestoreDriver {
       .map(({ name }) => name);
     const needed = [...(this.#hasContainers ? this.#members : []), ...(needsNodes ? this.#nodes : [])];
     const statuses = await this.#statusOf(needed);
-    const advice = new Set(
+    const dockerHints = new Set(
       statuses.flatMap(({ state, needsDocker }) => (state === 'restarting' ? [] : (needsDocker ?? []))),
     );
-    if (advice.size > 0) throw new UsageError(`${[...advice].join('; ')}. Nothing was restored`);
+    if (dockerHints.size > 0) throw new UsageError(`${[...dockerHints].join('; ')}. Nothing was restored`);
     for (const [action, state] of [
       ['resume', 'paused'],
       ['start', 'stopped'],
     ] as const) {
       const names = statuses.filter((status) => status.state === state).map(({ name }) => name);
-      await this.#control(action, names, { text: `${action}s ${names.join(', ')} for a restore` });
+      await this.#controlComponents(action, names, { text: `${action}s ${names.join(', ')} for a restore` });
     }
     await runAllToCompletion(needed, (name) => this.#waitForStatus(name, 'answer', () => true));
     return this.#members;
@@ -118,7 +118,7 @@ export class RunningClusterDriver implements RestoreDriver {
 
   async halt({ killsPods }: { readonly killsPods: boolean }): Promise<void> {
     const members = this.#members;
-    await this.#control(this.#hasContainers ? 'restart' : 'stop', members, {
+    await this.#controlComponents(this.#hasContainers ? 'restart' : 'stop', members, {
       text: `restores ${this.#backup.name}`,
       settles: true,
     });
@@ -133,9 +133,9 @@ export class RunningClusterDriver implements RestoreDriver {
     const { isOfThisVersion, minors } = this.#backup;
     const restarted =
       isOfThisVersion && minors.saved === minors.newMinor ? elected : [...apiservers, ...elected];
-    this.#awaited = [...apiservers, ...elected, ...(killsPods ? this.#nodes : [])];
+    this.#componentsToAwait = [...apiservers, ...elected, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
-      this.#control('restart', restarted, {
+      this.#controlComponents('restart', restarted, {
         text: 'restarts the components that have cached the old state',
       }),
       killsPods && this.#killPods(),
@@ -150,7 +150,7 @@ export class RunningClusterDriver implements RestoreDriver {
     const { oldMinor, newMinor } = this.#backup.minors;
     if (newMinor !== oldMinor) await this.#changeVersion(newMinor);
     const members = Object.keys(storeMembers(this.#knownCluster.cluster));
-    await this.#control(this.#hasContainers ? 'restart' : 'start', members, {
+    await this.#controlComponents(this.#hasContainers ? 'restart' : 'start', members, {
       text: 'starts the restored etcd members',
     });
     await runAllToCompletion(members, (name) =>
@@ -161,7 +161,7 @@ export class RunningClusterDriver implements RestoreDriver {
       ),
     );
     const isReady = async (name: string) => (await this.#caller.query(name, 'debug.ready')) === true;
-    await runAllToCompletion(this.#awaited, async (name) => {
+    await runAllToCompletion(this.#componentsToAwait, async (name) => {
       if (!(await this.#pollUntil(readyMs, () => isReady(name))))
         this.#host.terminal.progress(`warning: ${name} is not ready yet; see 'kubelab status'`);
     });
@@ -175,12 +175,12 @@ export class RunningClusterDriver implements RestoreDriver {
    * Allows etcd members that are being added or replaced to start. Their containers may still be waiting for
    * the supervisor's permission.
    */
-  async #admit(names: readonly string[]): Promise<void> {
+  async #admitMembers(names: readonly string[]): Promise<void> {
     if (!this.#hasContainers) return;
-    await this.#control('admit', names, { text: `admits ${names.join(', ')} for a restore` });
+    await this.#controlComponents('admit', names, { text: `admits ${names.join(', ')} for a restore` });
     const responds = async (name: string) => (await this.#caller.query(name, 'debug.ready')) !== undefined;
     // A timeout is ignored here: prepare() checks the member's status next, and reports what to do.
-    await runAllToCompletion(names, (name) => this.#pollUntil(admitMs, () => responds(name)));
+    await runAllToCompletion(names, (name) => this.#pollUntil(admitTimeoutMs, () => responds(name)));
   }
 
   /**
@@ -190,7 +190,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async #changeVersion(minor: number): Promise<void> {
     const { cluster } = this.#knownCluster;
     const version = { minor, isStrict: false };
-    const apiservers = namesIn(cluster, 'apiserver').filter((name) => this.#awaited.includes(name));
+    const apiservers = namesIn(cluster, 'apiserver').filter((name) => this.#componentsToAwait.includes(name));
     const startTimes = new Map<string, string | undefined>();
     await runAllToCompletion(apiservers, (name) =>
       this.#waitForStatus(name, 'answer', ({ startTime }) => {
@@ -208,17 +208,17 @@ export class RunningClusterDriver implements RestoreDriver {
   /** Kills all pods. The kubelets then run again, but cannot start any pod while the store is down. */
   async #killPods(): Promise<void> {
     const nodes = this.#nodes;
-    await this.#control('stop', nodes, {
+    await this.#controlComponents('stop', nodes, {
       text: 'stops all pods to replace the data of volumes',
       wholeNode: true,
     });
-    await this.#control('start', nodes, { text: 'starts the kubelets again' });
+    await this.#controlComponents('start', nodes, { text: 'starts the kubelets again' });
     await runAllToCompletion(nodes, (name) =>
       this.#waitForStatus(name, 'start again', ({ ready }) => ready === false),
     );
   }
 
-  async #control(
+  async #controlComponents(
     action: RestoreAction,
     names: readonly string[],
     details: { readonly text: string; readonly wholeNode?: boolean; readonly settles?: boolean },

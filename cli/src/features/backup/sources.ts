@@ -1,7 +1,7 @@
 // Reads the inputs of `kubelab backup` from a running cluster: the etcd snapshot and the PersistentVolumes.
 
 import type { PersistentVolume } from '@kubelab/api';
-import { backupMethods, checkingHash } from '@kubelab/etcd-raft/backup';
+import { backupMethods, verifyTrailingHash } from '@kubelab/etcd-raft/backup';
 import { connectStore, prefixEnd, StoreError } from '@kubelab/store';
 import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import { namesIn } from '@kubelab/supervisor/reconfigure';
@@ -23,7 +23,7 @@ export interface BackupSource {
 }
 
 /** Returns the path of the file that the user has named. */
-export function backupPath(host: CommandHost, file: string): string {
+export function resolveBackupPath(host: CommandHost, file: string): string {
   if (file === '-' || file === '') throw new UsageError('a backup cannot use a pipe; specify a file', 2);
   return host.resolvePath(file);
 }
@@ -69,7 +69,7 @@ async function downloadSnapshot(caller: ComponentCaller, member: string, seriali
   const messages = caller.download(member, backupMethods.snapshot, { serializable });
   const head = propertiesOf((await messages.next()).value?.head);
   const [revision, bytes] = [Number(head.revision), Number(head.bytes)];
-  async function* chunks() {
+  async function* readChunks() {
     let received = 0;
     for await (const { payload } of messages) {
       received += payload.byteLength;
@@ -78,7 +78,7 @@ async function downloadSnapshot(caller: ComponentCaller, member: string, seriali
     if (received !== bytes) throw new CallFailed(`${member} sent ${received} of ${bytes} bytes; try again`);
   }
   const damaged = () => new CallFailed(`${member} sent a damaged snapshot; try again`);
-  return { member, revision, bytes, chunks: checkingHash(chunks(), damaged) };
+  return { member, revision, bytes, chunks: verifyTrailingHash(readChunks(), damaged) };
 }
 
 /**

@@ -75,13 +75,13 @@ export async function runRestore(
   { clock, random }: Pick<World, 'clock' | 'random'>,
   site: RestoreDriver,
   plan: RestorePlan,
-  caller: RestoreContext,
+  context: RestoreContext,
 ): Promise<void> {
-  const { progress, interrupted } = caller;
+  const { progress, interrupted } = context;
   const id = random.uuid();
   const { keys, volumes } = plan;
   const members = await site.prepare(volumes.length > 0);
-  await stage({ id, site, plan }, caller);
+  await stage({ id, site, plan }, context);
   interrupted.addEventListener('abort', () =>
     progress('the restore cannot be undone, so it continues; a second Ctrl-C leaves it unfinished'),
   );

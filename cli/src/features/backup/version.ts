@@ -55,8 +55,8 @@ export async function recordVersionOnHost(
   { fromMachine, dataDirectory }: ClusterOptions,
   kubernetesVersion: KubernetesVersion,
 ): Promise<void> {
-  const copy = await readCluster(world, fromMachine ? dataDirectory : machineCopyInContainer);
-  if (copy === undefined) return;
-  await writeCluster(world, { ...copy, kubernetesVersion });
-  await copyOwnership(copy.dataDirectory, [clusterPaths(copy.dataDirectory).clusterFile]);
+  const hostCopy = await readCluster(world, fromMachine ? dataDirectory : machineCopyInContainer);
+  if (hostCopy === undefined) return;
+  await writeCluster(world, { ...hostCopy, kubernetesVersion });
+  await copyOwnership(hostCopy.dataDirectory, [clusterPaths(hostCopy.dataDirectory).clusterFile]);
 }

@@ -1,5 +1,5 @@
 import { type VolumeFolders, volumeFolders } from '@kubelab/kubelet/backup';
-import { availableIds, spawnInNamespaces } from '@kubelab/supervisor/rootless';
+import { findIdMappings, spawnInNamespaces } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
@@ -24,7 +24,7 @@ export function volumesInUserNamespace(
 ): Omit<VolumeFolders, 'read'> {
   const runStep = async (step: string, volume: string, entries?: AsyncIterable<Uint8Array>) => {
     const child = await spawnInNamespaces({
-      ids: await availableIds(),
+      ids: await findIdMappings(),
       command: [host.node, host.cliEntry, '--data', dataDirectory, 'restore-volumes', step, volume],
       env: host.childEnv,
       workingDirectory: host.root,

@@ -9,7 +9,7 @@ export type PkiFiles = ReadonlyMap<string, string>;
  * Validates a component's certificate and key for `kubelab by-hand check`. Returns a description of the first
  * problem, or undefined if they are valid.
  */
-export function certificateDefect(
+export function findCertificateDefect(
   files: PkiFiles,
   request: CertificateRequest & { readonly sharedKeys?: readonly string[] | undefined },
   nowMs: number,
@@ -17,11 +17,11 @@ export function certificateDefect(
   const { name, commonName, sharedKeys = [] } = request;
   const missingFile = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find((file) => !files.has(file));
   if (missingFile !== undefined) return `pki/${missingFile} is missing`;
-  const authority = tryParse(() => new X509Certificate(files.get('ca.crt') ?? ''));
-  if (authority === undefined) return 'pki/ca.crt is not a certificate';
+  const caCertificate = tryParse(() => new X509Certificate(files.get('ca.crt') ?? ''));
+  if (caCertificate === undefined) return 'pki/ca.crt is not a certificate';
   const certificate = tryParse(() => new X509Certificate(files.get(`${name}.crt`) ?? ''));
   if (certificate === undefined) return `pki/${name}.crt is not a certificate`;
-  if (!certificate.verify(authority.publicKey)) return `pki/${name}.crt is not signed by the cluster's CA`;
+  if (!certificate.verify(caCertificate.publicKey)) return `pki/${name}.crt is not signed by the cluster's CA`;
   const expiry = new Date(certificate.validTo);
   if (expiry.getTime() < nowMs) return `pki/${name}.crt expired at ${expiry.toISOString()}`;
   const identity = identityOf(certificate.toString());

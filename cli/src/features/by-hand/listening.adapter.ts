@@ -5,7 +5,7 @@ import type { Address } from '@kubelab/world';
  * A timeout counts as listening, because a local connection hangs only if the listener's accept queue is
  * full.
  */
-const connectMsMax = 5_000;
+const connectTimeoutMs = 5_000;
 
 /**
  * Returns whether a local port is in use, by connecting to it. Probing with bind() could take the port away
@@ -13,7 +13,7 @@ const connectMsMax = 5_000;
  */
 export function isListening(address: Address): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = connect({ ...address, timeout: connectMsMax });
+    const socket = connect({ ...address, timeout: connectTimeoutMs });
     const resolveWith = (listens: boolean) => () => {
       socket.destroy();
       resolve(listens);

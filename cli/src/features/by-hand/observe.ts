@@ -6,7 +6,7 @@ import { adminName } from '@kubelab/pki/files';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import {
   type ClusterOptions,
-  certificatesOf,
+  certificateRequestsOf,
   clusterPaths,
   local,
   operatorTls,
@@ -18,13 +18,13 @@ import { dialWire, noBytes, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
-import { certificateDefect } from './certificate-defect.js';
+import { findCertificateDefect } from './certificate-defect.js';
 import type { ComponentFacts, Facts, Reply } from './contract.js';
 import { linesOf, logPaths, requireByHand } from './folder.js';
 import { isListening } from './listening.adapter.js';
-import { completeCluster, isAdded, manifestPath, possibleInstances, requireInstance } from './plan.js';
+import { withAllComponents, isAdded, manifestPath, possibleInstances, requireInstance } from './plan.js';
 import { dependencyProblem, problemsOf } from './problems.js';
-import { componentProcesses } from './processes.adapter.js';
+import { findComponentProcesses } from './processes.adapter.js';
 
 /** The timeout for a component's response. A process that has just started must open its port within it. */
 const responseTimeoutMs = 5_000;
@@ -39,8 +39,8 @@ export const loadAdminTls = (
  * objects.
  */
 export async function observeMachine(host: CommandHost, cluster: ClusterOptions): Promise<Facts> {
-  const defects = await certificateDefects(host, cluster);
-  const processes = await componentProcesses(cluster.dataDirectory);
+  const defects = await findCertificateDefects(host, cluster);
+  const processes = await findComponentProcesses(cluster.dataDirectory);
   const components = possibleInstances(cluster).map(async (instance): Promise<ComponentFacts> => {
     const { name } = instance;
     const pid = processes.find((candidate) => candidate.name === name)?.pid;
@@ -104,16 +104,16 @@ export async function findTakenPort(
 }
 
 /** Maps each certificate's name to its problem, or to undefined if it is valid. */
-async function certificateDefects({ world }: CommandHost, cluster: ClusterOptions) {
+async function findCertificateDefects({ world }: CommandHost, cluster: ClusterOptions) {
   const { pki } = clusterPaths(cluster.dataDirectory);
   const fileNames = (await world.disk.exists(pki)) ? await world.disk.list(pki) : [];
   const files = new Map<string, string>();
   for (const name of fileNames.filter((file) => /\.(crt|key|pub)$/.test(file)))
     files.set(name, new TextDecoder().decode(await world.disk.readFile(`${pki}/${name}`)));
   return new Map(
-    certificatesOf(completeCluster(cluster)).map((request) => {
+    certificateRequestsOf(withAllComponents(cluster)).map((request) => {
       const sharedKeys = parseInstanceName(request.name)?.description.identity.sharedKeys;
-      return [request.name, certificateDefect(files, { ...request, sharedKeys }, world.clock.nowMs())];
+      return [request.name, findCertificateDefect(files, { ...request, sharedKeys }, world.clock.nowMs())];
     }),
   );
 }
@@ -154,13 +154,13 @@ export async function withApi<T>(
 
 function observeObjects(host: CommandHost, cluster: ClusterOptions): Promise<Facts['objects']> {
   // Reads from the apiserver's watch cache, which works without an etcd quorum.
-  const cached = { resourceVersion: '0' };
+  const cacheOptions = { resourceVersion: '0' };
   const callOptions = { deadlineMs: responseTimeoutMs };
   return withApi(host, cluster, async (client) => {
     try {
-      const deployments = await client.for(deploymentKind).list({ ...cached, namespace: 'default' }, callOptions);
-      const pods = await client.for<Pod>(podKind).list({ ...cached, namespace: 'default' }, callOptions);
-      const nodes = await client.for(nodeKind).list(cached, callOptions);
+      const deployments = await client.for(deploymentKind).list({ ...cacheOptions, namespace: 'default' }, callOptions);
+      const pods = await client.for<Pod>(podKind).list({ ...cacheOptions, namespace: 'default' }, callOptions);
+      const nodes = await client.for(nodeKind).list(cacheOptions, callOptions);
       const hasBoundPod = pods.items.some(({ spec }) => spec?.nodeName);
       return { hasDeployment: deployments.items.length > 0, hasNode: nodes.items.length > 0, hasBoundPod };
     } catch (error) {

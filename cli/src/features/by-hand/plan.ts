@@ -30,12 +30,12 @@ export function emptyCluster(port: number, dataDirectory: string): ClusterOption
 }
 
 /** Returns the cluster with all components of `kubelab up`, except chaos-0, which needs a supervisor. */
-export function completeCluster(cluster: ClusterOptions): ClusterOptions {
+export function withAllComponents(cluster: ClusterOptions): ClusterOptions {
   return { ...cluster, nodes: defaultNodes, members: defaultMembers, numbers: { chaos: [] }, own: undefined };
 }
 
 export const possibleInstances = (cluster: ClusterOptions): Instance[] =>
-  instancesOf(topologyOf(completeCluster(cluster)));
+  instancesOf(topologyOf(withAllComponents(cluster)));
 
 export const addedInstances = (cluster: ClusterOptions): Instance[] => instancesOf(topologyOf(cluster));
 

@@ -18,17 +18,17 @@ export function factsOf({ components }: Facts, name: string): ComponentFacts {
 
 /** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */
 export function problemsOf(facts: Facts): string[] {
-  if (facts.operatorDefect !== undefined) return [certificateProblem(facts.operatorDefect)];
+  if (facts.operatorDefect !== undefined) return [describeCertificateProblem(facts.operatorDefect)];
   const { nextStep, skipped } = progressOf(facts);
   const isInNextStep = ({ name }: ComponentFacts) => nextStep?.command.split(' ').includes(name) === true;
-  const added = facts.components.filter(({ isAdded }) => isAdded);
+  const addedComponents = facts.components.filter(({ isAdded }) => isAdded);
   const problems = [
     ...facts.components.map(
-      ({ certificateDefect }) => certificateDefect && certificateProblem(certificateDefect),
+      ({ certificateDefect }) => certificateDefect && describeCertificateProblem(certificateDefect),
     ),
-    ...[...added, ...facts.components.filter(isInNextStep)].map(portProblem),
+    ...[...addedComponents, ...facts.components.filter(isInNextStep)].map(portProblem),
     quorumProblem(facts),
-    ...added.map((component) => processProblem(facts, component)),
+    ...addedComponents.map((component) => processProblem(facts, component)),
     ...skipped.map(
       ({ number, title, without, command }) =>
         `step ${number} (${title}) was skipped, so ${without}: '${command}'`,
@@ -41,7 +41,7 @@ export function problemsOf(facts: Facts): string[] {
 export function startProblem(facts: Facts, component: ComponentFacts): string | undefined {
   const { name, kind, isAdded } = component;
   const defect = facts.operatorDefect ?? component.certificateDefect;
-  if (defect !== undefined) return certificateProblem(defect);
+  if (defect !== undefined) return describeCertificateProblem(defect);
   if (component.takenPort !== undefined) return portProblem(component);
   if (kind === 'etcd-raft')
     return isAdded || name === firstMember
@@ -99,7 +99,7 @@ export function quorumProblem({ components }: Facts): string | undefined {
 
 const restartCommand = ({ name, isStatic }: ComponentFacts) => startCommand(isStatic ? firstNode : name);
 
-function certificateProblem(defect: string): string {
+function describeCertificateProblem(defect: string): string {
   return `${defect}: 'kubelab by-hand certificates' replaces missing and invalid files`;
 }
 

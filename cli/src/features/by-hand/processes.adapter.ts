@@ -22,31 +22,31 @@ function ignoreInvisible(error: NodeJS.ErrnoException): undefined {
  * component's program with a certificate from this data directory, even if it is paused or the user started
  * it manually.
  */
-export async function componentProcesses(dataDirectory: string): Promise<ComponentProcess[]> {
+export async function findComponentProcesses(dataDirectory: string): Promise<ComponentProcess[]> {
   const directory = await realpath(dataDirectory).catch(ignoreInvisible);
   const pids = ((await readdir('/proc').catch(ignoreInvisible)) ?? []).filter((name) => /^\d+$/.test(name));
   const processes: ComponentProcess[] = [];
   // Reads the processes sequentially, because a machine may have more processes than the limit of open files.
   for (const pid of pids) {
-    const component = await componentOf(Number(pid), directory).catch(ignoreInvisible);
+    const component = await identifyProcess(Number(pid), directory).catch(ignoreInvisible);
     if (component !== undefined) processes.push(component);
   }
   return processes;
 }
 
-async function componentOf(
+async function identifyProcess(
   pid: number,
   directory: string | undefined,
 ): Promise<ComponentProcess | undefined> {
   const [, ...args] = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
   const splitArgs = args.flatMap((word) => word.split(/(?<=^--cert-file)=/));
-  const certificate = splitArgs.includes('--cert-file') ? splitArgs[splitArgs.indexOf('--cert-file') + 1] : undefined;
-  const instance = parseInstanceName(basename(certificate ?? '', '.crt'));
-  if (certificate === undefined || instance === undefined) return undefined;
+  const certificatePath = splitArgs.includes('--cert-file') ? splitArgs[splitArgs.indexOf('--cert-file') + 1] : undefined;
+  const instance = parseInstanceName(basename(certificatePath ?? '', '.crt'));
+  if (certificatePath === undefined || instance === undefined) return undefined;
   // Checks the first argument to skip a pod's shim, whose command line also contains the program.
   const program = splitArgs.find((word) => !word.startsWith('-'));
   if (program?.endsWith(programOf(instance.description.kind)) !== true) return undefined;
-  const pki = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificate));
+  const pki = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificatePath));
   if ((await realpath(dirname(pki))) !== directory) return undefined;
   const variables = (await readFile(`/proc/${pid}/environ`, 'utf8')).split('\0');
   return { name: instance.name, pid, isInPod: variables.some((text) => text.startsWith('KUBELAB_MOUNTS=')) };

@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/terminal';
 import { parseInstanceName, stopStageOf } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
-import { type ComponentProcess, componentProcesses } from './processes.adapter.js';
+import { type ComponentProcess, findComponentProcesses } from './processes.adapter.js';
 
 /** The time that a component has to exit before it gets SIGKILL. */
 export const stopGraceMs = 4_000;
@@ -18,7 +18,7 @@ export async function stopComponents(
   directory: string,
   shouldStop: (name: string) => boolean = () => true,
 ): Promise<boolean> {
-  const runningProcesses = await componentProcesses(directory);
+  const runningProcesses = await findComponentProcesses(directory);
   const targets = runningProcesses.filter(({ name, isInPod }) => !isInPod && shouldStop(name));
   const stageOf = ({ name }: ComponentProcess) => stopStageOf(parseInstanceName(name)?.description.kind ?? '');
   for (const stage of [...new Set(targets.map(stageOf))].sort((a, b) => a - b))

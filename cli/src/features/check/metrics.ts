@@ -74,10 +74,10 @@ export function reportOf(results: {
     seed,
     seconds: round(seconds),
     operations: {
-      answered: recorder.answered,
+      answered: recorder.completedCount,
       unknownFate: recorder.unknown,
       refused: recorder.refusedCount,
-      perSecond: Math.round(recorder.answered / seconds),
+      perSecond: Math.round(recorder.completedCount / seconds),
     },
     latencyMs: { p50: quantile(0.5), p99: quantile(0.99), max: round(latencies.at(-1) ?? 0) },
     checked: {

@@ -53,7 +53,7 @@ export function planFaults(
 const directionTexts = { both: '', in: ', cannot receive', out: ', cannot send' };
 
 /** Returns the fault to inject now and its text for the report, or undefined if it has no target. */
-export function bindFault(
+export function resolveFault(
   { kind, target, direction }: PlannedFault,
   members: readonly string[],
   leader: string | undefined,

@@ -16,7 +16,7 @@ import { WireError } from '@kubelab/wire';
 import { type Address, createSimulation, type TlsMaterial, type World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { type CheckReport, type InjectedFault, reportOf } from './metrics.js';
-import { bindFault, type FaultKind, type PlannedFault, planFaults } from './plan.js';
+import { resolveFault, type FaultKind, type PlannedFault, planFaults } from './plan.js';
 
 const leaseClientCount = 2;
 const leaseTtlSeconds = 2;
@@ -67,7 +67,7 @@ interface CheckDependencies {
  * One run of `kubelab check`: drives etcd with clients and watchers, injects faults, and then verifies the
  * recorded history.
  */
-export class Check {
+export class ConsistencyCheck {
   readonly #dependencies: CheckDependencies;
   readonly #world: World;
   readonly #recorder = new Recorder();
@@ -112,7 +112,7 @@ export class Check {
     this.#progress('all faults are healed; waiting for the clients to finish');
     work.abort();
     await Promise.race([Promise.all(clients), this.#world.timers.sleep(settleMs)]);
-    await this.#catchUp();
+    await this.#waitForWatches();
     watching.abort();
     await Promise.race([Promise.all(watchers), this.#world.timers.sleep(settleMs)]);
     await this.#cleanUp();
@@ -121,8 +121,8 @@ export class Check {
       fault.atMs + startedAtMs,
       fault.untilMs + startedAtMs,
     ]);
-    const bounds = { lateMs: leaseLateMs, earlyMs: leaseEarlyMs, disturbedAtMs };
-    const judgement = judge(this.#recorder, bounds);
+    const leaseBounds = { lateMs: leaseLateMs, earlyMs: leaseEarlyMs, disturbedAtMs };
+    const judgement = judge(this.#recorder, leaseBounds);
     const picture = await this.#writeDiagram(judgement.finding?.page);
     const faults = this.#injected;
     return reportOf({
@@ -158,9 +158,9 @@ export class Check {
     const { components } = await supervisor.status();
     const leader = components.find(({ kind, role }) => kind === 'etcd-raft' && role === 'leader');
     const memberNames = members.map(({ name }) => name);
-    const bound = bindFault(planned, memberNames, leader?.name);
-    if (bound === undefined) return;
-    const { fault, what } = bound;
+    const resolvedFault = resolveFault(planned, memberNames, leader?.name);
+    if (resolvedFault === undefined) return;
+    const { fault, what } = resolvedFault;
     const { kind, forMs } = planned;
     this.#progress(kind === 'kill' ? what : `${what} for ${(forMs / 1000).toFixed(1)} s`);
     const atMs = this.#elapsedMs();
@@ -197,7 +197,7 @@ export class Check {
     const recorder = this.#recorder;
     const workload: Workload = { ...workloadDefault, prefix: this.#prefix, thinkMsMax: 6, registers: 4 };
     const dependencies = { world: this.#world, recorder, workload, stop: () => stop.aborted };
-    const client = (name: string, only?: ComponentSpec) =>
+    const startClient = (name: string, only?: ComponentSpec) =>
       runClient({ ...dependencies, name, store: this.#connectStore(name, only) });
     const lease = (name: string) =>
       runLeaseClient({
@@ -209,10 +209,10 @@ export class Check {
         deadlineMs: workload.deadlineMs,
       });
     return [
-      ...Array.from({ length: request.clients }, (_, index) => client(`client-${index}`)),
+      ...Array.from({ length: request.clients }, (_, index) => startClient(`client-${index}`)),
       // Each of these clients is pinned to one member, so that a partitioned leader and its successor get
       // requests at the same time.
-      ...members.map((member) => client(`client-of-${member.name}`, member)),
+      ...members.map((member) => startClient(`client-of-${member.name}`, member)),
       ...Array.from({ length: leaseClientCount }, (_, index) => lease(`lease-client-${index}`)),
     ];
   }
@@ -241,7 +241,7 @@ export class Check {
   }
 
   /** Writes a last key and waits until all watches have seen it. */
-  async #catchUp(): Promise<void> {
+  async #waitForWatches(): Promise<void> {
     const { timers, clock } = this.#world;
     const untilMs = clock.monotonicMs() + settleMs;
     const store = this.#connectStore('last');
@@ -261,7 +261,7 @@ export class Check {
         'liveness',
         `no write was acknowledged within ${settleMs / 1000} s after all faults were healed`,
       );
-    const laggingWatches = () => this.#recorder.watches.filter((watch) => watch.complete < (revision ?? 0));
+    const laggingWatches = () => this.#recorder.watches.filter((watch) => watch.completeRevision < (revision ?? 0));
     // A watch that a compaction ended is not late: its watcher continues with a new watch.
     while (laggingWatches().length > 0 && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
     const late = laggingWatches().filter((watch) => watch.compactRevision === undefined);

@@ -42,12 +42,12 @@ export class CheckoutFiles {
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
     if (this.#shellComposeFiles() !== '') return;
     const present = await disk.list(this.#checkout);
-    const addition = envAddition(await this.#readOrEmpty('.env'), await this.#separator(), present);
-    if (addition === '') return;
+    const envLines = envAddition(await this.#readOrEmpty('.env'), await this.#separator(), present);
+    if (envLines === '') return;
     // Appending, unlike replacing, preserves the file's owner, mode and links.
     const file = await disk.open(`${this.#checkout}/.env`, { create: true, mode: 0o644 });
     try {
-      await file.write(await file.size(), [new TextEncoder().encode(addition)]);
+      await file.write(await file.size(), [new TextEncoder().encode(envLines)]);
       await file.sync();
     } finally {
       await file.close();
@@ -80,7 +80,7 @@ export class CheckoutFiles {
   }
 
   /** Returns what the user has to do so that plain `docker compose` knows the topology, if anything. */
-  async advice(): Promise<string | undefined> {
+  async composeFileHint(): Promise<string | undefined> {
     const needed = await this.neededInShell();
     if (needed === undefined) return undefined;
     return `COMPOSE_FILE is set in your shell; update it for 'docker compose': COMPOSE_FILE=${shellQuote(needed)}`;

@@ -8,9 +8,9 @@ import {
 import {
   type ClusterStatus,
   type ComponentStatus,
-  componentStatus,
+  queryComponentStatus,
   connectSupervisor,
-  containersAreDown,
+  containersDownAdvice,
   NoSupervisor,
   supervisorIsDown,
   supervisorMethods,
@@ -29,7 +29,7 @@ const supervisorTimeoutMs = 400;
  * Fetches the cluster's status from the supervisor, and translates PIDs and addresses to those visible to the
  * user. If a Compose cluster's supervisor is down, queries the containers directly.
  */
-export async function clusterStatus(host: CommandHost, knownCluster: KnownCluster): Promise<ClusterStatus> {
+export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownCluster): Promise<ClusterStatus> {
   const { cluster, tls } = knownCluster;
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   try {
@@ -46,7 +46,7 @@ export async function clusterStatus(host: CommandHost, knownCluster: KnownCluste
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
     const statuses = await queryContainersDirectly(host, knownCluster);
     const mayRun = statuses.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
-    if (!mayRun) throw new UsageError(containersAreDown);
+    if (!mayRun) throw new UsageError(containersDownAdvice);
     host.terminal.progress(`warning: ${supervisorIsDown}`);
     return { ready: statuses.every(({ ready }) => ready), api: apiUrl(cluster), components: statuses };
   } finally {
@@ -91,7 +91,7 @@ async function queryContainersDirectly(
   return Promise.all(
     specs.map((spec) => {
       const client = dialWire(context, { addresses: [spec.listen], tls, to: spec.name });
-      return componentStatus(host.world, spec, client).finally(() => client.close());
+      return queryComponentStatus(host.world, spec, client).finally(() => client.close());
     }),
   );
 }

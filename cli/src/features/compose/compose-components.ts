@@ -41,11 +41,11 @@ const settings = {
  * network namespace. A service's definition is independent of the other components, so that Compose does not
  * recreate it when the topology changes.
  */
-export function componentServices(topology: Topology): ComposeService[] {
+export function buildComponentServices(topology: Topology): ComposeService[] {
   const layout = composeDeployment(topology, settings);
   const instances = instancesOf(topology);
   const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
-  const serviceOf = (instance: Instance) => componentService(layout, instance);
+  const serviceOf = (instance: Instance) => buildComponentService(layout, instance);
   const nodeNumbers = [...new Set(instances.flatMap((instance) => machineOf(instance) ?? []))].sort((a, b) => a - b);
   return [
     ...instancesOn(undefined).map(serviceOf),
@@ -77,7 +77,7 @@ function instancesSharingNetwork(node: number): Instance[] {
     });
 }
 
-function componentService(layout: ClusterLayout, instance: Instance): ComposeService {
+function buildComponentService(layout: ClusterLayout, instance: Instance): ComposeService {
   const { name, index, description } = instance;
   const { keepsData, capabilities, variables } = description.container;
   const machine = machineOf(instance);

@@ -1,6 +1,6 @@
 import { netExpression } from '@kubelab/supervisor/cluster';
 import { type FileTopology, topologyOfFile } from '@kubelab/supervisor/containers';
-import { componentServices } from './compose-components.js';
+import { buildComponentServices } from './compose-components.js';
 import { profileServices } from './compose-profiles.js';
 import { toolServices } from './compose-tools.js';
 import { type ComposeService, formatServices } from './yaml-text.js';
@@ -23,7 +23,7 @@ x-build: &build
  * YAML anchors for the fields that services share. Anchors do not work across files, so generated override
  * files repeat them.
  */
-export const anchors = `# Each container has only the capabilities in its cap_add. Nodes get more from deploy/compose/rights.yml.
+export const yamlAnchors = `# Each container has only the capabilities in its cap_add. Nodes get more from deploy/compose/rights.yml.
 x-confined: &confined
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:\${KUBELAB_NO_NEW_PRIVILEGES:-true}"]
@@ -65,9 +65,9 @@ x-completed: &completed { condition: service_completed_successfully }
 
 /** Returns docker-compose.yml for a cluster of this topology. Its paths are relative to the checkout. */
 export function composeFile(topology: FileTopology): string {
-  const services = [...toolServices(topology), ...componentServices(topologyOfFile(topology)), ...profileServices];
+  const services = [...toolServices(topology), ...buildComponentServices(topologyOfFile(topology)), ...profileServices];
   return `${fileHeader}
-${anchors}
+${yamlAnchors}
 services:
 ${formatServices(services)}networks:
   cluster:

@@ -45,7 +45,7 @@ export function toolServices(fileTopology: FileTopology): ComposeService[] {
   return [
     setUpService(topology, variables),
     supervisorService(topology, variables),
-    ...cliServices(variables),
+    ...buildCliServices(variables),
   ];
 }
 
@@ -141,8 +141,8 @@ function supervisorService(topology: Topology, variables: Variables): ComposeSer
   };
 }
 
-function cliServices(variables: Variables): ComposeService[] {
-  const access = { cap_add: userFileCapabilities, security_opt: hostMountSecurityOptions };
+function buildCliServices(variables: Variables): ComposeService[] {
+  const hostFileAccess = { cap_add: userFileCapabilities, security_opt: hostMountSecurityOptions };
   const environment = {
     KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`,
     [imageStoreVariable]: imageStore,
@@ -158,7 +158,7 @@ function cliServices(variables: Variables): ComposeService[] {
         build: '*build',
         profiles: ['tools'],
         restart: 'no',
-        ...access,
+        ...hostFileAccess,
         entrypoint: ['node', `/kubelab/${programOf('kubelab')}`, '--data', '/state'],
         command: ['status'],
         environment: { KUBELAB_COMMAND: 'docker compose run --rm kubelab', ...environment },
@@ -174,7 +174,7 @@ function cliServices(variables: Variables): ComposeService[] {
       ],
       fields: {
         '<<': '*component',
-        ...access,
+        ...hostFileAccess,
         entrypoint: ['sleep', 'infinity'],
         environment,
         volumes: [...volumes, `.:${mountPoint}`],

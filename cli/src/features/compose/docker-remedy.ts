@@ -6,7 +6,7 @@ import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
 import { selectCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { clusterStatus } from './cluster-status.js';
+import { fetchClusterStatus } from './cluster-status.js';
 
 /**
  * If a CLI command failed because a Compose container is down, appends the `docker` command that brings the
@@ -39,7 +39,7 @@ export async function dockerRemedies(
   isRelevant: (component: ComponentStatus) => boolean,
 ): Promise<string[]> {
   try {
-    const { components: statuses } = await clusterStatus(host, knownCluster);
+    const { components: statuses } = await fetchClusterStatus(host, knownCluster);
     return [...new Set(statuses.filter(isRelevant).flatMap(({ needsDocker }) => needsDocker ?? []))];
   } catch (error) {
     if (error instanceof UsageError) return [error.message];

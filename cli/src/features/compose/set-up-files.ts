@@ -74,16 +74,16 @@ export async function writeHostFiles(
     await world.disk.writeFileAtomic(kubeconfigPath, kubeconfigText, { mode: 0o600 });
     return [folder, kubeconfigPath];
   }
-  const { compose } = clusterPaths(folder);
-  const paths = clusterPaths(compose);
+  const { compose: composeFolder } = clusterPaths(folder);
+  const paths = clusterPaths(composeFolder);
   // The config from `kubelab env prometheus` refers to Prometheus' certificate, so it is copied too.
   const identities = identityFiles(topologyOf(cluster));
   const keyFiles = [...new Set([adminName, 'prometheus'].flatMap((name) => identities.get(name) ?? []))];
-  await world.disk.makeDirectory(compose, { private: true });
+  await world.disk.makeDirectory(composeFolder, { private: true });
   await copyKeys(world, keyFiles, { from: clusterPaths(cluster.dataDirectory).pki, to: paths.pki });
   await writeCluster(world, {
     ...cluster,
-    dataDirectory: compose,
+    dataDirectory: composeFolder,
     fromMachine: true,
     startedAtMs: world.clock.nowMs(),
   });
@@ -96,7 +96,7 @@ export async function writeHostFiles(
       await world.disk.writeFileAtomic(path, kubeconfigText, { mode: 0o600 });
   return [
     folder,
-    compose,
+    composeFolder,
     paths.clusterFile,
     paths.pki,
     ...keyFiles.map((key) => `${paths.pki}/${key}`),
@@ -110,9 +110,9 @@ export async function writeHostFiles(
  */
 async function hasSameCredentials({ disk }: World, path: string, newKubeconfig: string): Promise<boolean> {
   if (!(await disk.exists(path))) return false;
-  const accessOf = (config: string): string[] => config.match(/https:[^\s"']+|[\w+/=]{100,}/g) ?? [];
-  const present = accessOf(new TextDecoder().decode(await disk.readFile(path)));
-  return accessOf(newKubeconfig).every((value) => present.includes(value));
+  const extractCredentials = (config: string): string[] => config.match(/https:[^\s"']+|[\w+/=]{100,}/g) ?? [];
+  const present = extractCredentials(new TextDecoder().decode(await disk.readFile(path)));
+  return extractCredentials(newKubeconfig).every((value) => present.includes(value));
 }
 
 /**

@@ -1,5 +1,5 @@
 import { type ClusterOptions, components, supervisorAddress } from '@kubelab/supervisor/cluster';
-import { containersAreDown } from '@kubelab/supervisor/control';
+import { containersDownAdvice } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
@@ -64,7 +64,7 @@ async function inspectContainer(host: CommandHost, cluster: ClusterOptions, env:
   const [id = ''] = (
     await docker('ps', '--quiet', ...ports.map(({ port }) => `--filter=publish=${port}`))
   ).split('\n');
-  if (id === '') throw new UsageError(containersAreDown);
+  if (id === '') throw new UsageError(containersDownAdvice);
   const [container]: unknown[] = JSON.parse(await docker('inspect', id));
   return isRecord(container) ? container : {};
 }

@@ -10,8 +10,8 @@ import {
   serializeTopology,
 } from '@kubelab/supervisor/containers';
 import type { Topology } from '@kubelab/topology';
-import { componentServices } from './compose-components.js';
-import { anchors, volumeNames, volumesText } from './compose-file.js';
+import { buildComponentServices } from './compose-components.js';
+import { yamlAnchors, volumeNames, volumesText } from './compose-file.js';
 import { identityVolume } from './compose-tools.js';
 import { type ComposeService, formatServices } from './yaml-text.js';
 
@@ -30,7 +30,7 @@ export interface TopologyServices {
 }
 
 export const serviceNames = (topology: Topology): string[] =>
-  componentServices(topology).map(({ name }) => name);
+  buildComponentServices(topology).map(({ name }) => name);
 
 /** Returns the services that Compose knows from a compose file and the text of its topology file. */
 export function parseTopologyServices(baseTopology: FileTopology, text: string): TopologyServices {
@@ -51,15 +51,15 @@ export function parseTopologyServices(baseTopology: FileTopology, text: string):
 export function topologyFile(baseTopology: FileTopology, cluster: Instances, previousServices: TopologyServices): string {
   const founders = asInitialInstances(cluster);
   const topology = topologyOfFile({ ...founders, nodePorts: baseTopology.nodePorts });
-  const base = new Map(componentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));
-  const desiredServices = componentServices(topology);
+  const baseServices = new Map(buildComponentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));
+  const desiredServices = buildComponentServices(topology);
   const activeNames = desiredServices.map(({ name }) => name);
-  const allNames = [...new Set([...base.keys(), ...previousServices.active, ...previousServices.removed, ...activeNames])].sort();
+  const allNames = [...new Set([...baseServices.keys(), ...previousServices.active, ...previousServices.removed, ...activeNames])].sort();
   const removed = allNames.filter((name) => !activeNames.includes(name));
   // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
   // mounted, so this happens only when an instance with a new name is added.
   const volumes = allNames
-    .filter((name) => !base.has(name) && !name.startsWith('machine-'))
+    .filter((name) => !baseServices.has(name) && !name.startsWith('machine-'))
     .map(identityVolume);
   const services = [
     {
@@ -67,26 +67,26 @@ export function topologyFile(baseTopology: FileTopology, cluster: Instances, pre
       fields: { environment: { [changedTopologyVariable]: serializeTopology(founders) }, volumes },
     },
     { name: 'supervisor', fields: { volumes } },
-    ...desiredServices.flatMap((service) => differenceOf(service, base.get(service.name))),
-    ...removed.map((name) => removedService(name, base.has(name))),
+    ...desiredServices.flatMap((service) => differenceOf(service, baseServices.get(service.name))),
+    ...removed.map((name) => removedService(name, baseServices.has(name))),
   ];
   return `${fileHeader}
 x-active: [${activeNames.join(', ')}]
 x-removed: [${removed.join(', ')}]
 
-${anchors}
+${yamlAnchors}
 services:
 ${formatServices(services)}${volumesText(['state', ...volumeNames(services)])}`;
 }
 
 /**
- * Returns what the topology file must add to the compose file's service, `base`. Only the command and the
+ * Returns what the topology file must add to the compose file's service, `baseService`. Only the command and the
  * volumes can differ, when an instance was added again with another size or program.
  */
-function differenceOf(desiredService: ComposeService, base: ComposeService | undefined): ComposeService[] {
-  if (base === undefined) return [desiredService];
+function differenceOf(desiredService: ComposeService, baseService: ComposeService | undefined): ComposeService[] {
+  if (baseService === undefined) return [desiredService];
   const { command, volumes } = desiredService.fields;
-  return String(command) === String(base.fields.command)
+  return String(command) === String(baseService.fields.command)
     ? []
     : [{ name: desiredService.name, fields: { command, volumes } }];
 }

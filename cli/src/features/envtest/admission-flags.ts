@@ -28,9 +28,9 @@ export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<stri
       '--admission-control cannot be used with --enable-admission-plugins or --disable-admission-plugins',
       2,
     );
-  const available = [...onByDefault, ...offByDefault];
+  const supportedPlugins = [...onByDefault, ...offByDefault];
   for (const name of [...only, ...enabled, ...disabled]) {
-    if (!available.includes(name) && !unsupportedPlugins.includes(name))
+    if (!supportedPlugins.includes(name) && !unsupportedPlugins.includes(name))
       throw new UsageError(`there is no admission plugin '${name}'`, 2);
     if (enabled.includes(name) && disabled.includes(name))
       throw new UsageError(`the admission plugin ${name} is both enabled and disabled`, 2);
@@ -38,6 +38,6 @@ export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<stri
   const requestedPlugins = only.length > 0 ? only : [...onByDefault, ...enabled];
   for (const name of requestedPlugins)
     if (unsupportedPlugins.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
-  const plugins = new Map(available.map((name) => [name, requestedPlugins.includes(name) && !disabled.includes(name)]));
-  return plugins.set('DenyPrivileged', !flags.boolean('allow-privileged', false));
+  const plugins = new Map(supportedPlugins.map((name) => [name, requestedPlugins.includes(name) && !disabled.includes(name)]));
+  return plugins.set('DenyPrivileged', !flags.getBoolean('allow-privileged', false));
 }

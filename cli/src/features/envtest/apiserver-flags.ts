@@ -45,15 +45,15 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
   if (port < 1 || port > 65_535) throw flags.invalid('secure-port', 'from 1 to 65535');
   const range = parsePortRange(flags.getString('service-node-port-range', '30000-32767'));
   if (range === undefined) throw flags.invalid('service-node-port-range', 'a range like 30000-32767');
-  const advertised = flags.getString('advertise-address', loopback);
-  if (!/^\d+(\.\d+){3}$/.test(advertised) || advertised.split('.').some((part) => Number(part) > 255))
+  const advertiseAddress = flags.getString('advertise-address', loopback);
+  if (!/^\d+(\.\d+){3}$/.test(advertiseAddress) || advertiseAddress.split('.').some((part) => Number(part) > 255))
     throw flags.invalid('advertise-address', 'an IPv4 address');
   const verbosity = flags.wholeNumber('v', 0);
   const clientCaFile = flags.getString('client-ca-file');
   return {
     config: {
       secureListen: { host: flags.getString('bind-address', loopback), port },
-      advertise: { host: advertised === '0.0.0.0' ? loopback : advertised, port },
+      advertise: { host: advertiseAddress === '0.0.0.0' ? loopback : advertiseAddress, port },
       serviceCidr: readServiceCidr(flags),
       nodePorts: { preferred: [], reserved: [], range },
       compactionIntervalMs: readCompactionInterval(flags.getString('etcd-compaction-interval', '5m0s')),
@@ -74,7 +74,7 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
     },
     certificate: await readCertificate(world, flags),
     clientCaPem: clientCaFile === '' ? '' : await readPem(world, clientCaFile, 'certificate'),
-    allowsAnonymous: flags.boolean('anonymous-auth', true),
+    allowsAnonymous: flags.getBoolean('anonymous-auth', true),
     logLevel: verbosity >= 4 ? 'debug' : verbosity >= 1 ? 'info' : 'warn',
   };
 }
@@ -104,12 +104,12 @@ const pemParsers = {
   'private key': createPrivateKey,
 };
 
-async function readPem({ disk }: World, path: string, content: keyof typeof pemParsers): Promise<string> {
+async function readPem({ disk }: World, path: string, pemType: keyof typeof pemParsers): Promise<string> {
   const pem = await readPemFile(disk, path);
   try {
-    pemParsers[content](pem);
+    pemParsers[pemType](pem);
   } catch (error) {
-    throw new UsageError(`${path} holds no ${content} (${error})`, 2);
+    throw new UsageError(`${path} holds no ${pemType} (${error})`, 2);
   }
   return pem;
 }

@@ -64,10 +64,10 @@ export async function writeAssets(
  * Each installation and version gets its own folder, so an upgrade invalidates `go test`'s cached results.
  */
 function cacheDirectory({ env, version }: CommandHost, content: string): string {
-  const cache = [env.XDG_CACHE_HOME ?? '', join(env.HOME ?? '', '.cache')].find(isAbsolute);
-  if (cache === undefined) throw new UsageError('HOME is not set: choose a directory with --directory');
+  const cacheRoot = [env.XDG_CACHE_HOME ?? '', join(env.HOME ?? '', '.cache')].find(isAbsolute);
+  if (cacheRoot === undefined) throw new UsageError('HOME is not set: choose a directory with --directory');
   const hash = createHash('sha256').update(content).digest('hex').slice(0, 12);
-  return join(cache, 'kubelab', 'envtest', `${version}-${hash}`);
+  return join(cacheRoot, 'kubelab', 'envtest', `${version}-${hash}`);
 }
 
 /**

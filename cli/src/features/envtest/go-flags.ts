@@ -15,12 +15,12 @@ export class GoFlags<Name extends string> {
     for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
       // envtest's flag templates may expand to empty arguments.
       if (arg === '') continue;
-      const [, spelled, attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+      const [, spelled, inlineValue] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
       if (spelled === undefined) throw new UsageError(`'${arg}' is not a flag`, 2);
       const name = spelled.replaceAll('_', '-');
       const flag = flags.get(name);
       const takeNextValue = () => (remainingArgs[0]?.startsWith('-') === false ? remainingArgs.shift() : undefined);
-      const value = attached ?? (flag?.isBoolean === true ? 'true' : takeNextValue());
+      const value = inlineValue ?? (flag?.isBoolean === true ? 'true' : takeNextValue());
       if (flag === undefined) warn(`--${name} has no effect in kubelab`);
       else if (value === undefined) throw new UsageError(`--${name} needs a value`, 2);
       else this.#values.set(name, [...(this.#values.get(name) ?? []), value]);
@@ -47,7 +47,7 @@ export class GoFlags<Name extends string> {
     return this.getString(name);
   }
 
-  boolean(name: Name, fallback: boolean): boolean {
+  getBoolean(name: Name, fallback: boolean): boolean {
     const text = this.getString(name, String(fallback));
     if (!/^([01tf]|true|false)$/i.test(text)) throw this.invalid(name, 'true or false');
     return /^[1t]/i.test(text);

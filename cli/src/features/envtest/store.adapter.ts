@@ -68,11 +68,11 @@ async function openPersistentStore(
     await store.restore(await disk.readFile(snapshotPath)).catch((error: unknown) => {
       throw new UsageError(`${snapshotPath} cannot be read; delete it to start without objects (${error})`);
     });
-  const close = store.close.bind(store);
+  const originalClose = store.close.bind(store);
   store.close = async () => {
     // The folder is gone if the suite stopped etcd first, because envtest then deletes it.
     if (await disk.exists(directory)) await disk.writeFileAtomic(snapshotPath, store.snapshot());
-    await close();
+    await originalClose();
     await lock.release();
   };
   return store;

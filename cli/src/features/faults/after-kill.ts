@@ -62,7 +62,7 @@ export async function prepareReport(
       // Keeps probing for a moment, so that writes to the new leader are measured too.
       if (probe !== undefined) await world.timers.sleep(extraProbeMs);
       writes ??= await probe?.stop();
-      return pollUntil(({ back }) => back !== undefined);
+      return pollUntil(({ restartLine }) => restartLine !== undefined);
     };
     const recorded =
       earlierMs === undefined
@@ -80,7 +80,7 @@ export async function prepareReport(
               ),
             historyTimeout,
           ).catch(ignoreNoHistory);
-    const { succession, back, source } =
+    const { succession, restartLine: back, source } =
       recorded ?? (await observe(recoveryFromStatus(supervisor, victim, elapsedMs)));
     return [
       ...(hasSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 
 const key = Buffer.from('/kubelab/write-probe');
 const pauseMs = 20;
-const attemptMs = 5_000;
+const writeTimeoutMs = 5_000;
 /**
  * The first write has a shorter timeout, because `kubelab kill` waits for it before killing the etcd member.
  */
@@ -29,7 +29,7 @@ export class WriteProbe {
   #failedCount = 0;
   #repeated = 0;
   #longestMs = 0;
-  #acknowledged = 0;
+  #lastAcknowledgedValue = 0;
 
   constructor(store: Store, world: Pick<World, 'clock' | 'timers'>) {
     this.#store = store;
@@ -62,7 +62,7 @@ export class WriteProbe {
     try {
       const [stored] = (await this.#store.range({ key })).kvs;
       await this.#store.txn({ compare: [], success: [{ type: 'deleteRange', key }], failure: [] });
-      return Number(Buffer.from(stored?.value ?? []).toString()) < this.#acknowledged;
+      return Number(Buffer.from(stored?.value ?? []).toString()) < this.#lastAcknowledgedValue;
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       return undefined;
@@ -74,7 +74,7 @@ export class WriteProbe {
     while (!this.#isStopping) {
       const startMs = clock.monotonicMs();
       this.#writeCount += 1;
-      if (await this.#write(this.#writeCount, attemptMs)) this.#acknowledged = this.#writeCount;
+      if (await this.#write(this.#writeCount, writeTimeoutMs)) this.#lastAcknowledgedValue = this.#writeCount;
       else this.#failedCount += 1;
       this.#longestMs = Math.max(this.#longestMs, clock.monotonicMs() - startMs);
       await timers.sleep(pauseMs);

@@ -68,8 +68,8 @@ function reportOf(incident: Incident, kill: IncidentStep): KillReport {
       `kill${victims} (a command, ${dateText(kill.timeMs)})`,
       ...(leaderlessMs === null ? [] : [`without a leader for ${spanText(leaderlessMs)}`]),
       ...takeovers.map((step) => successionText(step, kill.timeMs)),
-      ...handovers.flatMap(({ victim, back }) =>
-        back ? [restartText(victim, formatSeconds(back.timeMs - kill.timeMs))] : [],
+      ...handovers.flatMap(({ victim, readyStep }) =>
+        readyStep ? [restartText(victim, formatSeconds(readyStep.timeMs - kill.timeMs))] : [],
       ),
       ...incident.open.map((text) => `still open: ${text}`),
       "writes, watches and requests are only measured for faults from 'kubelab chaos inject'",

@@ -18,7 +18,7 @@ export interface Recovery {
   /** Says which instance took over the killed component's role. */
   readonly succession?: string | undefined;
   /** Says when the killed component was ready again. */
-  readonly back?: string | undefined;
+  readonly restartLine?: string | undefined;
   /** Names the incident, or says why there is none. */
   readonly source: string;
 }
@@ -52,10 +52,10 @@ export function recoveryFromIncident(
       return { source: 'history-0 has not recorded the kill yet' };
     }
     if (incident.isStale) throw new NoHistoryError('history-0 cannot store new steps');
-    const { fromMs, succession, back } = findHandover(incident, exit);
+    const { fromMs, succession, readyStep } = findHandover(incident, exit);
     return {
       succession: succession && successionText(succession, fromMs),
-      back: back && restartText(victim, formatSeconds(back.timeMs - fromMs)),
+      restartLine: readyStep && restartText(victim, formatSeconds(readyStep.timeMs - fromMs)),
       source: referenceText(incident),
     };
   };
@@ -70,7 +70,7 @@ export function recoveryFromStatus(
   const isNew = ({ name, pid, startTime }: ComponentStatus) =>
     name !== victim.name || (pid !== null && (pid !== victim.pid || startTime !== victim.startTime));
   let succession: string | undefined;
-  let back: string | undefined;
+  let restartLine: string | undefined;
   return async () => {
     const { components } = await supervisor.status();
     const source = components.some(({ kind }) => kind === 'history')
@@ -82,7 +82,7 @@ export function recoveryFromStatus(
     const verb = victim.role === 'leader' ? 'leads' : 'is active';
     if (successor !== undefined) succession ??= `${successor.name} ${verb} after ${elapsedText}`;
     if (otherProcesses.some(({ name, ready }) => name === victim.name && ready))
-      back ??= restartText(victim.name, elapsedText);
-    return { succession, back, source };
+      restartLine ??= restartText(victim.name, elapsedText);
+    return { succession, restartLine, source };
   };
 }

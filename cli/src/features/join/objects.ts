@@ -17,7 +17,7 @@ import type { JoinNetwork } from './site.js';
 
 const rbac = 'rbac.authorization.k8s.io';
 const bootstrapGroup = 'system:bootstrappers:kubeadm:default-node-token';
-const certificateRoles = 'system:certificates.k8s.io:certificatesigningrequests';
+const csrRolePrefix = 'system:certificates.k8s.io:certificatesigningrequests';
 
 export interface BootstrapToken {
   readonly id: string;
@@ -67,8 +67,8 @@ export function derivedObjects(network: JoinNetwork, caPem: string, versioned: V
     },
   };
   return [
-    configMap(clusterInfo, { kubeconfig: readableYaml(kubeconfig) }),
-    configMap(inKubeSystem('kubeadm-config'), { ClusterConfiguration: readableYaml(configuration) }),
+    buildConfigMap(clusterInfo, { kubeconfig: readableYaml(kubeconfig) }),
+    buildConfigMap(inKubeSystem('kubeadm-config'), { ClusterConfiguration: readableYaml(configuration) }),
     ...rbacObjects(),
   ];
 }
@@ -91,8 +91,8 @@ export function editableObjects(network: JoinNetwork): KubeObject[] {
     staticPodPath: '/etc/kubernetes/manifests',
   };
   return [
-    configMap(inKubeSystem('kubelet-config'), { kubelet: readableYaml(kubelet) }),
-    configMap(joinConfig, { podRange: network.joinedRange }),
+    buildConfigMap(inKubeSystem('kubelet-config'), { kubelet: readableYaml(kubelet) }),
+    buildConfigMap(joinConfig, { podRange: network.joinedRange }),
   ];
 }
 
@@ -118,8 +118,8 @@ function rbacObjects(): KubeObject[] {
     ...[
       ['kubeadm:get-nodes', 'kubeadm:get-nodes', bootstrapGroup],
       ['kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', bootstrapGroup],
-      ['kubeadm:node-autoapprove-bootstrap', `${certificateRoles}:nodeclient`, bootstrapGroup],
-      ['kubeadm:node-autoapprove-certificate-rotation', `${certificateRoles}:selfnodeclient`, groups.nodes],
+      ['kubeadm:node-autoapprove-bootstrap', `${csrRolePrefix}:nodeclient`, bootstrapGroup],
+      ['kubeadm:node-autoapprove-certificate-rotation', `${csrRolePrefix}:selfnodeclient`, groups.nodes],
       // Lets apiservers read logs and run commands. Kubelets authorize these calls through the API.
       ['kubelab:kubelet-api', 'system:kubelet-api-admin', groups.apiservers],
       // Lets kube-proxy run with its kubelet's kubeconfig.
@@ -154,7 +154,7 @@ function configMapReadAccess(map: NamespacedName, name: string, subjects: readon
   ];
 }
 
-function configMap(metadata: NamespacedName, data: Readonly<Record<string, string>>): KubeObject {
+function buildConfigMap(metadata: NamespacedName, data: Readonly<Record<string, string>>): KubeObject {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
 }
 

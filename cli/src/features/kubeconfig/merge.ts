@@ -44,14 +44,14 @@ export function withUnusedName(text: string, entry: KubeconfigEntry): Kubeconfig
  */
 export function addContext(text: string, { name, cluster, user }: KubeconfigEntry): string {
   const document = parseKubeconfig(text);
-  const added = {
+  const newItems = {
     clusters: { name, cluster },
     users: { name, user },
     contexts: { name, context: { cluster: name, user: name } },
   };
   for (const list of listNames) {
     removeFrom(document, list, name);
-    document.append(list, added[list]);
+    document.append(list, newItems[list]);
   }
   document.set('current-context', name);
   return document.text;

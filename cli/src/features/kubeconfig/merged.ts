@@ -66,11 +66,11 @@ export async function mergeKubeconfig(
 export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: string): Promise<void> {
   const merged = await readMergeRecord(host, dataDirectory);
   if (merged === undefined) return;
-  const { path, ...added } = merged;
+  const { path, ...addedEntry } = merged;
   try {
     if (await host.world.disk.exists(path))
       await changeKubeconfig(host.world, path, {
-        change: (text) => removeContext(text, added),
+        change: (text) => removeContext(text, addedEntry),
         backup: false,
       });
     await host.world.disk.remove(mergeRecordPath(dataDirectory));
@@ -78,7 +78,7 @@ export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: str
     // The cluster must stop even if the user's file cannot be changed. The next 'down' tries again.
     if (!(error instanceof UsageError)) throw error;
     host.terminal.progress(
-      `the context ${added.name} could not be removed from your kubeconfig: ${error.message}`,
+      `the context ${addedEntry.name} could not be removed from your kubeconfig: ${error.message}`,
     );
   }
 }

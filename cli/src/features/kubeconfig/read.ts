@@ -8,7 +8,7 @@ import type { CommandHost } from '../../host/command-host.js';
 export async function readKubeconfig(
   host: CommandHost,
   path: string,
-): Promise<{ readonly server: URL; readonly tls: Omit<TlsMaterial, 'identity'>; readonly contexts: number }> {
+): Promise<{ readonly server: URL; readonly tls: Omit<TlsMaterial, 'identity'>; readonly contextCount: number }> {
   const bytes = await readUserBytes(host.world.disk, host.resolvePath(path));
   const config = parseUserFile(path, bytes, parseFirstDocument);
   const readField = (listName: string, sectionName: string, name: string): string => {
@@ -26,6 +26,6 @@ export async function readKubeconfig(
     keyPem: pem('users', 'user', 'client-key-data'),
   };
   const server = new URL(readField('clusters', 'cluster', 'server'));
-  const contexts = isRecord(config) && Array.isArray(config.contexts) ? config.contexts.length : 0;
-  return { server, tls, contexts };
+  const contextCount = isRecord(config) && Array.isArray(config.contexts) ? config.contexts.length : 0;
+  return { server, tls, contextCount };
 }

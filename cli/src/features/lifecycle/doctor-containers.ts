@@ -2,13 +2,13 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { type ClusterStatus, type ComponentStatus, mergeDockerAdvice } from '@kubelab/supervisor/control';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { clusterStatus } from '../compose/cluster-status.js';
+import { fetchClusterStatus } from '../compose/cluster-status.js';
 import type { Finding } from '../machine/findings.js';
 
 /** Returns the lines of `kubelab doctor` for a Docker Compose cluster. */
 export async function examineContainers(host: CommandHost, dataDirectory: string): Promise<Finding[]> {
   const knownCluster = await requireCluster(host.world, dataDirectory);
-  return containerFindings(knownCluster.cluster, await clusterStatus(host, knownCluster));
+  return containerFindings(knownCluster.cluster, await fetchClusterStatus(host, knownCluster));
 }
 
 /** The first finding says whether pods run as containers. */
@@ -16,13 +16,13 @@ export function containerFindings(
   { runtime }: Pick<ClusterOptions, 'runtime'>,
   { components }: ClusterStatus,
 ): Finding[] {
-  const broken = mergeDockerAdvice(components).filter(({ ready }) => !ready);
+  const unreadyComponents = mergeDockerAdvice(components).filter(({ ready }) => !ready);
   const text =
-    broken.length === 0 ? 'are all ready' : `not ready: ${broken.map(({ name }) => name).join(', ')}`;
-  const advice = broken.map(({ name, needsDocker }) => needsDocker ?? `docker compose logs ${name}`);
+    unreadyComponents.length === 0 ? 'are all ready' : `not ready: ${unreadyComponents.map(({ name }) => name).join(', ')}`;
+  const advice = unreadyComponents.map(({ name, needsDocker }) => needsDocker ?? `docker compose logs ${name}`);
   return [
     podFinding(runtime, components),
-    { subject: 'components', ok: broken.length === 0, text, advice: [...new Set(advice)] },
+    { subject: 'components', ok: unreadyComponents.length === 0, text, advice: [...new Set(advice)] },
   ];
 }
 

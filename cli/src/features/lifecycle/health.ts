@@ -22,7 +22,7 @@ type Component = Pick<
 
 interface Quorum {
   readonly voters: readonly Component[];
-  readonly absent: readonly Component[];
+  readonly absentVoters: readonly Component[];
   readonly needed: number;
   readonly isLost: boolean;
 }
@@ -86,11 +86,11 @@ function mayBlockReads(components: readonly Component[]): boolean {
 /** A member that may only be busy does not count as absent. */
 function quorumOf(components: readonly Component[]): Quorum {
   const voters = components.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
-  const absent = voters.filter(
+  const absentVoters = voters.filter(
     ({ role, mayBeBusy }) => ['', lostRole, fencedRole].includes(role) && !mayBeBusy,
   );
   const needed = Math.floor(voters.length / 2) + 1;
-  return { voters, absent, needed, isLost: voters.length > 0 && voters.length - absent.length < needed };
+  return { voters, absentVoters, needed, isLost: voters.length > 0 && voters.length - absentVoters.length < needed };
 }
 
 /**
@@ -106,22 +106,22 @@ export function healthOf(
     health: 'notServing',
     text: `is not serving: ${reason}`,
   });
-  const { voters, absent, needed, isLost } = quorumOf(components);
+  const { voters, absentVoters, needed, isLost } = quorumOf(components);
   if (!responds && isLost) {
     const commands = Object.entries({ stopped: 'start', paused: 'resume' }).flatMap(([wantedState, verb]) => {
-      const names = absent
+      const names = absentVoters
         .filter(({ state, needsDocker }) => state === wantedState && needsDocker === undefined)
         .map(({ name }) => name);
       return names.length === 0 ? [] : [`; 'kubelab ${verb} ${names.join(' ')}'`];
     });
-    const reason = `etcd has no quorum (it needs ${needed} of ${voters.length} members, and has ${voters.length - absent.length})`;
+    const reason = `etcd has no quorum (it needs ${needed} of ${voters.length} members, and has ${voters.length - absentVoters.length})`;
     return { ...notServing(`${reason}${commands.join('')}`), health: 'noMajority' };
   }
-  const busy = components.filter(({ mayBeBusy }) => mayBeBusy).map(({ name }) => name);
-  if (busy.length > 0)
+  const busyNames = components.filter(({ mayBeBusy }) => mayBeBusy).map(({ name }) => name);
+  if (busyNames.length > 0)
     return {
       health: responds ? 'degraded' : 'notServing',
-      text: `${responds ? 'is degraded but serving' : 'did not respond in time'}; the machine is overloaded, so ${formatNames(busy)} may only be busy`,
+      text: `${responds ? 'is degraded but serving' : 'did not respond in time'}; the machine is overloaded, so ${formatNames(busyNames)} may only be busy`,
     };
   if (!responds && voters.length > 0 && voters.every(({ role }) => role !== 'leader'))
     return { ...notServing('etcd has not elected a leader'), health: 'noMajority' };

@@ -14,7 +14,7 @@ import { UsageError } from '@kubelab/terminal';
 import { clusterFlag, clusterNameOf } from '../../cluster/data-directory.js';
 import { isRunning } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { componentProcesses } from '../by-hand/processes.adapter.js';
+import { findComponentProcesses } from '../by-hand/processes.adapter.js';
 
 /** Distance between the ports of named clusters. A cluster uses fewer than 200. */
 const portStep = 1_000;
@@ -37,7 +37,7 @@ interface ListedCluster {
  */
 export async function portForNewCluster(host: CommandHost): Promise<number> {
   const taken = new Set<number>();
-  for (const directory of await clusterDirectories(host)) {
+  for (const directory of await listClusterDirectories(host)) {
     const cluster = await tryReadCluster(host, directory);
     if (cluster !== undefined && cluster !== 'damaged') taken.add(cluster.port);
   }
@@ -47,7 +47,7 @@ export async function portForNewCluster(host: CommandHost): Promise<number> {
   throw new UsageError(`there are already ${namedClustersMax} clusters; choose a port with --port`);
 }
 
-export async function clusterDirectories({ world, dataDirectory }: CommandHost): Promise<string[]> {
+export async function listClusterDirectories({ world, dataDirectory }: CommandHost): Promise<string[]> {
   const parent = dirname(dataDirectory);
   const names = (await world.disk.exists(parent)) ? await world.disk.list(parent) : [];
   return names
@@ -85,7 +85,7 @@ export async function describeCluster(
   if (cluster === 'damaged') return { name, state: 'damaged', dataDirectory };
   const tls = await loadOperatorTls(host.world, dataDirectory);
   const isUp = cluster.byHand
-    ? (await componentProcesses(dataDirectory)).length > 0
+    ? (await findComponentProcesses(dataDirectory)).length > 0
     : tls !== undefined && (await isRunning(host.world, { cluster, tls }));
   const state = isUp ? 'running' : 'stopped';
   const listed: ListedCluster = {

@@ -2,7 +2,7 @@ import { describeOverload } from '@kubelab/supervisor/control';
 import type { Terminal } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 
-const checkMs = 20_000;
+const checkIntervalMs = 20_000;
 
 /**
  * Waits for `work`. If the wait is long and the machine is overloaded, prints one notice about the overload.
@@ -16,6 +16,6 @@ export async function withOverloadNotice<T>(
     if (overload === undefined) return;
     timer.cancel();
     terminal.progress(`still waiting: ${overload}`);
-  }, checkMs);
+  }, checkIntervalMs);
   return work.finally(() => timer.cancel());
 }

@@ -39,7 +39,7 @@ export async function explainNoLines(
   }
   const isUnknown = [pod, owner, node, container].some((name) => name !== undefined);
   return {
-    message: `no lines${sourcesText(sources)} are stored${await advice(queryLogs, sources)}`,
+    message: `no lines${sourcesText(sources)} are stored${await suggestSources(queryLogs, sources)}`,
     isUnknown,
   };
 }
@@ -56,7 +56,7 @@ function sourcesText({ pod, owner, node, container, selector, namespace }: LogFi
   return parts.map((part) => (part === undefined ? '' : ` ${part}`)).join('');
 }
 
-async function advice(queryLogs: QueryLogs, sources: LogFilter): Promise<string> {
+async function suggestSources(queryLogs: QueryLogs, sources: LogFilter): Promise<string> {
   const findNames = async (overrides: LogFilter, nameOf: (line: LogLine) => string | undefined) => {
     const { lines } = await queryLogs({ ...sources, ...overrides });
     return [...new Set(lines.flatMap((line) => nameOf(line) ?? []))].reverse();

@@ -16,7 +16,7 @@ const noticeDelayMs = 3_000;
  * After a response with this many lines, more are probably available, so the next poll follows without a
  * delay.
  */
-const busyLines = 100;
+const backlogLinesMin = 100;
 
 /**
  * Yields the last `count` lines in pages, oldest first.
@@ -78,7 +78,7 @@ export async function* newPages(
       cursor = response.position;
       yield response;
     }
-    if ((response?.lines.length ?? 0) < busyLines) await timers.sleep(pollMs);
+    if ((response?.lines.length ?? 0) < backlogLinesMin) await timers.sleep(pollMs);
   }
 }
 

@@ -102,14 +102,14 @@ export async function chooseContainerSetup(
   const machineFingerprint = fingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machineFingerprint);
   let isChanged = false;
-  const searchResult = await detectContainerSupport(host, requirements, async (attempt) => {
-    const key = `${attempt.placement} ${attempt.ociRuntime}`;
-    const cached = outcomes.get(key);
+  const searchResult = await detectContainerSupport(host, requirements, async (candidate) => {
+    const key = `${candidate.placement} ${candidate.ociRuntime}`;
+    const cachedFailure = outcomes.get(key);
     // An empty string records a success.
-    if (cached === '') return undefined;
+    if (cachedFailure === '') return undefined;
     // A cached failure is retried if the user asks for that runtime explicitly.
-    if (cached !== undefined && requirements.ociRuntime === undefined) return cached;
-    const result = await selfTest(host, dirname(path), attempt);
+    if (cachedFailure !== undefined && requirements.ociRuntime === undefined) return cachedFailure;
+    const result = await selfTest(host, dirname(path), candidate);
     const failure = 'failure' in result ? result.failure : undefined;
     // A timeout is not cached, because the machine may only have been busy.
     if ('timedOut' in result) return failure;

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { findOciRuntimes, findProgram, type NodeCapabilities, unmetRequirements } from '@kubelab/kubelet';
 import { type ClusterOptions, type OciRuntimeName, readCluster } from '@kubelab/supervisor/cluster';
 import {
-  availableIds,
+  findIdMappings,
   currentUser,
   startOutboundNetwork,
   systemdScopeFor,
@@ -22,7 +22,7 @@ export type MachineFacts =
   | {
       readonly containers: ContainerFacts | UnmetRequirements;
       /** The existing cluster was made with the process runtime. */
-      readonly clusterHasProcesses: boolean;
+      readonly usesProcessRuntime: boolean;
       /** Whether this user may listen on ports below 1024. */
       readonly lowPorts: boolean;
       readonly kubectl: string | undefined;
@@ -64,7 +64,7 @@ export async function examineMachine(host: CommandHost, dataDirectory: string): 
   try {
     return {
       containers: await examineContainers(host, folder, previousOptions),
-      clusterHasProcesses: cluster?.runtime === 'process' && cluster.containers !== true,
+      usesProcessRuntime: cluster?.runtime === 'process' && cluster.containers !== true,
       lowPorts: await mayListenAt(80),
       kubectl: await findOnPath(host, 'kubectl'),
     };
@@ -79,28 +79,28 @@ async function examineContainers(
   previousOptions: ClusterOptions | undefined,
 ): Promise<ContainerFacts | UnmetRequirements> {
   const { world } = host;
-  let abilities: NodeCapabilities | undefined;
+  let capabilities: NodeCapabilities | undefined;
   let noWayOut: string | undefined;
-  const attempt = async (candidate: RuntimeCandidate) => {
+  const tryRuntime = async (candidate: RuntimeCandidate) => {
     const inspectNetwork = async (pid: number) => {
       noWayOut = await startOutboundNetwork(pid, candidate.placement);
     };
     const extras =
       candidate.placement === 'machine' ? { terminal: true } : { terminal: true, look: inspectNetwork };
-    const result = await selfTest(host, folder, candidate, abilities === undefined ? extras : {});
+    const result = await selfTest(host, folder, candidate, capabilities === undefined ? extras : {});
     if ('failure' in result) return result.failure;
-    abilities ??= result.abilities;
+    capabilities ??= result.abilities;
     return undefined;
   };
-  const searchResult = await detectContainerSupport(host, { previousOptions, ociRuntime: undefined, ipv6: false }, attempt);
+  const searchResult = await detectContainerSupport(host, { previousOptions, ociRuntime: undefined, ipv6: false }, tryRuntime);
   if ('missing' in searchResult) return searchResult;
-  if (abilities === undefined) throw new Error('containers were found without a proof');
+  if (capabilities === undefined) throw new Error('containers were found without a proof');
   const { placement } = searchResult;
   const working = [searchResult.ociRuntime];
   const failures: RuntimeFailure[] = [...searchResult.failures];
   const untried = (await findOciRuntimes(world)).slice(failures.length + 1);
   for (const { name: ociRuntime } of untried) {
-    const reason = await attempt({ placement, ociRuntime });
+    const reason = await tryRuntime({ placement, ociRuntime });
     if (reason === undefined) working.push(ociRuntime);
     else failures.push({ ociRuntime, reason });
   }
@@ -113,10 +113,10 @@ async function examineContainers(
     missingForMachine: keepsOwnNetwork
       ? await unmetRequirements(world, ['machine-network', 'rights'])
       : searchResult.missingForMachine,
-    ...abilities,
+    ...capabilities,
     working,
     failures,
-    singleId: (await availableIds()).single,
+    singleId: (await findIdMappings()).single,
     cpuLimitsRequirement: (await systemdScopeFor(currentUser())).limitsRequirement,
     noWayOut,
     translatesAddresses: natPrograms.some((path) => path !== undefined),

@@ -34,7 +34,7 @@ const placementTexts: Readonly<Record<Placement, string>> = {
  */
 export function findingsOf(facts: MachineFacts): Finding[] {
   if ('unsupported' in facts) return [failedCheck('clusters', 'cannot start here', facts.unsupported)];
-  const { containers, clusterHasProcesses, lowPorts, kubectl } = facts;
+  const { containers, usesProcessRuntime, lowPorts, kubectl } = facts;
   const containerFindings =
     'missing' in containers
       ? [
@@ -49,7 +49,7 @@ export function findingsOf(facts: MachineFacts): Finding[] {
             'containers',
             `run with ${containers.ociRuntime}, ${placementTexts[containers.placement]}`,
           ),
-          ...(clusterHasProcesses
+          ...(usesProcessRuntime
             ? [
                 failedCheck(
                   'this cluster',

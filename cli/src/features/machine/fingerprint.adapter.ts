@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { arch, release, version } from 'node:os';
 import { neededPrograms } from '@kubelab/kubelet';
-import { bundledUnshare, currentUser, systemPath } from '@kubelab/supervisor/rootless';
+import { bundledUnsharePath, currentUser, systemPath } from '@kubelab/supervisor/rootless';
 import type { CommandHost } from '../../host/command-host.js';
 
 const programs = [...neededPrograms, 'sh', 'crun', 'runc', 'newuidmap', 'newgidmap', 'nft', 'iptables'];
@@ -38,7 +38,7 @@ export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>
     ...kubelabScripts
       .map(inRoot)
       .flatMap((scriptFolder) => readdirSync(scriptFolder).map((name) => `${scriptFolder}/${name}`)),
-    bundledUnshare,
+    bundledUnsharePath,
     host.node,
     `/var/lib/systemd/linger/${currentUser().name}`,
   ];

@@ -53,9 +53,9 @@ export async function findWorkingRuntime(
     return network.length > 0 ? { missing: network } : searchRuntimes(machine, fixedPlacement, []);
   const direct = await searchRuntimes(machine, network.length === 0 ? 'machine' : 'namespaces', network);
   if (!('missing' in direct)) return direct;
-  const asUser = await searchRuntimes(machine, 'user-namespace', direct.missing);
-  if (!('missing' in asUser)) return asUser;
-  const [firstExtra = '', ...otherExtras] = asUser.missing.filter((line) => !direct.missing.includes(line));
+  const userNamespaceResult = await searchRuntimes(machine, 'user-namespace', direct.missing);
+  if (!('missing' in userNamespaceResult)) return userNamespaceResult;
+  const [firstExtra = '', ...otherExtras] = userNamespaceResult.missing.filter((line) => !direct.missing.includes(line));
   return { missing: firstExtra === '' ? direct.missing : [...direct.missing, `or else ${firstExtra}`, ...otherExtras] };
 }
 

@@ -44,7 +44,7 @@ export interface ExtraChecks {
 export async function selfTest(
   host: CommandHost,
   folder: string,
-  attempt: RuntimeCandidate,
+  candidate: RuntimeCandidate,
   extras: ExtraChecks = {},
 ): Promise<SelfTestResult> {
   const { disk } = host.world;
@@ -53,15 +53,15 @@ export async function selfTest(
   const lock = await disk.lock(folder, { holder: 'a test of containers', waitMs: lockWaitMs });
   return uninterrupted(async () => {
     // Removes the leftovers of an earlier self-test that was killed.
-    await removeContainerFiles(host, scratch, attempt.placement);
+    await removeContainerFiles(host, scratch, candidate.placement);
     await disk.makeDirectory(scratch);
     try {
-      return await spawnSelfTest(host, scratch, attempt, extras);
+      return await spawnSelfTest(host, scratch, candidate, extras);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       return { failure: error.message };
     } finally {
-      await removeContainerFiles(host, scratch, attempt.placement);
+      await removeContainerFiles(host, scratch, candidate.placement);
     }
   }).finally(() => lock.release());
 }

@@ -4,7 +4,7 @@ import { NetworkError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { isPortInUse } from './port.adapter.js';
 
-const address = addressesInSubnet(0).node(1);
+const sampleNodeAddress = addressesInSubnet(0).node(1);
 
 /**
  * Windows is unsupported, because the supervisor needs POSIX signals, process groups, and Unix sockets as
@@ -13,7 +13,7 @@ const address = addressesInSubnet(0).node(1);
 export const windowsUnsupportedMessage =
   "'kubelab up' does not work on Windows. Run kubelab in WSL 2 (wsl --install), or 'docker compose up --build' in its checkout. For tests, startCluster() without nodes works here";
 
-export const noNodeAddressesMessage = `nodes and pods need loopback addresses such as ${address}, but this system has only 127.0.0.1, as macOS does. Run kubelab in a virtual machine with Linux, or 'docker compose up --build' in its checkout. Simulated nodes work here: 'kubelab up --nodes 0 --hollow-nodes 2'`;
+export const noNodeAddressesMessage = `nodes and pods need loopback addresses such as ${sampleNodeAddress}, but this system has only 127.0.0.1, as macOS does. Run kubelab in a virtual machine with Linux, or 'docker compose up --build' in its checkout. Simulated nodes work here: 'kubelab up --nodes 0 --hollow-nodes 2'`;
 
 /** Throws UsageError if `kubelab up` cannot work on this operating system. */
 export function requireSystem({ platform }: Pick<CommandHost, 'platform'>): void {
@@ -23,7 +23,7 @@ export function requireSystem({ platform }: Pick<CommandHost, 'platform'>): void
 /** Reports whether programs can listen at all addresses of 127.0.0.0/8, as on Linux. */
 export async function hasNodeAddresses(): Promise<boolean> {
   try {
-    await isPortInUse({ host: address, port: 0 });
+    await isPortInUse({ host: sampleNodeAddress, port: 0 });
     return true;
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;

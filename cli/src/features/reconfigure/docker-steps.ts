@@ -95,7 +95,7 @@ export async function dockerStepsFor(
     throw new UsageError(
       "this Compose file is from an earlier version that cannot add or remove components. Regenerate it with 'kubelab compose-file' and the same options, and run 'docker compose up -d --build'; the cluster keeps its state",
     );
-  const copiedAuthority = await readTextOrEmpty(world, `${clusterPaths(paths.machineCopy).pki}/ca.crt`);
+  const copiedCaPem = await readTextOrEmpty(world, `${clusterPaths(paths.machineCopy).pki}/ca.crt`);
   const differing = [
     [
       'COMPOSE_FILE',
@@ -103,7 +103,7 @@ export async function dockerStepsFor(
       env[fileTopologyVariable],
     ],
     ['KUBELAB_PORT_PREFIX', published?.prefix, env.KUBELAB_PORT_PREFIX ?? ''],
-    ['KUBELAB_DATA', knownCluster.tls.caPem, copiedAuthority],
+    ['KUBELAB_DATA', knownCluster.tls.caPem, copiedCaPem],
   ].flatMap(([name, expected, actual]) => (expected === actual ? [] : [name]));
   if (differing.length > 0)
     throw new UsageError(
@@ -172,7 +172,7 @@ export class DockerSteps {
    * Writes the steps that start the containers of joining instances, including those added by an earlier
    * command.
    */
-  async accepted(resume: string): Promise<boolean> {
+  async startJoining(resume: string): Promise<boolean> {
     // Waits until a replaced member has left the etcd cluster, because it must not restart without data while
     // it is still a voter.
     const isReplacing = async () => phasesOf(await this.#readStoredCluster()).includes('replacing');
@@ -181,7 +181,7 @@ export class DockerSteps {
   }
 
   /**
-   * Like `accepted`, but for a change that was interrupted. Meanwhile Compose may have been stopped, or
+   * Like `startJoining`, but for a change that was interrupted. Meanwhile Compose may have been stopped, or
    * started without the topology file.
    */
   async interrupted(resume: string): Promise<boolean> {
@@ -193,8 +193,8 @@ export class DockerSteps {
     if (!(await isListening(this.#host.world, this.#knownCluster)))
       return this.#writeSteps({ start: [], remove }, resume, { startsAll: true });
     const baseServices = serviceNames(topologyOfFile(this.#fileTopology));
-    const added = active.filter((name) => start.includes(name) || !baseServices.includes(name));
-    return this.#writeSteps({ start: [supervisorContainer.host, ...added], remove }, resume);
+    const addedServices = active.filter((name) => start.includes(name) || !baseServices.includes(name));
+    return this.#writeSteps({ start: [supervisorContainer.host, ...addedServices], remove }, resume);
   }
 
   /** Call this first after the wrapper has run the steps. */
@@ -206,7 +206,7 @@ export class DockerSteps {
   /** Writes the steps that remove the containers of instances that have left. */
   async finished(resume: string): Promise<boolean> {
     if (await this.#writeSteps(await this.#update(() => []), resume)) return true;
-    const advice = await this.#checkout.advice();
+    const advice = await this.#checkout.composeFileHint();
     if (advice !== undefined) this.#host.terminal.progress(advice);
     if (phasesOf(await this.#readStoredCluster()).includes('leaving'))
       this.#host.terminal.progress(
@@ -232,8 +232,8 @@ export class DockerSteps {
     );
     await this.#writePendingWork(pending);
     await this.#checkout.writeTopologyFile(topologyFile(this.#fileTopology, cluster, previousServices));
-    const copy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
-    await writeCluster(world, { ...copy, ...pickInstances(cluster), dataDirectory: machineCopy });
+    const hostCopy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
+    await writeCluster(world, { ...hostCopy, ...pickInstances(cluster), dataDirectory: machineCopy });
     await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);
     return pending;
   }

@@ -24,7 +24,7 @@ interface AddArguments {
 const nodeOptions = ['cpu', 'memory', 'zone', 'label', 'taint'] as const;
 
 /** Returns the change that the arguments of `kubelab add` ask for. Throws UsageError. */
-export function additionOf(
+export function parseAddArguments(
   host: Pick<CommandHost, 'resolvePath'>,
   { kindName, args, flags }: AddArguments,
 ): Change {

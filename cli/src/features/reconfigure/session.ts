@@ -87,10 +87,10 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
   if (change.own.program !== undefined) await checkProgram(cluster, change.kind, change.own.program);
   if (cluster.containers === true) return;
   const present = components(cluster).map(({ name }) => name);
-  const added = components(beginChange(cluster, change).cluster).filter(
+  const newComponents = components(beginChange(cluster, change).cluster).filter(
     ({ name }) => !present.includes(name),
   );
-  for (const { name, ports } of added)
+  for (const { name, ports } of newComponents)
     for (const port of ports)
       if (await isPortInUse({ host: '127.0.0.1', port }))
         throw new UsageError(

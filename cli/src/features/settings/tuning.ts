@@ -10,7 +10,7 @@ export const endpointDelayMsMax = 60_000;
 
 /**
  * Cluster settings that can be given both as an option of `kubelab up` and as an environment variable for
- * Docker Compose and Swarm. `about` is the help text, and `usual` is the default value.
+ * Docker Compose and Swarm. `helpText` is the help text, and `usual` is the default value.
  */
 export const tunings = [
   {
@@ -18,7 +18,7 @@ export const tunings = [
     option: '--history-mib',
     value: '<n>',
     variable: 'KUBELAB_HISTORY_MIB',
-    about: 'maximum disk space for stored logs, traces and object changes, in MiB',
+    helpText: 'maximum disk space for stored logs, traces and object changes, in MiB',
     usual: historyMiB.usual,
     parse: numberWithin(historyMiB),
   },
@@ -27,7 +27,7 @@ export const tunings = [
     option: '--history-hours',
     value: '<n>',
     variable: 'KUBELAB_HISTORY_HOURS',
-    about: 'number of hours to keep stored logs, traces and object changes',
+    helpText: 'number of hours to keep stored logs, traces and object changes',
     usual: historyHours.usual,
     parse: numberWithin(historyHours),
   },
@@ -36,7 +36,7 @@ export const tunings = [
     option: '--elect-on-disconnect',
     value: '<true|false>',
     variable: 'KUBELAB_ELECT_ON_DISCONNECT',
-    about: 'if false, a killed etcd leader is detected only after the election timeout, as in real etcd',
+    helpText: 'if false, a killed etcd leader is detected only after the election timeout, as in real etcd',
     usual: true,
     parse: trueOrFalse,
   },
@@ -45,7 +45,7 @@ export const tunings = [
     option: '--timings',
     value: '<kubelab|kubernetes>',
     variable: 'KUBELAB_TIMINGS',
-    about: 'which timeouts to use; with kubernetes, failover takes as long as in real Kubernetes and etcd',
+    helpText: 'which timeouts to use; with kubernetes, failover takes as long as in real Kubernetes and etcd',
     usual: 'kubelab',
     parse: timingsName,
   },
@@ -54,7 +54,7 @@ export const tunings = [
     option: '--strict',
     value: '[true|false]',
     variable: 'KUBELAB_STRICT',
-    about: "use Kubernetes' timeouts and endpoint propagation, choose endpoints at random, and never retry",
+    helpText: "use Kubernetes' timeouts and endpoint propagation, choose endpoints at random, and never retry",
     usual: false,
     parse: trueOrFalse,
   },
@@ -63,7 +63,7 @@ export const tunings = [
     option: '--endpoint-delay',
     value: '<duration>',
     variable: 'KUBELAB_ENDPOINT_DELAY',
-    about: 'additional time until Services and Ingresses apply an endpoint change',
+    helpText: 'additional time until Services and Ingresses apply an endpoint change',
     usual: '0s',
     parse: endpointDelay,
   },

@@ -1,4 +1,4 @@
-import { type Checkpoint, compare, varyingFields } from './compare.js';
+import { type Checkpoint, compareCheckpoints, varyingFields } from './compare.js';
 import type { Difference, Entry, Plan, Run, Stage } from './contract.js';
 import type { IgnoreRule } from './ignores.js';
 import { StableNames } from './names.js';
@@ -40,8 +40,8 @@ export class Baseline {
    * operator may show under the fault in `plan`.
    */
   differences(entries: readonly Entry[], step: number, plan: Plan): Difference[] {
-    const actual = this.#checkpoint(entries, step);
-    const allDifferences = compare(this.checkpoints(step), actual);
+    const actualCheckpoint = this.#buildCheckpoint(entries, step);
+    const allDifferences = compareCheckpoints(this.checkpointsAt(step), actualCheckpoint);
     // An operator with stale data may recreate an old object, provided that it deletes the object again.
     if (plan.kind === 'stale')
       return allDifferences.filter(
@@ -54,7 +54,7 @@ export class Baseline {
     // for that state. Therefore only the end state is compared.
     const withoutPreviousStage = ({ now }: Checkpoint) => ({ now, before: now });
     const differencesFrom = (earlier: number) =>
-      compare(this.checkpoints(earlier).map(withoutPreviousStage), withoutPreviousStage(actual));
+      compareCheckpoints(this.checkpointsAt(earlier).map(withoutPreviousStage), withoutPreviousStage(actualCheckpoint));
     const endDifferences = differencesFrom(step).filter((difference) => !isCount(difference));
     if (!this.isRestored(plan.trigger.object, plan)) return endDifferences;
     const preFaultDifferences = differencesFrom(plan.step - 1);
@@ -78,12 +78,12 @@ export class Baseline {
 
   /** The state of the first run at the end of a stage. */
   stateAt(step: number): State | undefined {
-    return this.checkpoints(step)[0]?.now;
+    return this.checkpointsAt(step)[0]?.now;
   }
 
-  checkpoints(step: number): readonly Checkpoint[] {
+  checkpointsAt(step: number): readonly Checkpoint[] {
     const checkpoints =
-      this.#checkpoints.get(step) ?? this.runs.map(({ entries }) => this.#checkpoint(entries, step));
+      this.#checkpoints.get(step) ?? this.runs.map(({ entries }) => this.#buildCheckpoint(entries, step));
     this.#checkpoints.set(step, checkpoints);
     return checkpoints;
   }
@@ -91,7 +91,7 @@ export class Baseline {
   varying(): string[] {
     return [
       ...new Set(
-        this.stages.flatMap(({ step }) => varyingFields(this.checkpoints(step).map(({ now }) => now))),
+        this.stages.flatMap(({ step }) => varyingFields(this.checkpointsAt(step).map(({ now }) => now))),
       ),
     ];
   }
@@ -110,7 +110,7 @@ export class Baseline {
     return Math.max(0, ...this.runs.map(({ pausesMs }) => pausesMs.get(step) ?? 0));
   }
 
-  #checkpoint(entries: readonly Entry[], step: number): Checkpoint {
+  #buildCheckpoint(entries: readonly Entry[], step: number): Checkpoint {
     const stateAt = (stageStep: number) => new State(entries, stageStep, this.stableNames, this.#ignores);
     return { now: stateAt(step), before: stateAt(step - 1) };
   }

@@ -35,16 +35,16 @@ function pathsOf(states: readonly State[], label: string): string[] {
  * Returns how `actual` differs from the fault-free `references`, wherever the references agree with each
  * other.
  */
-export function compare(references: readonly Checkpoint[], actual: Checkpoint): Difference[] {
+export function compareCheckpoints(references: readonly Checkpoint[], actual: Checkpoint): Difference[] {
   const expected = references.map(({ now }) => now);
   const labels = labelsOf([...expected, actual.now]);
-  const comparable = labels.filter((label) =>
+  const comparableLabels = labels.filter((label) =>
     isConstant([...expected, actual.now].map((state) => state.counts(label).existence)),
   );
   return [
     ...labels.flatMap((label) => compareCounts(expected, actual.now, label)),
-    ...comparable.flatMap((label) => compareFields(expected, actual.now, label)),
-    ...compareRandomValues(references, actual, comparable),
+    ...comparableLabels.flatMap((label) => compareFields(expected, actual.now, label)),
+    ...compareRandomValues(references, actual, comparableLabels),
   ];
 }
 

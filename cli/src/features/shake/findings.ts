@@ -14,7 +14,7 @@ export interface Failure {
   readonly steps: readonly number[];
 }
 
-const bySeverity: readonly Difference['in'][] = [
+const categoriesBySeverity: readonly Difference['in'][] = [
   'rest',
   'existence',
   'creations',
@@ -30,7 +30,7 @@ const bySeverity: readonly Difference['in'][] = [
  * object also changes its owner's status.
  */
 export function symptomOf(differences: readonly Difference[]): string {
-  const category = bySeverity.find((name) => differences.some((difference) => difference.in === name));
+  const category = categoriesBySeverity.find((name) => differences.some((difference) => difference.in === name));
   const locations = differences
     .filter((difference) => difference.in === category)
     // Masks words with digits, so that replicas and revisions of one object share a symptom.
@@ -68,7 +68,7 @@ export function commonDifferences(first: readonly Difference[], second: readonly
 }
 
 /** Orders by the number of steps, then by the simplicity of the fault. */
-export function byLength(a: Failure, b: Failure): number {
+export function compareBySimplicity(a: Failure, b: Failure): number {
   return a.steps.length - b.steps.length || planKinds.indexOf(a.plan.kind) - planKinds.indexOf(b.plan.kind);
 }
 

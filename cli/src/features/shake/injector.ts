@@ -5,7 +5,7 @@ import { keyOf, type StableNames } from './names.js';
 import type { Operator } from './operator.js';
 import { actionOf, type Recorder } from './recorder.js';
 
-/** The entry of `awaited` that matches any request. */
+/** The entry of `awaitedResources` that matches any request. */
 export const anyRequest = '*';
 /**
  * A watch delay so long that it lasts until the fault is healed. A short lag would not affect a slow
@@ -20,7 +20,7 @@ export interface InjectorDependencies {
   readonly operator: Operator;
   readonly stableNames: StableNames;
   /** Resources that the operator must be watching before it can count as settled. */
-  readonly awaited: Set<string>;
+  readonly awaitedResources: Set<string>;
 }
 
 /**
@@ -60,10 +60,10 @@ export class Injector {
     const { operator } = this.#dependencies;
     if (!this.#isDue()) return;
     if (plan.kind === 'down') {
-      this.#beginLasting('the operator is killed before this step takes effect');
+      this.#beginLastingFault('the operator is killed before this step takes effect');
       await operator.kill();
     } else if (plan.kind === 'lag') {
-      this.#beginLasting(`the watch of ${plan.resource} falls behind`);
+      this.#beginLastingFault(`the watch of ${plan.resource} falls behind`);
       this.#addApiFault({ effect: 'lagWatch', resource: plan.resource, delayMs: untilHealedMs });
     }
   }
@@ -80,10 +80,10 @@ export class Injector {
       );
       if (change?.is !== 'change') return false;
       const moment = `${side} ${change.type} ${keyOf(change.target)} in step ${from}`;
-      this.#beginLasting(`the operator is killed; its next list shows ${resource} as they were ${moment}`);
+      this.#beginLastingFault(`the operator is killed; its next list shows ${resource} as they were ${moment}`);
       this.#addApiFault({ effect: 'staleList', resource, revision: change.revision - (side === 'before' ? 1 : 0) });
       this.#addApiFault({ effect: 'lagWatch', resource, delayMs: untilHealedMs });
-    } else this.#begin('the operator is killed while idle');
+    } else this.#beginFault('the operator is killed while idle');
     await operator.kill();
     return true;
   }
@@ -92,22 +92,22 @@ export class Injector {
     const action = actionOf(request);
     if (this.plan.kind !== 'fail' || request.dryRun || !this.#matches(action, target)) return;
     if (this.#occurrences + 1 !== this.plan.trigger.occurrence) return;
-    this.#begin('the apiserver refuses the next write');
+    this.#beginFault('the apiserver refuses the next write');
     const resource =
       request.subresource === '' ? target.resource : `${target.resource}/${request.subresource}`;
     this.#addApiFault({ effect: 'fail', code: 500, resource, count: 1 });
-    this.#dependencies.awaited.add(anyRequest);
+    this.#dependencies.awaitedResources.add(anyRequest);
   }
 
   /** Called between a write and its response. */
   async afterWrite(request: ObservedRequest, target: ObjectIdentity): Promise<'lose' | undefined> {
     if (!this.#reachesTrigger(actionOf(request), target) || this.plan.kind === 'fail') return undefined;
     if (this.plan.kind === 'kill') {
-      this.#begin('the operator is killed before it receives the response');
+      this.#beginFault('the operator is killed before it receives the response');
       await this.#dependencies.operator.kill();
     } else {
-      this.#begin('the write is applied, but its response is lost');
-      this.#dependencies.awaited.add(anyRequest);
+      this.#beginFault('the write is applied, but its response is lost');
+      this.#dependencies.awaitedResources.add(anyRequest);
     }
     return 'lose';
   }
@@ -115,16 +115,16 @@ export class Injector {
   beforeEvent(type: ChangeType, target: ObjectIdentity): void {
     if (this.plan.kind !== 'miss' || !this.#reachesTrigger(type, target)) return;
     this.#heldResource = target.resource;
-    this.#beginLasting(`the watch misses ${type} ${keyOf(target)} and all that follows`);
+    this.#beginLastingFault(`the watch misses ${type} ${keyOf(target)} and all that follows`);
     this.#addApiFault({ effect: 'holdWatch', resource: target.resource });
   }
 
   release(): void {
-    const { recorder, awaited } = this.#dependencies;
+    const { recorder, awaitedResources } = this.#dependencies;
     this.isActive = false;
     for (const handle of this.#handles) handle.heal();
     if (this.plan.kind === 'miss') {
-      awaited.add(this.#heldResource);
+      awaitedResources.add(this.#heldResource);
       recorder.add({ is: 'fault', text: 'the watch ends with 410 Gone' });
     } else if (this.plan.kind !== 'down') recorder.add({ is: 'fault', text: 'the watch catches up' });
   }
@@ -149,14 +149,14 @@ export class Injector {
     return 'trigger' in this.plan && this.#occurrences === this.plan.trigger.occurrence;
   }
 
-  #begin(text: string): void {
+  #beginFault(text: string): void {
     this.#hasBegun = true;
     this.#dependencies.recorder.add({ is: 'fault', text });
   }
 
-  #beginLasting(text: string): void {
+  #beginLastingFault(text: string): void {
     this.isActive = true;
-    this.#begin(text);
+    this.#beginFault(text);
   }
 
   #addApiFault(fault: Omit<ApiFault, 'kind'>): void {

@@ -99,8 +99,8 @@ function plansForUndoneChanges(
       if (trigger === undefined || until === undefined) return [];
       // Never withhold watch events across a stage that deletes an object. The operator would not remove its
       // finalizer, so the next step would still find the old object.
-      const between = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
-      const canBeHeld = between.every(({ steps }) => steps[0]?.do !== 'delete');
+      const interveningStages = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
+      const canBeHeld = interveningStages.every(({ steps }) => steps[0]?.do !== 'delete');
       if (!isDeleted || trigger.action === 'DELETED')
         return canBeHeld ? [{ step, kind: 'miss', trigger, until }] : [];
       // With a finalizer the operator cannot miss the deletion, but a stale list can show it a second time.

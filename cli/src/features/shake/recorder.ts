@@ -35,7 +35,7 @@ export class Recorder {
   readonly leases = new Map<string, ObjectIdentity>();
   step = -1;
   /** Incremented for every entry or request that counts as activity. */
-  activity = 0;
+  activityCount = 0;
   /** The number of changes in this stage. */
   changeCount = 0;
   readonly #ignores: readonly IgnoreRule[];
@@ -59,7 +59,7 @@ export class Recorder {
     this.#nowMs = nowMs;
   }
 
-  begin(step: number, text: string): void {
+  beginStage(step: number, text: string): void {
     this.step = step;
     this.changeCount = 0;
     this.#repeats.clear();
@@ -70,7 +70,7 @@ export class Recorder {
   /** Adds an entry that counts as activity. */
   add(event: RunEvent): void {
     this.#addEntry(event);
-    this.activity += 1;
+    this.activityCount += 1;
     this.#requestsMs.clear();
   }
 
@@ -102,11 +102,11 @@ export class Recorder {
     const lastMs = this.#requestsMs.get(signature);
     this.#requestsMs.set(signature, this.#nowMs());
     if (lastMs === undefined) {
-      this.activity += 1;
+      this.activityCount += 1;
       if (verb === 'list' || verb === 'watch')
         this.#addEntry({ is: 'read', verb, resource: target.resource, allowsStale });
     } else if (isWrite(request) && this.#nowMs() - lastMs < busyLoopMs) {
-      this.activity += 1;
+      this.activityCount += 1;
       this.#countRepeat(target, 'is written without effect');
     }
     return target;
@@ -159,12 +159,12 @@ export class Recorder {
 
   /** Describes the busiest object of a stage that does not settle. */
   unrest(stableNames: StableNames): Difference {
-    const [busiest] = [...this.#repeats.values()].sort((a, b) => b.count - a.count);
-    const object = busiest === undefined ? '' : stableNames.label(busiest.target);
+    const [busiestObject] = [...this.#repeats.values()].sort((a, b) => b.count - a.count);
+    const object = busiestObject === undefined ? '' : stableNames.label(busiestObject.target);
     const cause =
-      busiest === undefined
+      busiestObject === undefined
         ? 'it keeps sending new requests'
-        : `${object} ${busiest.how} repeatedly (${busiest.count} times)`;
+        : `${object} ${busiestObject.how} repeatedly (${busiestObject.count} times)`;
     return { in: 'rest', object, path: '', text: `the operator does not settle: ${cause}` };
   }
 

@@ -18,7 +18,7 @@ import { Operator, type OperatorEnvironment, type OperatorOptions } from './oper
 import { actionOf, Recorder } from './recorder.js';
 import { withOutput } from './report.js';
 import type { RunRequest } from './search.js';
-import { check, stepOperations } from './steps.js';
+import { checkExpectation, stepOperations } from './steps.js';
 import { followStore } from './store-changes.js';
 
 export interface OperatorCluster extends OperatorEnvironment {
@@ -91,7 +91,7 @@ class ScenarioRun {
   readonly #injector: Injector | undefined;
   readonly #timeoutMs: number;
   readonly #stopped = new AbortController();
-  readonly #awaited = new Set<string>();
+  readonly #awaitedWatches = new Set<string>();
   readonly #pausesMs = new Map<number, number>();
   #lastCounts = { activity: 0, changes: 0 };
   #idleMs = 0;
@@ -121,7 +121,7 @@ class ScenarioRun {
         recorder: this.#recorder,
         operator,
         stableNames: baseline.stableNames,
-        awaited: this.#awaited,
+        awaitedResources: this.#awaitedWatches,
       });
   }
 
@@ -130,7 +130,7 @@ class ScenarioRun {
     let differences: readonly Difference[] = [];
     try {
       await followStore(internalsOf(this.#cluster).store, this.#stopped.signal, {
-        changed: (change) => this.#recorder.recordChange(change),
+        onChange: (change) => this.#recorder.recordChange(change),
         onError: (error) => this.#stopped.abort(error),
       });
       for (const stage of this.#baseline.stages) {
@@ -165,7 +165,7 @@ class ScenarioRun {
         const target = this.#recorder.recordRequest(request);
         if (target === undefined) return;
         const action = actionOf(request);
-        if (this.#awaited.delete(action === 'watch' ? target.resource : anyRequest)) this.#idleMs = 0;
+        if (this.#awaitedWatches.delete(action === 'watch' ? target.resource : anyRequest)) this.#idleMs = 0;
         this.#injector?.beforeRequest(request, target);
       },
       onResponse: (request, response) => {
@@ -190,7 +190,7 @@ class ScenarioRun {
   }
 
   async #runStage({ step, text, steps }: Stage): Promise<void> {
-    this.#recorder.begin(step, text);
+    this.#recorder.beginStage(step, text);
     this.#exits = 0;
     this.#unchangedMs = 0;
     this.#lastCounts.changes = 0;
@@ -265,7 +265,7 @@ class ScenarioRun {
     let heldSinceMs: number | undefined;
     while (this.#injector?.outlastsStage !== true) {
       await this.#tick();
-      const { holds, saw } = await this.#retryOnWebhookFailure(() => check(this.#client, step.expectation));
+      const { holds, saw } = await this.#retryOnWebhookFailure(() => checkExpectation(this.#client, step.expectation));
       if (holds) {
         heldSinceMs ??= this.#nowMs();
         if (this.#nowMs() - heldSinceMs >= forMs) return;
@@ -285,19 +285,19 @@ class ScenarioRun {
   /** Waits until the cluster settles. Throws `Differs` if its state is then not the expected one. */
   async #settle(): Promise<void> {
     const startMs = this.#nowMs();
-    let comparedAt: number | undefined;
+    let comparedActivityCount: number | undefined;
     for (;;) {
       await this.#tick();
       this.#failIfUnsettled(startMs);
       if (this.#idleMs < this.#quietMs()) continue;
       if (this.#injector?.outlastsStage) return;
       if (this.#hasTimedOut()) break;
-      if (this.#injector?.isActive || this.#awaited.size > 0 || comparedAt === this.#recorder.activity)
+      if (this.#injector?.isActive || this.#awaitedWatches.size > 0 || comparedActivityCount === this.#recorder.activityCount)
         continue;
-      comparedAt = this.#recorder.activity;
+      comparedActivityCount = this.#recorder.activityCount;
       if (this.#isAsExpected()) return;
     }
-    this.#awaited.clear();
+    this.#awaitedWatches.clear();
     const differences = this.#differences();
     if (differences.length > 0) throw new Differs(differences);
   }
@@ -353,18 +353,18 @@ class ScenarioRun {
     if (this.#recorder.isRunaway) throw new Differs([this.#recorder.unrest(this.#baseline.stableNames)]);
     this.#releaseFault();
     await this.#supervise();
-    const { activity, changeCount, step } = this.#recorder;
+    const { activityCount, changeCount, step } = this.#recorder;
     if (changeCount !== this.#lastCounts.changes) {
       this.#pausesMs.set(step, Math.max(this.#pausesMs.get(step) ?? 0, this.#unchangedMs));
       this.#unchangedMs = 0;
     }
-    if (activity !== this.#lastCounts.activity || this.#startingSinceMs !== undefined) this.#idleMs = 0;
+    if (activityCount !== this.#lastCounts.activity || this.#startingSinceMs !== undefined) this.#idleMs = 0;
     else {
       const elapsedMs = this.#operator.isBusy() ? busyTickMs : tickMs;
       this.#idleMs += elapsedMs;
       this.#unchangedMs += elapsedMs;
     }
-    this.#lastCounts = { activity, changes: changeCount };
+    this.#lastCounts = { activity: activityCount, changes: changeCount };
   }
 
   /** Heals a lasting fault once the operator has become idle, or has kept retrying for too long. */
@@ -372,10 +372,10 @@ class ScenarioRun {
     const injector = this.#injector;
     if (!injector?.isActive || injector.outlastsStage || this.#startingSinceMs !== undefined) return;
     const { quietMs, patienceMs } = this.#settings;
-    const idleMs = this.#recorder.activity === this.#lastCounts.activity ? this.#idleMs : 0;
+    const idleMs = this.#recorder.activityCount === this.#lastCounts.activity ? this.#idleMs : 0;
     const requiredIdleMs = injector.plan.kind === 'stale' ? 2 * quietMs : quietMs;
-    if (this.#awaited.size === 0) this.#faultMs += this.#operator.isBusy() ? busyTickMs : tickMs;
-    if (idleMs >= (this.#awaited.size === 0 ? requiredIdleMs : patienceMs) || this.#faultMs >= 2 * patienceMs)
+    if (this.#awaitedWatches.size === 0) this.#faultMs += this.#operator.isBusy() ? busyTickMs : tickMs;
+    if (idleMs >= (this.#awaitedWatches.size === 0 ? requiredIdleMs : patienceMs) || this.#faultMs >= 2 * patienceMs)
       injector.release();
   }
 
@@ -421,7 +421,7 @@ class ScenarioRun {
           if (!isNotFound(error)) throw error;
         });
     if (this.#hasEverConnected) this.#recorder.add({ is: 'note', text: 'the operator restarts' });
-    for (const resource of this.#baseline.watchedAtStart()) this.#awaited.add(resource);
+    for (const resource of this.#baseline.watchedAtStart()) this.#awaitedWatches.add(resource);
     await this.#operator.start();
     this.#startingSinceMs = this.#nowMs();
   }

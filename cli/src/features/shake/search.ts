@@ -6,7 +6,7 @@ import { counted } from '../../host/words.js';
 import { Baseline } from './baseline.js';
 import type { Finding, Outcome, Plan, PlanKind, PlanResult, Report, Run, Stage } from './contract.js';
 import {
-  byLength,
+  compareBySimplicity,
   commonDifferences,
   type Failure,
   groupByCause,
@@ -109,7 +109,7 @@ class Search {
         unsettledRun === undefined
           ? groupByCause([...this.#failures.values()]).flatMap((group) =>
               group
-                .toSorted(byLength)
+                .toSorted(compareBySimplicity)
                 .slice(0, 1)
                 .map((shortest) => this.#finding(shortest, group)),
             )
@@ -213,7 +213,7 @@ class Search {
    * scenario needs its own baseline.
    */
   async #shrink(group: readonly Failure[]): Promise<void> {
-    const [shortest] = group.toSorted(byLength);
+    const [shortest] = group.toSorted(compareBySimplicity);
     if (shortest === undefined) return;
     const { plan } = shortest;
     const symptom = symptomOf(shortest.run.differences);

@@ -20,7 +20,7 @@ interface Group extends Counts {
 }
 
 const uid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
-const address = /\b\d{1,3}(?:\.\d{1,3}){3}\b/g;
+const ipPattern = /\b\d{1,3}(?:\.\d{1,3}){3}\b/g;
 const timestampPattern = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d)?/g;
 const tokenVolume = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
@@ -115,7 +115,7 @@ export class State {
     const textWithStableNames = this.#generatedNames === undefined ? text : text.replace(this.#generatedNames, placeholder);
     return textWithStableNames
       .replace(uid, placeholder)
-      .replace(address, placeholder)
+      .replace(ipPattern, placeholder)
       .replace(timestampPattern, '<time>')
       .replace(tokenVolume, 'kube-api-access-*');
   }

@@ -36,7 +36,7 @@ export function stepOperations(tools: ApplyTools, step: Step): (() => Promise<Ob
 }
 
 /** Evaluates the condition of a `wait` or `expect` step once. Rejects with ApiError. */
-export async function check(client: Client, { condition }: Expectation): Promise<ConditionResult> {
+export async function checkExpectation(client: Client, { condition }: Expectation): Promise<ConditionResult> {
   if (condition.is === 'pods') return checkPods(condition, client);
   if (condition.is !== 'object') throw new Error(`stagesOf() must refuse the condition '${condition.is}'`);
   const { kind, target } = await resolveTarget(client, condition.name);

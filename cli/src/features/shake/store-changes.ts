@@ -25,20 +25,20 @@ export function resourceOf({
 }
 
 /**
- * Calls `changed` for every existing object before resolving, and then for each change until the signal
+ * Calls `onChange` for every existing object before resolving, and then for each change until the signal
  * aborts. `kubelab shake` watches the store directly because, unlike the API, the store orders changes across
  * all kinds, including CRDs that the operator creates later.
  */
 export async function followStore(
   store: Store,
   signal: AbortSignal,
-  { changed, onError }: { changed(change: StoreChange): void; onError(error: unknown): void },
+  { onChange, onError }: { onChange(change: StoreChange): void; onError(error: unknown): void },
 ): Promise<void> {
   const emitChange = (type: ChangeType, stored: KeyValue, revision: number) => {
     const [, , group = '', plural = ''] = decoder.decode(stored.key).split('/');
     const resource = resourceOf({ group: group === 'core' ? '' : group, resource: plural });
     const object: unknown = JSON.parse(decoder.decode(stored.value));
-    if (isKubeObject(object)) changed({ type, resource, object, revision });
+    if (isKubeObject(object)) onChange({ type, resource, object, revision });
   };
   const { header, kvs } = await store.range(allObjects);
   for (const kv of kvs) emitChange('ADDED', kv, header.revision);

@@ -49,19 +49,19 @@ const exercise: Format = {
  * From a user's folder, it takes only the scenarios and the files that they apply. Rejects if one of them is
  * invalid.
  */
-export async function readSiteFiles(disk: Disk, root: string, custom: CustomFolders): Promise<SiteFile[]> {
-  const { invalid } = await listExercises(disk, custom.exercises === undefined ? [] : [custom.exercises]);
+export async function readSiteFiles(disk: Disk, root: string, customFolders: CustomFolders): Promise<SiteFile[]> {
+  const { invalid } = await listExercises(disk, customFolders.exercises === undefined ? [] : [customFolders.exercises]);
   if (invalid.length > 0) throw new UsageError(invalid.join('\n'));
   const files = new Map<string, string>();
-  const builtIn = (name: string) => (custom.onlyOwn ? undefined : join(root, 'examples', name));
+  const builtInFolder = (name: string) => (customFolders.onlyOwn ? undefined : join(root, 'examples', name));
   for (const folder of ['examples', 'examples/course'])
     for (const name of (await disk.list(join(root, folder))).filter((file) => file.endsWith('.yaml')))
       files.set(`${folder}/${name}`, await readUserFile(disk, join(root, folder, name)));
   const folders = [
-    [builtIn('labs'), lab, 'examples/labs'],
-    [custom.labs, lab, 'examples/labs'],
-    [builtIn('exercises'), exercise, 'examples/exercises'],
-    [custom.exercises, exercise, 'own/exercises'],
+    [builtInFolder('labs'), lab, 'examples/labs'],
+    [customFolders.labs, lab, 'examples/labs'],
+    [builtInFolder('exercises'), exercise, 'examples/exercises'],
+    [customFolders.exercises, exercise, 'own/exercises'],
   ] as const;
   for (const [folder, format, destination] of folders)
     for (const [path, text] of folder === undefined ? [] : await readFolder(disk, folder, format))
@@ -82,13 +82,13 @@ async function readFolder(disk: Disk, folder: string, format: Format): Promise<S
     if (file === undefined) continue;
     const { text, files } = file;
     siteFiles.push([main, text]);
-    for (const [name, applied] of Object.entries(files)) {
+    for (const [name, manifestText] of Object.entries(files)) {
       const path = posix.join(dirname(main), name);
       if (path.startsWith('../'))
         throw new UsageError(
           `${join(folder, main)} applies ${name}; a site publishes only files within ${folder}`,
         );
-      siteFiles.push([path, applied]);
+      siteFiles.push([path, manifestText]);
     }
   }
   if (siteFiles.length === 0) throw new UsageError(`${folder} has no ${format.pattern}`);

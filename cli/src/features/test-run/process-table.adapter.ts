@@ -41,10 +41,10 @@ export function findTree({ pids, group, variable }: TreeTraits): ProcessRow[] {
  */
 function possibleOrphans(rows: readonly ProcessRow[]): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
-  const adopters = new Set([1, process.pid]);
-  for (const pid of adopters) adopters.add(byPid.get(pid)?.parent ?? 1);
+  const ancestorPids = new Set([1, process.pid]);
+  for (const pid of ancestorPids) ancestorPids.add(byPid.get(pid)?.parent ?? 1);
   const selfStartTicks = byPid.get(process.pid)?.startTicks ?? 0;
-  return rows.filter(({ parent, startTicks }) => adopters.has(parent) && startTicks > selfStartTicks);
+  return rows.filter(({ parent, startTicks }) => ancestorPids.has(parent) && startTicks > selfStartTicks);
 }
 
 function listFromProc(): ProcessRow[] {

@@ -86,7 +86,7 @@ function startError(program: string, error: unknown): UsageError {
 class SpawnedTree implements ProcessTree {
   readonly pid: number | undefined;
   readonly exited: Promise<number>;
-  readonly #closed: Promise<unknown>;
+  readonly #streamsClosed: Promise<unknown>;
   readonly #child: ChildProcess;
   readonly #markerVariable: string;
   readonly #group: number | undefined;
@@ -100,7 +100,7 @@ class SpawnedTree implements ProcessTree {
     this.exited = new Promise((resolve) => {
       child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : exitCodeOfSignal(signal)));
     });
-    this.#closed = new Promise((resolve) => child.once('close', resolve));
+    this.#streamsClosed = new Promise((resolve) => child.once('close', resolve));
     if (liveTrees.size === 0) process.on('exit', killLiveTrees);
     liveTrees.add(this);
   }
@@ -131,7 +131,7 @@ class SpawnedTree implements ProcessTree {
     }
     liveTrees.delete(this);
     if (liveTrees.size === 0) process.off('exit', killLiveTrees);
-    await Promise.race([this.#closed, sleep(outputWaitMsMax, undefined, { ref: false })]);
+    await Promise.race([this.#streamsClosed, sleep(outputWaitMsMax, undefined, { ref: false })]);
     this.#child.stdout?.destroy();
     this.#child.stderr?.destroy();
   }

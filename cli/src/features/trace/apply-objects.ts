@@ -62,7 +62,7 @@ export async function targetOf(
  * Applies an object server-side. Retries while the apiserver or the etcd leader is unavailable, which is
  * safe because applying is idempotent.
  */
-export async function applyOne(
+export async function applyTarget(
   { host, client, tracer, root, untilMs }: ApplyContext,
   target: Target,
 ): Promise<void> {

@@ -4,7 +4,7 @@
 import type { KubeObject, ManagedFieldsEntry } from '@kubelab/api';
 import type { Change } from '@kubelab/history/changes';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
-import { changesOf } from '@kubelab/telemetry/contents';
+import { describeChanges } from '@kubelab/telemetry/contents';
 import { withoutCredentials } from '@kubelab/telemetry/redaction';
 import type { StoredState } from './object-states.js';
 import { isContinued, spanSubject } from './trace-way.js';
@@ -47,13 +47,13 @@ export function historyOf(
   spans: readonly SpanRecord[],
   hideValues: boolean,
 ): ObjectRevision[] {
-  const byId = new Map(spans.map((span) => [span.spanId, span]));
+  const spansById = new Map(spans.map((span) => [span.spanId, span]));
   return states.map((state, index) => {
     const { revision, version, trace, change, followsGap = false } = state;
     const type = change?.type ?? (version === 1 ? 'created' : 'updated');
     const previousState = type === 'created' ? undefined : states[index - 1];
     const writeSpan = writeSpanOf(state, spans);
-    const causes = writeSpan === undefined ? [] : causesOf(writeSpan, byId);
+    const causes = writeSpan === undefined ? [] : causesOf(writeSpan, spansById);
     const guess = inferWriter(state, followsGap ? undefined : previousState);
     const user = change?.user ?? causes[0]?.attributes['enduser.id'];
     return {
@@ -96,10 +96,10 @@ export function writeSpanOf(
 function differences(previousState: StoredState, state: StoredState, hideValues: boolean): string[] {
   const change = state.change ?? previousState.change;
   // Masks credentials in a state from the store, as the history does, so that both can be compared.
-  const comparable = ({ object }: StoredState): unknown =>
+  const toComparable = ({ object }: StoredState): unknown =>
     change === undefined ? object : JSON.parse(withoutCredentials(change, JSON.stringify(object)));
   const keyChanges = (state.change?.changedKeys ?? []).map((key) => `data[${key}] changed`);
-  return [...keyChanges, ...changesOf(comparable(previousState), comparable(state), hideValues)];
+  return [...keyChanges, ...describeChanges(toComparable(previousState), toComparable(state), hideValues)];
 }
 
 /**
@@ -126,11 +126,11 @@ function managerText({ manager, subresource }: Pick<ManagedFieldsEntry, 'manager
 }
 
 /** Returns the span's ancestors, nearest first. */
-function causesOf(writeSpan: SpanRecord, byId: ReadonlyMap<string, SpanRecord>): SpanRecord[] {
+function causesOf(writeSpan: SpanRecord, spansById: ReadonlyMap<string, SpanRecord>): SpanRecord[] {
   const causes: SpanRecord[] = [];
-  for (let ancestor = byId.get(writeSpan.parentSpanId); ancestor !== undefined && !causes.includes(ancestor); ) {
+  for (let ancestor = spansById.get(writeSpan.parentSpanId); ancestor !== undefined && !causes.includes(ancestor); ) {
     causes.push(ancestor);
-    ancestor = byId.get(ancestor.parentSpanId);
+    ancestor = spansById.get(ancestor.parentSpanId);
   }
   return causes;
 }

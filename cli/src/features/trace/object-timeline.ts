@@ -119,10 +119,10 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
 async function readSpans({ host, cluster, history }: TimelineRequest, states: readonly StoredState[]) {
   const recorded = history === undefined ? [] : await recordedSpans(history, traceIdsOf(states));
   const missingIds = traceIdsOf(states.filter((state) => writeSpanOf(state, recorded) === undefined));
-  const collected = await collectTraces(host, cluster, missingIds.slice(0, tracesMax), {
+  const componentSpans = await collectTraces(host, cluster, missingIds.slice(0, tracesMax), {
     isQueried: ({ kind }) => kind !== 'history',
   });
-  const all = [...recorded, ...collected.spans];
+  const all = [...recorded, ...componentSpans.spans];
   return [...new Map(all.map((span) => [span.spanId, span])).values()];
 }
 

@@ -39,12 +39,12 @@ export class SeenMessageKinds {
     if (withKind.length > 0) return `${kind} is sent here: ${shortList(withKind)}`;
     const matches = (name: string | undefined, part: string | undefined) =>
       name === undefined || kindOf(name) === part;
-    const between = routes.filter(([route]) => {
+    const matchingRoutes = routes.filter(([route]) => {
       const [sender, receiver] = route.split(' > ');
       return matches(from, sender) && matches(to, receiver);
     });
-    if (between.length > 0)
-      return `kinds of messages there: ${shortList(between.flatMap(([, kinds]) => [...kinds]))}`;
+    if (matchingRoutes.length > 0)
+      return `kinds of messages there: ${shortList(matchingRoutes.flatMap(([, kinds]) => [...kinds]))}`;
     return routes.length === 0
       ? 'no component has sent anything'
       : `messages are sent here: ${shortList(routes.map(([route]) => route))}`;

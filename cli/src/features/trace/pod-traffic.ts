@@ -24,7 +24,7 @@ interface TrafficEvidence {
   readonly timeMs: number;
   readonly pods: readonly ObservedPod[];
   /** The active faults that block pod traffic. */
-  readonly cuts: readonly PodCut[];
+  readonly blockingFaults: readonly PodCut[];
 }
 
 export function isTraffic(record: MessageRecord): record is TrafficRecord {
@@ -73,7 +73,7 @@ export class PodTraffic {
     }));
   }
 
-  #factsOf({ pods, cuts }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, TrafficState> {
+  #factsOf({ pods, blockingFaults }: TrafficEvidence, observed: ObservedPod | undefined): Map<string, TrafficState> {
     const subject = shortKey(this.#podKey);
     const facts = new Map<string, TrafficState>();
     if (observed !== undefined) {
@@ -84,11 +84,11 @@ export class PodTraffic {
     } else if (this.#printed.has('pod')) {
       facts.set('pod', { state: 'not observed', subject, detail: 'its sockets are no longer reported' });
     }
-    for (const { id, text } of cuts.filter(({ targets }) => targets.has(this.#podKey))) {
+    for (const { id, text } of blockingFaults.filter(({ targets }) => targets.has(this.#podKey))) {
       facts.set(`fault ${id}`, { state: 'cut', subject, detail: `fault ${id}: ${text}`, faultId: id });
     }
     for (const flow of podFlows(pods).filter((each) => involves(each, { kind: 'pod', key: this.#podKey }))) {
-      facts.set(flow.id, flowFact(flow, cuts));
+      facts.set(flow.id, flowFact(flow, blockingFaults));
     }
     return facts;
   }

@@ -12,7 +12,7 @@ import {
   WireError,
   withQueryTimeout,
 } from '@kubelab/wire';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 import { PodTraffic, type TrafficRecord } from './pod-traffic.js';
@@ -49,17 +49,17 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
     warned.add(text);
     return undefined;
   };
-  let cuts: readonly PodCut[] = [];
+  let blockingFaults: readonly PodCut[] = [];
   while (!signal.aborted) {
     const [pods = [], latestCuts] = await Promise.all([
       readSockets(options).catch(warnOnce('pod sockets are unknown')),
       readCuts(options).catch(warnOnce('active faults are unknown')),
     ]);
     if (signal.aborted) return;
-    cuts = latestCuts ?? cuts;
-    for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, cuts })) take(record);
+    blockingFaults = latestCuts ?? blockingFaults;
+    for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults })) take(record);
     if (!forever) return;
-    await timers.sleep(socketSampleMs, signal).catch(() => aborted(signal));
+    await timers.sleep(socketSampleMs, signal).catch(() => waitForAbort(signal));
   }
 }
 

@@ -1,5 +1,5 @@
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
-import { componentStatus, type SupervisorClient } from '@kubelab/supervisor/control';
+import { queryComponentStatus, type SupervisorClient } from '@kubelab/supervisor/control';
 import type {
   RaftMemberStatus,
   RecordedStatus,
@@ -209,7 +209,7 @@ export class Recorder {
       if (!(error instanceof UsageError || error instanceof WireError)) throw error;
     }
     const { world } = this.#options.host;
-    return Promise.all(this.#targets().map((target) => componentStatus(world, target, target.client)));
+    return Promise.all(this.#targets().map((target) => queryComponentStatus(world, target, target.client)));
   }
 
   async #raftStatuses(): Promise<RaftMemberStatus[]> {

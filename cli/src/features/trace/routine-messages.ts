@@ -10,7 +10,7 @@ export const routineDescription = "leases, heartbeats, health checks and kubelab
  * are hidden by default.
  */
 const observers = /^(kubelab(-|$)|history-\d+$)/;
-const changingRequests = /^(POST|PUT|PATCH|DELETE)\b/;
+const mutationPattern = /^(POST|PUT|PATCH|DELETE)\b/;
 const readPattern = /^(GET|store\.range)\b/;
 /** The reads that apiservers and etcd members make to serve a request. */
 const storeReads = /^(store\.range|ReadIndex)/;
@@ -67,7 +67,7 @@ export class RoutineMessages {
 /** Whether a kubelab command or history-0 is only reading. Writes, as by `trace apply`, do not count. */
 function isObservation({ from, to, kind }: MessageRecord): boolean {
   const observer = [from, to].find((name) => observers.test(name));
-  return observer !== undefined && !(observer.startsWith('kubelab') && changingRequests.test(kind));
+  return observer !== undefined && !(observer.startsWith('kubelab') && mutationPattern.test(kind));
 }
 
 /** A set of times with a resolution of `nearMs`. */

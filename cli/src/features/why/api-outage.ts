@@ -69,19 +69,19 @@ export async function probeApi(
       readCaches(queries, apiservers),
       queries.queryAll(members, raftRole),
     ]);
-    const [cache] = caches.values.toSorted((a, b) => b.value - a.value);
+    const [newestCache] = caches.values.toSorted((a, b) => b.value - a.value);
     const etcdIssue = etcdProblem(roles);
     const isConnected = apiservers.some((spec) => queries.getTarget(spec).client.connected);
-    const isLagging = cache !== undefined && world.clock.nowMs() - cache.value > cacheAgeMaxMs;
+    const isLagging = newestCache !== undefined && world.clock.nowMs() - newestCache.value > cacheAgeMaxMs;
     // Without any sign of a failure, the read is probably just slow, and gets more time.
     if (etcdIssue === undefined) await (roles.missing.length > 0 || isLagging ? queryTimeout : consistentRead);
     const summary =
       etcdIssue ?? (isConnected ? 'reads from etcd do not complete in time' : 'no apiserver responds');
     return {
-      apiserver: findApiserver(cache?.name),
+      apiserver: findApiserver(newestCache?.name),
       outage: [summary, ...describeMissing([...roles.missing, ...caches.missing])].join('; '),
       isEtcdUnavailable: etcdIssue !== undefined,
-      cacheAsOfMs: cache?.value || undefined,
+      cacheAsOfMs: newestCache?.value || undefined,
     };
   };
   const explained = explain();
@@ -129,11 +129,11 @@ const raftRole: QueryWork<unknown> = async (client, callOptions) =>
 export function etcdProblem({ values, missing }: PartialResult<unknown>): string | undefined {
   const responding = values.filter(({ value }) => value !== 'learner').length;
   const voters = responding + missing.length;
-  const busy = missing.filter(({ reason }) => reason === 'busy').length;
+  const busyCount = missing.filter(({ reason }) => reason === 'busy').length;
   if (voters === 0) return undefined;
-  if (responding + busy <= voters / 2)
+  if (responding + busyCount <= voters / 2)
     return `etcd has no quorum (${responding} of ${voters} members responding)`;
-  return busy > 0 || values.some(({ value }) => value === 'leader')
+  return busyCount > 0 || values.some(({ value }) => value === 'leader')
     ? undefined
     : 'etcd has no reachable leader';
 }

@@ -1,8 +1,8 @@
 import type { Pod, ServicePort } from '@kubelab/api';
 import {
   backendsOf,
-  because,
-  configurationChanges,
+  prependSymptom,
+  findConfigChanges,
   type Finding,
   get,
   isProblem,
@@ -51,10 +51,10 @@ export async function diagnoseObject(
   const { lastKnown, nowMs } = evidence;
   const pods = await podsOf(evidence, target);
   const serving = target.kind === 'Ingress' ? await backendPods(evidence, target) : pods;
-  const [direct, dependencies, configuration] = await Promise.all([
+  const [direct, dependencies, configChanges] = await Promise.all([
     findingsOf(evidence, target, { pods, port }),
     failingDependencies(evidence, serving),
-    configurationChanges(evidence, serving),
+    findConfigChanges(evidence, serving),
   ]);
   const findings = withDependencies(target, direct, dependencies.causes);
   const hasProblem = findings.some(isProblem);
@@ -65,7 +65,7 @@ export async function diagnoseObject(
     ({ kind }) => kind === target.kind || !/^(Pod|ReplicaSet|Node|Kubelet|Component|Fault)$/.test(kind),
   );
   const unexplained = causingChanges.every(({ isCircumstantial }) => isCircumstantial)
-    ? configuration.filter((change) => !causingChanges.some((other) => isSameChange(change, other)))
+    ? configChanges.filter((change) => !causingChanges.some((other) => isSameChange(change, other)))
     : [];
   const allTraffic = isService ? await evidence.traffic(`${target.namespace}/${target.name}`) : {};
   const traffic = port ? trafficOfPort(allTraffic, port) : allTraffic;
@@ -115,17 +115,17 @@ function withDependencies(
   const roots = new Set(direct.map(rootOf));
   const healthy = direct.find(({ state }) => state === 'works')?.links[0]?.text;
   const text = healthy ? `${healthy}, but a dependency is failing` : 'has a failing dependency';
-  const added = causes
+  const dependencyFindings = causes
     .filter((cause) => !roots.has(rootOf(cause)) && roots.add(rootOf(cause)))
     .map(
       (cause): Finding => ({
-        ...because(target, text, cause),
+        ...prependSymptom(target, text, cause),
         state: 'doubtful',
         symptom: 'dependency',
         isExpected: undefined,
       }),
     );
-  return added.length === 0 ? direct : [...direct.filter(({ state }) => state !== 'works'), ...added];
+  return dependencyFindings.length === 0 ? direct : [...direct.filter(({ state }) => state !== 'works'), ...dependencyFindings];
 }
 
 /** Marks a healthy finding as uncertain, because it is based on stale objects from before an API outage. */

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { type FaultRecord, kindOf } from '@kubelab/chaos';
 import {
-  because,
+  prependSymptom,
   type Finding,
   finding,
   get,
@@ -24,7 +24,7 @@ export function faultFinding({ id, text }: FaultRecord, state: Finding['state'] 
 }
 
 /** Returns undefined if the component is running, or its state is unknown. */
-export function componentFailure({ components, faults }: LiveEvidence, name: string): Finding | undefined {
+export function findComponentFailure({ components, faults }: LiveEvidence, name: string): Finding | undefined {
   const { state = 'up' } = components.find((component) => component.name === name) ?? {};
   if (state === 'up') return undefined;
   const ref = { kind: kindOf(name) === 'kubelet' ? 'Kubelet' : 'Component', namespace: '', name };
@@ -34,7 +34,7 @@ export function componentFailure({ components, faults }: LiveEvidence, name: str
       record.targets.includes(name) &&
       ['kill', 'stop', 'pause', 'powerOff', 'certificate'].includes(record.fault.kind),
   );
-  if (fault !== undefined) return because(ref, text, faultFinding(fault));
+  if (fault !== undefined) return prependSymptom(ref, text, faultFinding(fault));
   const remedy = "'kubelab incidents' shows what happened, and how to bring it back.";
   return { ...finding('broken', ref, text), remedy, isFault: true };
 }
@@ -45,7 +45,7 @@ export function instancesOf({ components }: LiveEvidence, kind: string): string[
 
 /** Returns the failure of one instance if all instances of the kind have failed. */
 export function kindFailure(evidence: LiveEvidence, kind: string): Finding | undefined {
-  const failures = instancesOf(evidence, kind).map((name) => componentFailure(evidence, name));
+  const failures = instancesOf(evidence, kind).map((name) => findComponentFailure(evidence, name));
   return failures.includes(undefined) ? undefined : failures[0];
 }
 
@@ -54,13 +54,13 @@ export async function nodeDisruption(evidence: LiveEvidence, name: string): Prom
   const ref = { kind: 'Node', namespace: '', name };
   const node = await get(evidence, 'Node', ref);
   const notReady = node && diagnoseNotReady(node);
-  const kubeletFailure = componentFailure(evidence, name);
+  const kubeletFailure = findComponentFailure(evidence, name);
   const nodeFault = evidence.faults.find(
     ({ nodes, fault }) => fault.kind !== 'partition' && nodes?.includes(name),
   );
   const cause = nodeFault ? faultFinding(nodeFault) : kubeletFailure;
   if (cause !== undefined)
-    return because(
+    return prependSymptom(
       ref,
       notReady ? 'is NotReady' : 'is unavailable, although the API still shows it as Ready',
       cause,
@@ -86,10 +86,10 @@ export async function podDisruption(
     const impact = impactOn(record, pod);
     if (impact === undefined || (impact === 'peer' && !includesPeers)) return [];
     const text = `on ${nodeName} ${impact === 'total' ? 'does not respond' : 'has a disrupted network'}`;
-    return because(ref, text, faultFinding(record, impact === 'total' ? 'broken' : 'doubtful'));
+    return prependSymptom(ref, text, faultFinding(record, impact === 'total' ? 'broken' : 'doubtful'));
   });
   const nodeFinding = await nodeDisruption(evidence, nodeName);
   if (nodeFinding !== undefined)
-    findings.unshift(because(ref, `is on ${nodeName}`, { ...nodeFinding, state: 'doubtful' }));
+    findings.unshift(prependSymptom(ref, `is on ${nodeName}`, { ...nodeFinding, state: 'doubtful' }));
   return worst(findings);
 }

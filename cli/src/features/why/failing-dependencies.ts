@@ -1,7 +1,7 @@
 import type { Pod, ServicePort } from '@kubelab/api';
 import { keyOf, splitKey } from '@kubelab/client';
 import {
-  because,
+  prependSymptom,
   diagnoseDenial,
   type Finding,
   get,
@@ -14,7 +14,7 @@ import {
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
-import { ago, limited } from './notes.js';
+import { formatAgo, limited } from './notes.js';
 import { findingsOf, podsOf } from './object-findings.js';
 import type { LiveEvidence } from './read-evidence.js';
 
@@ -72,7 +72,7 @@ export async function failingDependencies(
     for (const next of await edgesOf(evidence, servers)) paths.push([next, ...path]);
     if (failure === undefined) continue;
     const chain = path.reduce(
-      (cause, step) => because(refOf(step.client), edgeText(step, evidence.nowMs), cause),
+      (cause, step) => prependSymptom(refOf(step.client), edgeText(step, evidence.nowMs), cause),
       failure,
     );
     const isInUse = path.every(({ lastSeenAtMs }) => lastSeenAtMs !== undefined && evidence.nowMs - lastSeenAtMs < inUseMs);
@@ -91,7 +91,7 @@ export async function failingDependencies(
 function edgeText({ server, lastSeenAtMs }: Edge, nowMs: number): string {
   return lastSeenAtMs === undefined
     ? `names ${nameOf(server)} in its settings`
-    : `connects to ${nameOf(server)} (last seen ${ago(nowMs - lastSeenAtMs)})`;
+    : `connects to ${nameOf(server)} (last seen ${formatAgo(nowMs - lastSeenAtMs)})`;
 }
 
 /** Returns the observed connections, latest first, and then the other Services that the settings name. */

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { keyOf } from '@kubelab/client';
 import {
-  counted,
+  pluralize,
   type Finding,
   hasOldValue,
   nameOf,
@@ -23,10 +23,10 @@ const recentRestartMs = 300_000;
 
 export function limited(notes: readonly string[]): string[] {
   const omittedCount = notes.length - notesMax;
-  return omittedCount > 0 ? [...notes.slice(0, notesMax), `${counted(omittedCount, 'similar note')} omitted`] : [...notes];
+  return omittedCount > 0 ? [...notes.slice(0, notesMax), `${pluralize(omittedCount, 'similar note')} omitted`] : [...notes];
 }
 
-export const ago = (durationMs: number): string =>
+export const formatAgo = (durationMs: number): string =>
   `${formatDuration(Math.max(1, Math.round(durationMs / 1_000)) * 1_000)} ago`;
 
 /** Lists the faults and failed components that no finding names, and the data that could not be read. */
@@ -63,7 +63,7 @@ export function oldSettingsNotes(pods: readonly Pod[], changes: readonly ObjectC
       const count = pods.filter((pod) => hasOldValue(pod, change)).length;
       return count === 0
         ? []
-        : `${counted(count, 'pod')} started before ${nameOf(change)} changed, and will use the old value until restarted`;
+        : `${pluralize(count, 'pod')} started before ${nameOf(change)} changed, and will use the old value until restarted`;
     });
   return [...new Set(notes)];
 }
@@ -72,12 +72,12 @@ export function trafficNotes(
   { succeededMs = 0, failedMs = 0, failures }: Traffic,
   { nowMs, works }: { readonly nowMs: number; readonly works: boolean },
 ): string[] {
-  if (works && failures?.denied) return [`NetworkPolicies denied ${counted(failures.denied, 'connection')}`];
+  if (works && failures?.denied) return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
   const isUntested = failedMs > succeededMs && (works || nowMs - failedMs > staleMs);
   // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
   // clients may still be trying.
   return isUntested
-    ? [`The last observed connection failed ${ago(nowMs - failedMs)}; later attempts may not be visible`]
+    ? [`The last observed connection failed ${formatAgo(nowMs - failedMs)}; later attempts may not be visible`]
     : [];
 }
 
@@ -102,7 +102,7 @@ export async function podNotes(
       ?.flows ?? []) {
       if (stalled > 0)
         facts.push(
-          `has ${counted(stalled, 'stalled connection')} with ${peerService ?? peerPod ?? peerAddress} (port ${port})`,
+          `has ${pluralize(stalled, 'stalled connection')} with ${peerService ?? peerPod ?? peerAddress} (port ${port})`,
         );
     }
     notes.push(...facts.map((fact) => `Pod ${keyOf(pod)} ${fact}`));
@@ -116,7 +116,7 @@ function statusFacts({ status = {} }: Pod, nowMs: number): string[] {
     const { finishedAt, exitCode, reason } = lastState?.terminated ?? {};
     const ageMs = nowMs - Date.parse(finishedAt ?? '');
     return ageMs < recentRestartMs
-      ? `has had ${counted(restartCount, 'restart')} of container ${name}, which exited with code ${exitCode} (${reason}) ${ago(ageMs)}`
+      ? `has had ${pluralize(restartCount, 'restart')} of container ${name}, which exited with code ${exitCode} (${reason}) ${formatAgo(ageMs)}`
       : [];
   });
 }

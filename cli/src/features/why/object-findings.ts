@@ -1,9 +1,9 @@
 import type { Pod } from '@kubelab/api';
 import {
   backendsOf,
-  because,
+  prependSymptom,
   controllerOf,
-  counted,
+  pluralize,
   diagnose,
   type Finding,
   get,
@@ -41,11 +41,11 @@ export async function findingsOf(
       withStrandedClients(evidence, withComponentFailure(evidence, finding), { target, pods: scope.pods }),
     ),
   );
-  return combine(objectFindings, await disruptionsOf(evidence, target, scope));
+  return mergeFindings(objectFindings, await disruptionsOf(evidence, target, scope));
 }
 
 /** A disruption replaces the findings that only describe its effects. Independent causes stay. */
-function combine(objectFindings: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
+function mergeFindings(objectFindings: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
   if (disruptions.length === 0) return objectFindings;
   const independent = objectFindings.filter(
     (finding) => isProblem(finding) && !finding.isFault && finding.symptom !== 'unexplained',
@@ -110,9 +110,9 @@ async function disruptionsOf(
   return [
     target.kind === 'Pod'
       ? cause
-      : because(
+      : prependSymptom(
           target,
-          `has ${causes.length} of ${counted(runningPods.length, 'pod')} affected by a failure`,
+          `has ${causes.length} of ${pluralize(runningPods.length, 'pod')} affected by a failure`,
           cause,
         ),
   ];
@@ -124,7 +124,7 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
   const requiredComponents = ['load-balancer', ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager'])];
   const findings = requiredComponents
     .flatMap((kind) => kindFailure(evidence, kind) ?? [])
-    .map((cause) => because(target, 'cannot be reached', cause));
+    .map((cause) => prependSymptom(target, 'cannot be reached', cause));
   for (const backend of backendsOf(ingress)) {
     const { name } = backend;
     const service = await get(evidence, 'Service', { ...target, name });
@@ -133,7 +133,7 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
       : [];
     // An ingress controller connects to the pods directly.
     const podCauses = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));
-    findings.push(...podCauses.map((cause) => because(target, `has a problem with its backend ${name}`, cause)));
+    findings.push(...podCauses.map((cause) => prependSymptom(target, `has a problem with its backend ${name}`, cause)));
   }
   // Remove duplicates, because one failed pod affects all ports of its Service in the same way.
   return [...new Map(findings.map((item) => [JSON.stringify(item.links), item])).values()];

@@ -1,7 +1,7 @@
 import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import {
-  counted,
+  pluralize,
   diagnoseNameLookup,
   type Finding,
   listeningOn,
@@ -109,7 +109,7 @@ async function findConnectionProblem(
         (service !== undefined && flow.peerService === service)),
   );
   const stalled = flows.reduce((count, flow) => count + flow.stalled, 0);
-  const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
+  const suffix = stalled > 0 ? ` (${pluralize(stalled, 'stalled connection')})` : '';
   if (fault !== undefined) return `blocked by fault ${fault.id}: ${fault.text}${suffix}`;
   if (to === undefined || flows.some(({ receivedBytes }) => receivedBytes > 0)) return undefined;
   const listening = await listeningOn(evidence, to, result);

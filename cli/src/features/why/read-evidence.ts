@@ -70,7 +70,7 @@ export async function withSession<T>(
   const context = host.wireContext('kubelab');
   return withQueries(context, knownCluster, async (queries) => {
     const gaps: string[] = [];
-    const probes = Promise.all([probeApi(host.world, queries, specs), activeFaults(queries, knownCluster, gaps)]);
+    const probes = Promise.all([probeApi(host.world, queries, specs), readActiveFaults(queries, knownCluster, gaps)]);
     return withOptionalHistory(host, dataDirectory, async (history, withoutHistory) => {
       const tryQuery: OptionalQuery = (method, request) =>
         history.query<never>(method, request, historyDeadlineMs).catch((error: unknown) => {
@@ -169,7 +169,7 @@ function dependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence
   };
 }
 
-async function activeFaults(
+async function readActiveFaults(
   queries: ComponentQueries,
   { cluster }: KnownCluster,
   gaps: string[],

@@ -2,8 +2,8 @@ import { type EndpointSlice, isKubeObject, type Pod, type Service, type ServiceP
 import { keyOf } from '@kubelab/client';
 import {
   acceptsConnections,
-  because,
-  counted,
+  prependSymptom,
+  pluralize,
   diagnoseLostClients,
   type Finding,
   finding,
@@ -18,7 +18,7 @@ import {
 } from '@kubelab/history-service/diagnosis';
 import { addressesOf, isFinished } from '@kubelab/network-policy';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
-import { componentFailure, faultFinding, instancesOf, kindFailure, podDisruption } from './disruptions.js';
+import { findComponentFailure, faultFinding, instancesOf, kindFailure, podDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 
 /** Only connections more recent than this count as evidence of a Service's current health. */
@@ -83,7 +83,7 @@ export async function serviceDisruptions(
         false,
       ),
     );
-    return cause ? [{ ...because(ref, 'has no ready pod', cause), state: 'broken', symptom: 'noPod' }] : [];
+    return cause ? [{ ...prependSymptom(ref, 'has no ready pod', cause), state: 'broken', symptom: 'noPod' }] : [];
   }
   const totalTraffic = await evidence.traffic(keyOf(service));
   const traffic = port ? trafficOfPort(totalTraffic, port) : totalTraffic;
@@ -98,21 +98,21 @@ export async function serviceDisruptions(
   const findings: Finding[] = [];
   const causes = await podDisruptions(ready, isFailing && !isServing);
   const cause = worst(causes);
-  const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
+  const suffix = stalled > 0 ? ` (${pluralize(stalled, 'stalled connection')})` : '';
   const failedCount = causes.filter(({ state }) => state === 'broken').length;
   if (cause !== undefined && failedCount > 0) {
     // A frozen pod's kernel still accepts connections, so only response data proves that a pod is serving.
     const isTotal = failedCount === ready.length && !responding.includes(true);
     const text = isTotal
       ? 'does not respond'
-      : `sends traffic to failed pods: ${failedCount} of ${counted(ready.length, 'ready endpoint')}`;
-    findings.push(because(ref, `${text}${suffix}`, cause));
+      : `sends traffic to failed pods: ${failedCount} of ${pluralize(ready.length, 'ready endpoint')}`;
+    findings.push(prependSymptom(ref, `${text}${suffix}`, cause));
   } else if (cause !== undefined) {
     const isTotal = causes.length === ready.length && !isServing;
     const observed = isTotal ? 'cannot be reached' : 'fails for some connections';
     const expected = isTotal ? 'may be unreachable' : 'may fail for some connections';
     findings.push({
-      ...because(ref, `${isFailing ? observed : expected}${suffix}`, cause),
+      ...prependSymptom(ref, `${isFailing ? observed : expected}${suffix}`, cause),
       state: isFailing ? 'broken' : 'doubtful',
     });
   } else if (stalled > 0 && !isServing && pathFindings.length === 0) {
@@ -155,19 +155,19 @@ function pathDisruptions(
     const total = kindFailure(evidence, 'kube-proxy');
     // Ignore the kube-proxy of a failed node, because no clients are running there.
     const [partial] = instancesOf(evidence, 'kube-proxy')
-      .filter((name) => !componentFailure(evidence, name.replace('kube-proxy', 'node')))
-      .flatMap((name) => componentFailure(evidence, name) ?? []);
-    if (total) findings.push(because(ref, 'cannot be reached: no kube-proxy is running', total));
+      .filter((name) => !findComponentFailure(evidence, name.replace('kube-proxy', 'node')))
+      .flatMap((name) => findComponentFailure(evidence, name) ?? []);
+    if (total) findings.push(prependSymptom(ref, 'cannot be reached: no kube-proxy is running', total));
     else if (partial && !isServing)
-      findings.push({ ...because(ref, 'may be unreachable from some nodes', partial), state: 'doubtful' });
+      findings.push({ ...prependSymptom(ref, 'may be unreachable from some nodes', partial), state: 'doubtful' });
   }
-  const balancer =
+  const balancerFailure =
     type === 'NodePort' || type === 'LoadBalancer' ? kindFailure(evidence, 'load-balancer') : undefined;
-  if (balancer && !isInternal)
-    findings.push(because(ref, 'cannot be reached from outside the cluster', balancer));
+  if (balancerFailure && !isInternal)
+    findings.push(prependSymptom(ref, 'cannot be reached from outside the cluster', balancerFailure));
   const dns = dnsDisruption(evidence, service);
   if (dns)
-    findings.push(because(ref, `${dns.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dns));
+    findings.push(prependSymptom(ref, `${dns.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dns));
   return findings;
 }
 

@@ -46,25 +46,25 @@ export async function readBindingEvidence(
 export function describeBinding({ pod, events, changes }: BindingEvidence): string {
   const { uid, namespace, name, managedFields = [] } = pod.metadata;
   const node = pod.spec?.nodeName;
-  const bound = `pod ${namespace}/${name} was bound to ${node}`;
+  const boundText = `pod ${namespace}/${name} was bound to ${node}`;
   const binding = (typeof changes === 'string' ? [] : changes).find(
     (change) => change.uid === uid && change.subresource === 'binding',
   );
   if (binding !== undefined) {
-    const client = binding.manager === '' ? '' : ` (client ${binding.manager})`;
-    return `${bound} by the user ${binding.user}${client} at ${new Date(binding.timeMs).toISOString()}`;
+    const clientSuffix = binding.manager === '' ? '' : ` (client ${binding.manager})`;
+    return `${boundText} by the user ${binding.user}${clientSuffix} at ${new Date(binding.timeMs).toISOString()}`;
   }
   const fieldOwner = managedFields.find(({ fieldsV1 }) => {
     const spec = fieldsV1?.['f:spec'];
     return isObject(spec) && 'f:nodeName' in spec;
   });
   if (fieldOwner?.subresource === 'binding')
-    return `${bound} by ${fieldOwner.manager}, according to its managedFields`;
+    return `${boundText} by ${fieldOwner.manager}, according to its managedFields`;
   if (fieldOwner !== undefined)
     return `pod ${namespace}/${name} was assigned directly to ${node} (${fieldOwner.manager} wrote spec.nodeName), so no scheduler was asked`;
   const event = events.find(({ involvedObject }) => involvedObject?.uid === uid);
   const reporter = event?.reportingComponent || event?.source?.component;
-  if (reporter) return `${bound} by ${reporter}, according to its Event Scheduled`;
+  if (reporter) return `${boundText} by ${reporter}, according to its Event Scheduled`;
   const reason = typeof changes === 'string' ? changes : 'the history has no record of the binding';
   return `pod ${namespace}/${name} is on ${node}, but it is not known who put it there: ${reason}`;
 }

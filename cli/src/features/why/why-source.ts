@@ -59,7 +59,7 @@ export function findSource(
       // If no ingress controller is running, a placeholder pod represents it.
       pod: index.ingressServers[0]?.pod ?? ingressControllerAt(''),
       namespace,
-      problem: classProblem(ingress, objects),
+      problem: findClassProblem(ingress, objects),
       usual: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },
     };
   }
@@ -74,7 +74,7 @@ export function findSource(
   };
 }
 
-function classProblem(
+function findClassProblem(
   ingress: Ingress,
   { ingressClasses: classes, policies }: SourceObjects,
 ): string | undefined {

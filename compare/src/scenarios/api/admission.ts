@@ -7,7 +7,7 @@ import { idleSpec, runScript, workload } from './script.js';
 const security = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';
 export const policies = `${admissionPath}/validatingadmissionpolicies`;
-export const bindings = `${admissionPath}/validatingadmissionpolicybindings`;
+export const bindingsPath = `${admissionPath}/validatingadmissionpolicybindings`;
 export const inNamespace = 'namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}';
 export const secretCreationRule =
   "{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [CREATE]}";
@@ -100,7 +100,7 @@ export const admissionScenarios: readonly Scenario[] = [
           expression: 'size(object.data)'}], validations: [{expression: 'variables.size <=
           int(params.data.max)', messageExpression: '"has " + string(variables.size)', reason: Forbidden},
           {expression: 'object.metadata.name != "b"'}]}}
-        POST ${bindings} {metadata: {name: $NS}, spec: {policyName: $NS, validationActions: [Deny],
+        POST ${bindingsPath} {metadata: {name: $NS}, spec: {policyName: $NS, validationActions: [Deny],
           paramRef: {name: limits, parameterNotFoundAction: Deny}}}
         settle
         settle
@@ -110,7 +110,7 @@ export const admissionScenarios: readonly Scenario[] = [
         POST v1/secrets {metadata: {name: a}}
         POST v1/secrets {metadata: {name: a}, stringData: {a: a, b: b}}
         POST v1/secrets {metadata: {name: b}, stringData: {a: a}}
-        MERGE ${bindings}/$NS quiet {spec: {validationActions: [Warn]}}
+        MERGE ${bindingsPath}/$NS quiet {spec: {validationActions: [Warn]}}
         settle
         settle
         POST v1/secrets {metadata: {name: b}, stringData: {a: a, b: b}}

@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';
 
-const configMap = 'apiVersion: v1, kind: ConfigMap, metadata: {name: a}';
+const configMapHeader = 'apiVersion: v1, kind: ConfigMap, metadata: {name: a}';
 const podTemplate = 'apiVersion: v1, kind: PodTemplate, metadata: {name: a}';
 
 export const applyScenarios: readonly Scenario[] = [
@@ -14,25 +14,25 @@ export const applyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        APPLY v1/configmaps/a {${configMap}}
+        APPLY v1/configmaps/a {${configMapHeader}}
         APPLY v1/configmaps/a?fieldManager=a {metadata: {name: a}}
-        APPLY v1/configmaps/a?fieldManager=a {${configMap}, data: {a: a, b: b, c: c}}
-        APPLY v1/configmaps/a?fieldManager=b {${configMap}, data: {a: a}}
-        APPLY v1/configmaps/a?fieldManager=c {${configMap}, data: {c: x, b: x}}
-        APPLY v1/configmaps/a?fieldManager=c&force=true {${configMap}, data: {b: x}}
+        APPLY v1/configmaps/a?fieldManager=a {${configMapHeader}, data: {a: a, b: b, c: c}}
+        APPLY v1/configmaps/a?fieldManager=b {${configMapHeader}, data: {a: a}}
+        APPLY v1/configmaps/a?fieldManager=c {${configMapHeader}, data: {c: x, b: x}}
+        APPLY v1/configmaps/a?fieldManager=c&force=true {${configMapHeader}, data: {b: x}}
         MERGE v1/configmaps/a {data: {c: x}}
-        APPLY v1/configmaps/a?fieldManager=a {${configMap}, data: {c: c}}
-        APPLY v1/configmaps/a?fieldManager=a {${configMap}}
-        APPLY v1/configmaps/a?fieldManager=b {${configMap}, data: {}}
-        APPLY v1/configmaps/a?fieldManager=b {${configMap}, data: null}
-        APPLY v1/configmaps/a?fieldManager=b {${configMap}, extra: 1}
-        APPLY v1/configmaps/b?fieldManager=b {${configMap}}
+        APPLY v1/configmaps/a?fieldManager=a {${configMapHeader}, data: {c: c}}
+        APPLY v1/configmaps/a?fieldManager=a {${configMapHeader}}
+        APPLY v1/configmaps/a?fieldManager=b {${configMapHeader}, data: {}}
+        APPLY v1/configmaps/a?fieldManager=b {${configMapHeader}, data: null}
+        APPLY v1/configmaps/a?fieldManager=b {${configMapHeader}, extra: 1}
+        APPLY v1/configmaps/b?fieldManager=b {${configMapHeader}}
         APPLY v1/configmaps/b?fieldManager=b {apiVersion: v1, kind: ConfigMap, metadata: {name: b, uid:
           u}}
         APPLY v1/configmaps/a?fieldManager=b {apiVersion: v1, kind: ConfigMap, metadata: {name: a, uid:
           u}}
         MERGE v1/configmaps/a {metadata: {managedFields: []}}
-        APPLY v1/configmaps/a?fieldManager=a {${configMap}, data: {d: d}}
+        APPLY v1/configmaps/a?fieldManager=a {${configMapHeader}, data: {d: d}}
         APPLY v1/secrets/a?fieldManager=a {apiVersion: v1, kind: Secret, stringData: {a: b}}
         APPLY v1/secrets/b?fieldManager=a {apiVersion: v1, kind: Secret, metadata: {name: b}, stringData:
           {a: b}}`,
@@ -70,18 +70,18 @@ export const applyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        kubectl apply -f - < {${configMap}, data: {a: a, b: b}}
-        kubectl apply -f - < {${configMap}, data: {a: a, b: b}}
-        kubectl apply -f - < {${configMap}, data: {a: c}}
-        kubectl apply -f - < {${configMap}, extra: 1}
+        kubectl apply -f - < {${configMapHeader}, data: {a: a, b: b}}
+        kubectl apply -f - < {${configMapHeader}, data: {a: a, b: b}}
+        kubectl apply -f - < {${configMapHeader}, data: {a: c}}
+        kubectl apply -f - < {${configMapHeader}, extra: 1}
         kubectl label configmap a a=b
         GET v1/configmaps/a
-        kubectl apply --server-side -f - < {${configMap}, data: {a: d}}
+        kubectl apply --server-side -f - < {${configMapHeader}, data: {a: d}}
         GET v1/configmaps/a
-        kubectl apply --server-side --field-manager=other -f - < {${configMap}, data: {a: e}}
-        kubectl diff -f - < {${configMap}, data: {a: d}}
-        kubectl apply --dry-run=server -o yaml -f - < {${configMap}, data: {a: f}}
-        kubectl replace -f - < {${configMap}, data: {g: g}}
+        kubectl apply --server-side --field-manager=other -f - < {${configMapHeader}, data: {a: e}}
+        kubectl diff -f - < {${configMapHeader}, data: {a: d}}
+        kubectl apply --dry-run=server -o yaml -f - < {${configMapHeader}, data: {a: f}}
+        kubectl replace -f - < {${configMapHeader}, data: {g: g}}
         kubectl get configmap a -o yaml --show-managed-fields
         kubectl create service clusterip a --tcp=80:8080 -o yaml --show-managed-fields
         kubectl describe configmap/a service/a serviceaccount/default namespace/$NS

@@ -2,7 +2,7 @@
 // step notation.
 
 import type { Scenario } from '../../contract.js';
-import { bindings, inNamespace, policies, secretCreationRule } from './admission.js';
+import { bindingsPath, inNamespace, policies, secretCreationRule } from './admission.js';
 import { idleSpec, runScript, workload } from './script.js';
 
 const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secretCreationRule}], sideEffects: None,
@@ -12,7 +12,7 @@ const webhook = `{name: a.example.com, ${inNamespace}, rules: [${secretCreationR
 export const auditScenarios: readonly Scenario[] = [
   {
     name: 'api-audit-log',
-    alone: true,
+    exclusive: true,
     run: async (session) => {
       await runScript(
         session,
@@ -23,7 +23,7 @@ export const auditScenarios: readonly Scenario[] = [
           resourceRules: [${secretCreationRule}]}, validations: [{expression: 'true'}, {expression: 'false', message:
           never}], auditAnnotations: [{key: name, valueExpression: 'string(object.metadata.name)'}, {key:
           none, valueExpression: 'null'}]}}
-        POST ${bindings} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions:
+        POST ${bindingsPath} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions:
           [Audit]}}
         POST /apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations quiet {metadata: {name:
           $NS}, webhooks: [${webhook}]}

@@ -6,8 +6,8 @@ import { runScript } from './script.js';
 
 const longAgo = "'2001-01-01T00:00:00Z'";
 const runningStatus = 'ready: true, started: true, restartCount: 1, state: {running: {}}';
-const completed = 'state: {terminated: {exitCode: 0, reason: Completed}}';
-const crashing = `restartCount: 2, state: {waiting: {reason: CrashLoopBackOff}},
+const completedStatus = 'state: {terminated: {exitCode: 0, reason: Completed}}';
+const crashingStatus = `restartCount: 2, state: {waiting: {reason: CrashLoopBackOff}},
             lastState: {terminated: {exitCode: 1, finishedAt: ${longAgo}}}`;
 
 export const columnScenarios: readonly Scenario[] = [
@@ -25,18 +25,18 @@ export const columnScenarios: readonly Scenario[] = [
         MERGE v1/pods/a/status?dryRun=All table {status: {phase: Succeeded, podIPs: [{ip: 10.0.0.1}],
           conditions: [{type: a, status: 'True'}]}}
         MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${runningStatus}},
-          {name: i, ${crashing}}]}}
+          {name: i, ${crashingStatus}}]}}
         MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${runningStatus}},
           {name: i, state: {terminated: {signal: 9, exitCode: 1}}}]}}
         MERGE v1/pods/a/status?dryRun=All table {status: {initContainerStatuses: [{name: s, ${runningStatus}},
-          {name: i, restartCount: 7, ${completed}}], containerStatuses: [{name: a, ${runningStatus}}, {name: b,
-          ${crashing}}]}}
+          {name: i, restartCount: 7, ${completedStatus}}], containerStatuses: [{name: a, ${runningStatus}}, {name: b,
+          ${crashingStatus}}]}}
         MERGE v1/pods/a/status?dryRun=All table {status: {conditions: [{type: Initialized, status:
-          'True'}], initContainerStatuses: [{name: s, ${crashing}}], containerStatuses: [{name: a,
+          'True'}], initContainerStatuses: [{name: s, ${crashingStatus}}], containerStatuses: [{name: a,
           ${runningStatus}}]}}
-        MERGE v1/pods/a/status?dryRun=All table {status: {containerStatuses: [{name: a, ${completed}},
+        MERGE v1/pods/a/status?dryRun=All table {status: {containerStatuses: [{name: a, ${completedStatus}},
           {name: b, ${runningStatus}}]}}
-        MERGE v1/pods/a/status?dryRun=All table {status: {containerStatuses: [{name: a, ${completed}},
+        MERGE v1/pods/a/status?dryRun=All table {status: {containerStatuses: [{name: a, ${completedStatus}},
           {name: b, state: {terminated: {exitCode: 2, reason: Error}}}]}}
         DELETE v1/pods/a quiet
         MERGE v1/pods/a/status?dryRun=All table {status: {phase: Succeeded}}

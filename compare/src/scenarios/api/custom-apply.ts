@@ -2,7 +2,7 @@
 // are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, crdPrefix, things } from './custom.js';
+import { anySchema, crdsPath, crdPrefix, things } from './custom.js';
 import { runScript } from './script.js';
 
 const version = (versionName: string, properties: string) =>
@@ -14,7 +14,7 @@ const ports = (listMapKey: string) =>
 const tags = (type: string) =>
   `tags: {type: object, x-kubernetes-map-type: ${type}, additionalProperties: {type: string}}`;
 /** Returns the start of an APPLY step. The caller appends more fields and the object's closing brace. */
-const apply = (manager: string, versionName = 'v1') =>
+const beginApply = (manager: string, versionName = 'v1') =>
   `APPLY $NS.io/${versionName}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${versionName}, kind: Thing,
           metadata: {name: a}`;
 
@@ -28,17 +28,17 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
           {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {size: {type:
           integer}}, x-kubernetes-preserve-unknown-fields: true}}}}}]}}
         settle
-        ${apply('a')}, spec: {size: 1, free: {a: 1, deep: {a: 1}, list: [1]}}}
-        ${apply('b')}, spec: {free: {b: 1, deep: {b: 1}}}}
-        ${apply('b')}, spec: {free: {a: 2, list: [2]}}}
+        ${beginApply('a')}, spec: {size: 1, free: {a: 1, deep: {a: 1}, list: [1]}}}
+        ${beginApply('b')}, spec: {free: {b: 1, deep: {b: 1}}}}
+        ${beginApply('b')}, spec: {free: {a: 2, list: [2]}}}
         MERGE ${things}/a {spec: {free: {deep: {c: 1}}, more: {a: 1}}}
-        ${apply('a')}, spec: {size: 1, free: {a: 1}}}
-        ${apply('a')}, spec: {size: 1}}
-        ${apply('b')}}`,
+        ${beginApply('a')}, spec: {size: 1, free: {a: 1}}}
+        ${beginApply('a')}, spec: {size: 1}}
+        ${beginApply('b')}}`,
       ),
   },
   {
@@ -47,12 +47,12 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
           ${version('v2', ports('port'))}]}}
         settle
-        ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
-        ${apply('b', 'v2')}, spec: {ports: [{name: c, port: 1}]}}
-        ${apply('a', 'v2')}, spec: {ports: [{name: a, port: 1}]}}
+        ${beginApply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
+        ${beginApply('b', 'v2')}, spec: {ports: [{name: c, port: 1}]}}
+        ${beginApply('a', 'v2')}, spec: {ports: [{name: a, port: 1}]}}
         MERGE ${things}/a {spec: {ports: [{name: d, port: 1}]}}`,
       ),
   },
@@ -62,14 +62,14 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', tags('atomic'))},
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', tags('atomic'))},
           ${version('v2', tags('granular'))}]}}
         settle
-        ${apply('a')}, spec: {size: 1, tags: {a: a, b: b}}}
-        ${apply('b', 'v2')}, spec: {tags: {c: c}}}
-        ${apply('a', 'v2')}, spec: {tags: {a: a}}}
-        ${apply('b')}, spec: {tags: {c: c}}}
-        ${apply('a')}, spec: {size: 1}}`,
+        ${beginApply('a')}, spec: {size: 1, tags: {a: a, b: b}}}
+        ${beginApply('b', 'v2')}, spec: {tags: {c: c}}}
+        ${beginApply('a', 'v2')}, spec: {tags: {a: a}}}
+        ${beginApply('b')}, spec: {tags: {c: c}}}
+        ${beginApply('a')}, spec: {size: 1}}`,
       ),
   },
   {
@@ -78,15 +78,15 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', ports('name'))},
           ${version('v2', ports('name'))}]}}
         settle
-        ${apply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
-        ${apply('b', 'v2')}, spec: {size: 1}}
-        ${apply('a')}, spec: {ports: [{name: a}]}}
-        ${apply('a', 'v2')}, spec: {ports: [{name: c}]}}
-        ${apply('b')}, spec: {ports: [{name: d}]}}
-        ${apply('a', 'v2')}, spec: {size: 2}}`,
+        ${beginApply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
+        ${beginApply('b', 'v2')}, spec: {size: 1}}
+        ${beginApply('a')}, spec: {ports: [{name: a}]}}
+        ${beginApply('a', 'v2')}, spec: {ports: [{name: c}]}}
+        ${beginApply('b')}, spec: {ports: [{name: d}]}}
+        ${beginApply('a', 'v2')}, spec: {size: 2}}`,
       ),
   },
   {
@@ -97,12 +97,12 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
           {name: v2, served: true, storage: false, ${anySchema}}]}}
         settle
-        ${apply('a')}, spec: {size: 1, free: {a: 1}}}
+        ${beginApply('a')}, spec: {size: 1, free: {a: 1}}}
         MERGE $NS.io/v2/things/a {spec: {free: {b: 1}}}
-        ${apply('a')}, spec: {size: 1}}`,
+        ${beginApply('a')}, spec: {size: 1}}`,
       ),
   },
   {
@@ -112,15 +112,15 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema}},
           {name: v2, served: true, storage: false, ${anySchema}}]}}
         settle
-        ${apply('a', 'v2')}, spec: {size: 1}}
-        MERGE ${crds}/things.$NS.io quiet {spec: {versions: [{name: v1, served: true, storage: true,
+        ${beginApply('a', 'v2')}, spec: {size: 1}}
+        MERGE ${crdsPath}/things.$NS.io quiet {spec: {versions: [{name: v1, served: true, storage: true,
           ${anySchema}}]}}
         settle
         MERGE ${things}/a?dryRun=All {spec: {more: 1}}
-        ${apply('b')}, spec: {size: 2}}`,
+        ${beginApply('b')}, spec: {size: 2}}`,
       ),
   },
   {
@@ -130,11 +130,11 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [${version('v1', 'more: {type: integer}')},
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', 'more: {type: integer}')},
           ${version('v2', 'other: {type: integer}')}]}}
         settle
-        ${apply('a', 'v2')}, spec: {size: 1}}
-        ${apply('b')}, spec: {more: 1}}
+        ${beginApply('a', 'v2')}, spec: {size: 1}}
+        ${beginApply('b')}, spec: {more: 1}}
         MERGE ${things}/a {spec: {more: 2}}`,
       ),
   },

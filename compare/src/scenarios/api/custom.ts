@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import { runScript } from './script.js';
 
-export const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+export const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const crdNames = 'names: {plural: things, kind: Thing}';
 /**
  * The start of a CRD for the test kind Thing. The caller appends the versions and the spec's closing brace.
@@ -22,7 +22,7 @@ export const customScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} {${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources:
+        POST ${crdsPath} {${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources:
           {status: {}, scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size,
           labelSelectorPath: .status.pods}}, selectableFields: [{jsonPath: .spec.size}],
           additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}, {name: Ports,
@@ -32,7 +32,7 @@ export const customScenarios: readonly Scenario[] = [
           array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [name], items: {type: object,
           required: [name], properties: {name: {type: string}, port: {type: integer}}}}}}}}}}]}}
         settle
-        GET ${crds}/things.$NS.io
+        GET ${crdsPath}/things.$NS.io
         GET /apis/$NS.io/v1
         POST ${things} {metadata: {name: z}}
         POST ${things} {${thing}, spec: {extra: 1, free: {a: {b: [1]}}, ports: [{name: a}]}, status:
@@ -56,7 +56,7 @@ export const customScenarios: readonly Scenario[] = [
         DELETE ${things}/a
         GET ${things}
         GET ${things}/a
-        DELETE ${crds}/things.$NS.io`,
+        DELETE ${crdsPath}/things.$NS.io`,
       ),
   },
   {
@@ -65,7 +65,7 @@ export const customScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, schema:
           {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-validations:
           [{rule: '!has(self.size) || self.size != 4', message: unlucky, fieldPath: .size}, {rule:
           '!has(self.size) || self.size != 6'}], properties: {size: {type: integer, minimum: 2, maximum:
@@ -114,10 +114,10 @@ export const customScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds}?dryRun=All quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
+        POST ${crdsPath}?dryRun=All quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
           schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer, allOf:
           [{x-kubernetes-validations: [{rule: self > 1}]}]}}}}}]}}
-        POST ${crds}?dryRun=All quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
+        POST ${crdsPath}?dryRun=All quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
           schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}, allOf:
           [{properties: {size: {x-kubernetes-validations: [{rule: self > 1}]}}}]}}}]}}`,
       ),
@@ -128,7 +128,7 @@ export const customScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
           deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}, {name: v3, served:
           false, storage: false, ${anySchema}}]}}
         settle
@@ -138,16 +138,16 @@ export const customScenarios: readonly Scenario[] = [
         MERGE $NS.io/v2/things/a {status: {a: c}, metadata: {finalizers: [a.io/b]}}
         GET $NS.io/v2/things table
         GET $NS.io/v3/things
-        MERGE ${crds}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true,
+        MERGE ${crdsPath}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true,
           ${anySchema}}]}}
-        POST ${crds} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
+        POST ${crdsPath} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
           names: {plural: others, kind: Thing}, versions: [{name: v1, served: true, storage: true,
           ${anySchema}}]}}
         settle
-        GET ${crds}/others.$NS.io
-        DELETE ${crds}/things.$NS.io quiet
+        GET ${crdsPath}/others.$NS.io
+        DELETE ${crdsPath}/things.$NS.io quiet
         settle
-        GET ${crds}/things.$NS.io
+        GET ${crdsPath}/things.$NS.io
         POST ${things} {${thing}}
         MERGE ${things}/a {metadata: {finalizers: null}}`,
       ),

@@ -32,7 +32,7 @@ const extensions = `
   cel.bind(a, 1, a == 1)
   'ab'.reverse() == 'ba'`;
 
-const compileScenario = (name: string, steps: string): Scenario => ({
+const makeCelScenario = (name: string, steps: string): Scenario => ({
   name,
   steps,
   async run(session) {
@@ -54,9 +54,9 @@ const compileScenario = (name: string, steps: string): Scenario => ({
 });
 
 export const expressionScenarios: readonly Scenario[] = [
-  compileScenario('api-cel-libraries', expressions),
+  makeCelScenario('api-cel-libraries', expressions),
   {
-    ...compileScenario('api-cel-extensions', extensions),
+    ...makeCelScenario('api-cel-extensions', extensions),
     divergence: '`math`, `cel.bind` and `reverse` of strings in CEL',
   },
 ];

@@ -2,13 +2,13 @@ import { isKubeObject, objectPath } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
 import { nodeSamples, sampleGroups, subjectOf } from '@kubelab/e2e/samples';
 import type { ApiResult, Scenario } from '../../contract.js';
-import { comparableResponse, tableType } from './script.js';
+import { normalizeResponse, tableType } from './script.js';
 
 const selectManagedFields = ({ code, body }: ApiResult) => ({
   code,
   owners: isKubeObject(body) ? body.metadata.managedFields : body,
 });
-const selectTableCells = (response: ApiResult) => comparableResponse(response).body;
+const selectTableCells = (response: ApiResult) => normalizeResponse(response).body;
 
 /**
  * Compares managedFields and table rows between Kubernetes and kubelab, for sample objects of every kind. The
@@ -16,7 +16,7 @@ const selectTableCells = (response: ApiResult) => comparableResponse(response).b
  */
 export const everyKind: Scenario = {
   name: 'api-every-kind',
-  alone: true,
+  exclusive: true,
   run: async (session) => {
     for (const [index, sample] of [...Object.values(sampleGroups).flat(), ...nodeSamples].entries()) {
       const { kind, object } = subjectOf(sample, session.namespace, index);

@@ -132,7 +132,7 @@ export const readScenarios: readonly Scenario[] = [
   },
   {
     name: 'api-service-ranges',
-    alone: true,
+    exclusive: true,
     run: (session) =>
       runScript(
         session,

@@ -4,7 +4,7 @@ import { isObject, parseDocuments } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
 import type { ApiResult, Request, Scenario, Session } from '../../contract.js';
 import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
-import { condition, exitPod, makeReady } from '../workloads/steps.js';
+import { untilCondition, exitPod, makeReady } from '../workloads/steps.js';
 
 export const tableType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
@@ -19,7 +19,7 @@ const patches = new Map(Object.entries(patchTypes).map(([name, type]) => [name.t
  *   DELETE v1/pods/a quiet                        the body of a success is not recorded
  *   kubectl apply -f - < {kind: ConfigMap}
  *   create {apiVersion: v1, kind: Secret}         also a list of objects
- *   settle                                        `actions` has more of these steps
+ *   settle                                        `actionsByVerb` has more of these steps
  *
  * $UID(configmaps/a) is the uid of an object, and $VERSION(configmaps/a) its resourceVersion.
  */
@@ -33,7 +33,7 @@ export async function runScript(session: Session, text: string): Promise<void> {
     const line = rawStep.replace(/\n */g, ' ');
     const step = await withReferences(session, line);
     const [verb = '', ...words] = step.split(' ');
-    const action = actions.get(verb);
+    const action = actionsByVerb.get(verb);
     if (action !== undefined) await action(session, words);
     else await session.request({ ...requestOf(step, session.namespace), label: line.slice(0, 150) });
   }
@@ -44,7 +44,7 @@ export function scripted(name: string, steps: string): Scenario {
 }
 
 /** The steps that are not plain requests, by their first word. */
-const actions = new Map<string, (session: Session, words: string[]) => Promise<void>>([
+const actionsByVerb = new Map<string, (session: Session, words: string[]) => Promise<void>>([
   ['kubectl', kubectl],
   ['create', (session, words) => session.create(...[yaml(words.join(' '))].flat().filter(isObject))],
   ['watch', watch],
@@ -53,7 +53,7 @@ const actions = new Map<string, (session: Session, words: string[]) => Promise<v
   ['snapshot', (session, [label = '', ...random]) => session.snapshot(label, { random })],
   ['ready', (session, [podCount = '1']) => makeReady(session, Number(podCount))],
   ['exit', (session, [code]) => exitPod(session, Number(code))],
-  ['condition', (session, [target = '', name = '']) => condition(session, target, name)],
+  ['condition', (session, [target = '', name = '']) => untilCondition(session, target, name)],
   ['phase', (session, [target = '', phase = '']) => untilPhase(session, target, phase)],
   ['event', (session, [reason = '']) => untilEvent(session, reason)],
   // The timeout is long, because Kubernetes' garbage collector discovers new kinds only every 30 s.
@@ -101,7 +101,7 @@ function requestOf(step: string, namespace: string): Request {
     select: (response) =>
       options.includes('quiet') && response.code < 300
         ? { ...response, body: null }
-        : comparableResponse(response),
+        : normalizeResponse(response),
   };
 }
 
@@ -109,7 +109,7 @@ function requestOf(step: string, namespace: string): Request {
  * Reduces a Table to its columns and cells, because the descriptions are worded differently in kubelab. In
  * discovery, only the presence of the opaque storageVersionHash is compared.
  */
-export function comparableResponse(response: ApiResult): ApiResult {
+export function normalizeResponse(response: ApiResult): ApiResult {
   const { body } = response;
   if (isObject(body) && Array.isArray(body.resources)) {
     const resources = body.resources.map((resource) => ({

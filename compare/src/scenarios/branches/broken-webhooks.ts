@@ -6,7 +6,7 @@ import { type Handler, listen, send, serve } from '@kubelab/e2e/https-server';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { anySchema, crdPrefix } from '../api/custom.js';
 import { runScript } from '../api/script.js';
-import { certificateFor, createCa } from '../authority.js';
+import { issueServingCert, createCa } from '../authority.js';
 
 /**
  * Sends the webhook's HTTP response. The second argument is a valid response body, which the reply can
@@ -26,10 +26,10 @@ const rawReply =
   (out) =>
     send(out, body, code, type);
 const failureStatus = { apiVersion: 'v1', kind: 'Status', status: 'Failure', message: 'own words', code: 409 };
-const codes = [204, 207, 302, 400, 401, 403, 404, 405, 406, 409, 410, 415, 418, 422, 429, 500, 502, 503, 504];
+const statusCodes = [204, 207, 302, 400, 401, 403, 404, 405, 406, 409, 410, 415, 418, 422, 429, 500, 502, 503, 504];
 
 const httpReplies: Readonly<Record<string, Reply>> = {
-  ...Object.fromEntries(codes.map((code) => [`code-${code}`, rawReply('why\n', code, 'text/plain')])),
+  ...Object.fromEntries(statusCodes.map((code) => [`code-${code}`, rawReply('why\n', code, 'text/plain')])),
   'json-500': rawReply({ error: 'why' }, 500),
   'empty-500': rawReply('', 500, ''),
   'status-500': rawReply(failureStatus, 500),
@@ -98,12 +98,12 @@ const replyConverting =
   (fields: object, metadata: object = {}): Reply =>
   (out, good) => {
     const { convertedObjects } = good.response as { convertedObjects: { metadata: object }[] };
-    const changed = convertedObjects.map((object) => ({
+    const changedObjects = convertedObjects.map((object) => ({
       ...object,
       metadata: { ...object.metadata, ...metadata },
       ...fields,
     }));
-    replyWith({ convertedObjects: changed })(out, good);
+    replyWith({ convertedObjects: changedObjects })(out, good);
   };
 
 const conversionReplies: Readonly<Record<string, Reply>> = {
@@ -139,7 +139,7 @@ const withoutPorts = (response: ApiResult): unknown =>
 
 async function startWebhook(replies: Readonly<Record<string, Reply>>) {
   const authority = await createCa('ca');
-  const { port } = await serve(await certificateFor(authority, ['127.0.0.1']), handler(replies));
+  const { port } = await serve(await issueServingCert(authority, ['127.0.0.1']), handler(replies));
   return { url: `https://127.0.0.1:${port}`, caBundle: btoa(authority.certPem) };
 }
 
@@ -195,17 +195,17 @@ const respondingWith = (type: string): Scenario => ({
   },
 });
 
-const conversions: Scenario = {
+const conversionScenario: Scenario = {
   name: 'broken-conversion-answers',
   steps: Object.keys(conversionReplies).join(),
   async run(session) {
     const { namespace } = session;
-    const client = JSON.stringify(await startWebhook(conversionReplies));
+    const clientConfigJson = JSON.stringify(await startWebhook(conversionReplies));
     await runScript(
       session,
       `
       create {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, ${crdPrefix}, conversion: {strategy:
-        Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: ${client}}}, versions: [{name: v1, served: true,
+        Webhook, webhook: {conversionReviewVersions: [v1], clientConfig: ${clientConfigJson}}}, versions: [{name: v1, served: true,
         storage: true, ${anySchema}}, {name: v1beta1, served: true, storage: false, ${anySchema}}]}}
       condition customresourcedefinitions/things.$NS.io Established
       settle`,
@@ -224,14 +224,14 @@ const conversions: Scenario = {
   },
 };
 
-const connections: Scenario = {
+const connectionScenario: Scenario = {
   name: 'broken-webhook-connections',
   async run(session) {
     const { namespace } = session;
     const authority = await createCa('ca');
     const caBundle = btoa(authority.certPem);
     const startServer = async (hosts: string[], nowMs?: number) =>
-      (await serve(await certificateFor(authority, hosts, nowMs), handler({ late: () => undefined }))).port;
+      (await serve(await issueServingCert(authority, hosts, nowMs), handler({ late: () => undefined }))).port;
     const viaUrl = (port: number, overrides = {}) => ({
       clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...overrides },
     });
@@ -239,7 +239,7 @@ const connections: Scenario = {
       clientConfig: { service: { namespace, name, port }, caBundle },
     });
     const good = await startServer(['127.0.0.1', `alias.${namespace}.svc`]);
-    const closed = createServer();
+    const closedServer = createServer();
     const hooks = {
       'no-bundle': viaUrl(good, { caBundle: undefined }),
       'empty-bundle': viaUrl(good, { caBundle: '' }),
@@ -258,7 +258,7 @@ const connections: Scenario = {
       'other-port': viaService('web', 443),
       http: viaUrl(await listen(createServer())),
       late: { ...viaUrl(good), timeoutSeconds: 1 },
-      refused: viaUrl(await listen(closed)),
+      refused: viaUrl(await listen(closedServer)),
     };
     await runScript(
       session,
@@ -268,7 +268,7 @@ const connections: Scenario = {
       POST v1/services quiet {metadata: {name: web}, spec: {ports: [{port: 80}]}}`,
     );
     await register(session, 'Validating', hooks);
-    closed.close();
+    closedServer.close();
     for (const hook of Object.keys(hooks)) await createSecret(session, hook, hook);
     await session.delete(`validatingwebhookconfigurations/${namespace}`);
   },
@@ -277,6 +277,6 @@ const connections: Scenario = {
 export const brokenWebhookScenarios: readonly Scenario[] = [
   respondingWith('Mutating'),
   respondingWith('Validating'),
-  conversions,
-  connections,
+  conversionScenario,
+  connectionScenario,
 ];

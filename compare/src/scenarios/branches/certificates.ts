@@ -8,7 +8,7 @@ import { runScript } from '../api/script.js';
 import { createCa } from '../authority.js';
 import { grant, encodedCsr, csrsPath } from './parts.js';
 
-const approved = "{type: Approved, status: 'True'}";
+const approvedCondition = "{type: Approved, status: 'True'}";
 const pemBlock = (type: string, content = 'YQ==') =>
   `-----BEGIN ${type}-----\n${content}\n-----END ${type}-----\n`;
 
@@ -23,7 +23,7 @@ export const certificateScenarios: readonly Scenario[] = [
           `
           POST ${csrsPath} quiet {metadata: {name: $NS-${seconds}}, spec: {expirationSeconds: ${seconds}, usages: [client auth],
             signerName: kubernetes.io/kube-apiserver-client, request: ${encodedCsr}}}
-          MERGE ${csrsPath}/$NS-${seconds}/approval quiet {status: {conditions: [${approved}]}}`,
+          MERGE ${csrsPath}/$NS-${seconds}/approval quiet {status: {conditions: [${approvedCondition}]}}`,
         );
         const target = `certificatesigningrequests/${session.namespace}-${seconds}`;
         const issued = async () =>
@@ -49,10 +49,10 @@ export const certificateScenarios: readonly Scenario[] = [
         `
     ${grant('$NS', 'certificatesigningrequests/status, certificatesigningrequests/approval')}
     POST ${csrsPath} quiet {metadata: {name: $NS}, spec: {signerName: a.io/b, usages: [client auth], request: ${encodedCsr}}}
-    MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: [${approved}]}}
-    MERGE ${csrsPath}/$NS/approval impersonate-user:$NS {status: {conditions: [${approved}]}}
+    MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: [${approvedCondition}]}}
+    MERGE ${csrsPath}/$NS/approval impersonate-user:$NS {status: {conditions: [${approvedCondition}]}}
     MERGE ${csrsPath}/$NS/status impersonate-user:$NS {status: {conditions: [{type: A, status: 'True'}]}}
-    MERGE ${csrsPath}/$NS/approval {status: {conditions: [${approved}], certificate: YQ==}}
+    MERGE ${csrsPath}/$NS/approval {status: {conditions: [${approvedCondition}], certificate: YQ==}}
     MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: [{type: Approved, status: 'True', reason: Other}]}}
     MERGE ${csrsPath}/$NS/status?dryRun=All {status: {conditions: []}}`,
       );

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
-import { bindings, policies } from '../api/admission.js';
+import { bindingsPath, policies } from '../api/admission.js';
 import { runScript, scripted, workload } from '../api/script.js';
 import { podYaml, pvcSpec } from './parts.js';
 
@@ -21,7 +21,7 @@ const createDaemonSet = (
 const surgeTie = (name: string): Scenario => ({
   name: `daemonset-tie-${name}`,
   async run(session) {
-    const adoptable = (podName: string, image: string, generation: string) => ({
+    const makeOrphanPod = (podName: string, image: string, generation: string) => ({
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name: podName, labels: { app: 'web', 'pod-template-generation': generation } },
@@ -29,8 +29,8 @@ const surgeTie = (name: string): Scenario => ({
     });
     await sleep(1_000 - (Date.now() % 1_000));
     await Promise.all([
-      session.create(adoptable('m', 'web', '0')),
-      session.create(adoptable(name, 'unready', '1')),
+      session.create(makeOrphanPod('m', 'web', '0')),
+      session.create(makeOrphanPod(name, 'unready', '1')),
     ]);
     const pods = await session.list<Pod>('pods');
     session.record('seconds', new Set(pods.map(({ metadata }) => metadata.creationTimestamp)).size);
@@ -77,7 +77,7 @@ export const controllerScenarios: readonly Scenario[] = [
   surgeTie('z'),
   {
     name: 'daemonset-surge-of-three',
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
       await runScript(
@@ -97,7 +97,7 @@ export const controllerScenarios: readonly Scenario[] = [
     POST ${policies} quiet {metadata: {name: $NS}, spec: {validations: [{expression: 'false'}], matchConstraints: {namespaceSelector:
       {matchLabels: {kubernetes.io/metadata.name: $NS}}, resourceRules: [{apiGroups: [''], apiVersions: [v1], operations: [DELETE],
       resources: [pods, secrets]}]}}}
-    POST ${bindings} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions: [Deny]}}
+    POST ${bindingsPath} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions: [Deny]}}
     POST v1/pods quiet ${podYaml()}
     POST v1/secrets quiet {metadata: {name: a}}
     POST v1/configmaps quiet {metadata: {name: a}}
@@ -108,12 +108,12 @@ export const controllerScenarios: readonly Scenario[] = [
     settle
     GET /api/v1/namespaces/$NS
     GET v1/configmaps/a
-    DELETE ${bindings}/$NS quiet
+    DELETE ${bindingsPath}/$NS quiet
     gone namespaces/$NS`,
   ),
   {
     name: 'system-objects-return',
-    alone: true,
+    exclusive: true,
     slow: true,
     async run(session) {
       const path = '/api/v1/namespaces/default/services/kubernetes';

@@ -8,7 +8,7 @@ import type { Scenario } from '../../contract.js';
 import { runScript, scripted } from '../api/script.js';
 import { createCa } from '../authority.js';
 
-const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
+const apiServicesPath = '/apis/apiregistration.k8s.io/v1/apiservices';
 const createApiService = (
   port: number,
 ) => `create {apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1.$NS.io},
@@ -54,7 +54,7 @@ function widgetServer(apiVersion: string, widgets: Set<KubeObject>): Handler {
 
 export const discoveryScenarios: readonly Scenario[] = [
   {
-    alone: true,
+    exclusive: true,
     ...scripted(
       'discovery-failure',
       `
@@ -74,13 +74,13 @@ export const discoveryScenarios: readonly Scenario[] = [
     gone secrets/known
     settle
     kubectl get secrets -o name
-    DELETE ${apiServices}/v1.$NS.io quiet
+    DELETE ${apiServicesPath}/v1.$NS.io quiet
     gone namespaces/$NS-a`,
     ),
   },
   {
     name: 'discovery-aggregated-kinds',
-    alone: true,
+    exclusive: true,
     slow: true,
     async run(session) {
       const { namespace } = session;
@@ -117,7 +117,7 @@ export const discoveryScenarios: readonly Scenario[] = [
         gone namespaces/$NS-a
         settle
         GET v1/resourcequotas/a
-        DELETE ${apiServices}/v1.$NS.io quiet`,
+        DELETE ${apiServicesPath}/v1.$NS.io quiet`,
       );
       session.record('widgets', [...widgets]);
     },

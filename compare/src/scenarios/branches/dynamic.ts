@@ -2,7 +2,7 @@
 // kubelab, and the results are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { bindings, inNamespace, policies, secretCreationRule } from '../api/admission.js';
+import { bindingsPath, inNamespace, policies, secretCreationRule } from '../api/admission.js';
 import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
 import { grant, podYaml } from './parts.js';
@@ -14,11 +14,11 @@ const withConfigMapParams = `paramKind: {apiVersion: v1, kind: ConfigMap}, ${den
 const param = (extraFields = '') => `paramRef: {name: a, parameterNotFoundAction: Deny, ${extraFields}}`;
 const policy = (name: string, spec: string) =>
   `{metadata: {name: $NS-${name}}, spec: {${spec}, matchConstraints: {${selectorsFor(name)}, resourceRules: [${secretCreationRule}]}}}`;
-const binding = (name: string, spec: string) =>
+const bindingYaml = (name: string, spec: string) =>
   `{metadata: {name: $NS-${name}}, spec: {policyName: $NS-${name}, validationActions: [Warn], ${spec}}}`;
 
 /** Each case is [policy spec, binding spec]. All bindings use the action Warn. */
-const cases = Object.entries<readonly [string, string]>({
+const policyCases = Object.entries<readonly [string, string]>({
   'unknown-kind': [`paramKind: {apiVersion: v1, kind: Absent}, ${denyAll}`, ''],
   'ignored-kind': [
     `paramKind: {apiVersion: a.io/v1, kind: Absent}, failurePolicy: Ignore, ${denyAll}`,
@@ -48,26 +48,26 @@ export const dynamicScenarios: readonly Scenario[] = [
   scripted(
     'policy-misconfigured',
     `
-    ${cases.map(([name, [spec]]) => `POST ${policies} quiet ${policy(name, spec)}`).join('\n    ')}
-    ${cases.map(([name, [, spec]]) => `POST ${bindings} quiet ${binding(name, spec)}`).join('\n    ')}
+    ${policyCases.map(([name, [spec]]) => `POST ${policies} quiet ${policy(name, spec)}`).join('\n    ')}
+    ${policyCases.map(([name, [, spec]]) => `POST ${bindingsPath} quiet ${bindingYaml(name, spec)}`).join('\n    ')}
     settle
     settle
     settle
-    ${cases.map(([name]) => `POST v1/secrets quiet {metadata: {name: ${name}, labels: {case: ${name}}}}`).join('\n    ')}`,
+    ${policyCases.map(([name]) => `POST v1/secrets quiet {metadata: {name: ${name}, labels: {case: ${name}}}}`).join('\n    ')}`,
   ),
   scripted(
     'policy-parameter-rights',
     `
     ${grant('$NS', 'validatingadmissionpolicies, validatingadmissionpolicybindings, services')}
     POST ${policies} impersonate-user:$NS ${policy('a', withConfigMapParams)}
-    POST ${bindings} impersonate-user:$NS ${binding('a', param())}
+    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', param())}
     POST ${policies} quiet ${policy('a', withConfigMapParams)}
-    POST ${bindings} impersonate-user:$NS ${binding('a', param())}
+    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', param())}
     MERGE ${policies}/$NS-a quiet impersonate-user:$NS {spec: {failurePolicy: Ignore}}
     MERGE ${policies}/$NS-a quiet {spec: {paramKind: {kind: Absent}}}
-    POST ${bindings} impersonate-user:$NS ${binding('a', param())}
+    POST ${bindingsPath} impersonate-user:$NS ${bindingYaml('a', param())}
     MERGE ${policies}/$NS-a quiet impersonate-user:$NS {spec: {paramKind: {kind: Service}}}
-    POST ${bindings} quiet impersonate-user:$NS ${binding('a', param())}`,
+    POST ${bindingsPath} quiet impersonate-user:$NS ${bindingYaml('a', param())}`,
   ),
   // Each webhook responds with the JSON patch that it finds in the object's `patch` annotation.
   withWebhook(

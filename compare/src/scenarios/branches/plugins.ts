@@ -19,14 +19,14 @@ const storageClass = (
 const backend = 'defaultBackend: {service: {name: a, port: {number: 1}}}';
 const fromSecret = 'env: [{name: A, valueFrom: {secretKeyRef: {name: b, key: k}}}]';
 const security = 'pod-security.kubernetes.io';
-const betaClass = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
+const betaClassAnnotation = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
 const mirrorPodMetadata = `name: a, ${mirrorAnnotation}, ownerReferences: [{apiVersion: v1, kind: Node, name: $NS, uid: $UID(nodes/$NS), controller: true}]`;
 const mirrorPod = (spec: string, container = '') =>
   `POST v1/pods?dryRun=All ${asNode} ${podYaml(`${spec}, nodeName: $NS`, container, mirrorPodMetadata)}`;
-const cpu = (amount: number) => `resources: {limits: {cpu: ${amount}}}`;
+const cpuLimit = (amount: number) => `resources: {limits: {cpu: ${amount}}}`;
 
-const asExclusive = (scenario: Scenario): Scenario => ({ ...scenario, alone: true });
+const asExclusive = (scenario: Scenario): Scenario => ({ ...scenario, exclusive: true });
 
 export const pluginScenarios: readonly Scenario[] = [
   asExclusive(
@@ -98,14 +98,14 @@ export const pluginScenarios: readonly Scenario[] = [
   scripted(
     'plugin-limit-ranger',
     `
-    POST v1/pods quiet ${podYaml('', cpu(9), 'name: old')}
+    POST v1/pods quiet ${podYaml('', cpuLimit(9), 'name: old')}
     POST v1/persistentvolumeclaims quiet {metadata: {name: old, finalizers: [a.io/b]}, spec: {${pvcSpec('9Gi')}}}
     POST v1/limitranges quiet {metadata: {name: a}, spec: {limits: [{type: Pod, max: {cpu: 3}}, {type: PersistentVolumeClaim,
       min: {storage: 1Mi}, max: {storage: 1Gi}}]}}
     settle
-    ${tryPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpu(2)}}]`, cpu(2))}
-    ${tryPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
-    ${tryPod(cpu(4))}
+    ${tryPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpuLimit(2)}}]`, cpuLimit(2))}
+    ${tryPod(`initContainers: [{name: i, image: i, ${cpuLimit(2)}}]`, cpuLimit(2))}
+    ${tryPod(cpuLimit(4))}
     ${tryPod()}
     MERGE v1/pods/old quiet {metadata: {labels: {a: b}}}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 8}}}]}}
@@ -116,7 +116,7 @@ export const pluginScenarios: readonly Scenario[] = [
     MERGE v1/limitranges/a quiet {spec: {limits: [{type: Container, max: {cpu: 1}, default: {memory: 1Gi},
       maxLimitRequestRatio: {cpu: 3}}]}}
     settle
-    ${tryPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
+    ${tryPod(`initContainers: [{name: i, image: i, ${cpuLimit(2)}}]`, cpuLimit(2))}
     ${tryPod('', 'resources: {limits: {cpu: 270m}, requests: {cpu: 90m}}')}
     ${tryPod('', 'resources: {limits: {cpu: 1}, requests: {cpu: 0}}')}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 500m}, limits: {cpu: 1}}}]}}`,
@@ -128,7 +128,7 @@ export const pluginScenarios: readonly Scenario[] = [
     POST /api/v1/persistentvolumes quiet {metadata: {name: $NS}, spec: {storageClassName: $NS, capacity: {storage: 1Gi}, accessModes:
       [ReadWriteOnce], csi: {driver: a, volumeHandle: a}}}
     settle
-    POST v1/persistentvolumeclaims quiet {metadata: {name: a, ${betaClass}}, spec: {${pvcSpec('1Gi')}}}
+    POST v1/persistentvolumeclaims quiet {metadata: {name: a, ${betaClassAnnotation}}, spec: {${pvcSpec('1Gi')}}}
     phase persistentvolumeclaims/a Bound
     MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('2Gi')}}}
     MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('1Mi')}}}
@@ -146,8 +146,8 @@ export const pluginScenarios: readonly Scenario[] = [
     settle
     settle
     ${tryPod('', 'resources: {limits: {a.io/gpu: 1, cpu: 1}}')}
-    ${tryPod('runtimeClassName: $NS', cpu(1))}
-    ${tryPod('', cpu(0))}
+    ${tryPod('runtimeClassName: $NS', cpuLimit(1))}
+    ${tryPod('', cpuLimit(0))}
     POST v1/events?dryRun=All {metadata: {name: a}, involvedObject: {namespace: $NS}}
     POST v1/persistentvolumeclaims {metadata: {name: a}, spec: {${pvcSpec('1500m')}}}
     POST v1/services?dryRun=All {metadata: {name: a}, spec: {type: NodePort, ports: [{name: a, port: 1}, {name: b, port: 2}]}}

@@ -12,23 +12,23 @@ const eviction = (options: string) =>
 const cpuResources = 'resources: {requests: {cpu: 1}, limits: {cpu: 2}}';
 const resize = (name: string, resources = 'limits: {cpu: 3}') =>
   `STRATEGIC v1/pods/${name}/resize?dryRun=All quiet {spec: {containers: [{name: c, resources: {${resources}}}]}}`;
-const accessReview = (selector: string) =>
+const postAccessReview = (selector: string) =>
   `POST ${reviews} {spec: {resourceAttributes: {${selector}}, user: a}}`;
 const dryRunService = (spec: string) =>
   `POST v1/services?dryRun=All quiet {spec: {${spec}, ports: [{port: 1}]}, metadata: {name: b}}`;
 
 const metrics = (
   side: string,
-  average: string,
+  averageType: string,
   utilization: string,
 ) => `[{type: Resource, resource: {name: cpu, ${side}:
       {${utilization} averageUtilization: 5}}}, {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: a},
-      metric: {name: a}, ${side}: {${average} averageValue: 1}}}, {type: Pods, pods: {metric: {name: a, selector: {matchLabels:
-      {a: b}}}, ${side}: {${average} averageValue: 1}}}, {type: ContainerResource, containerResource: {name: cpu, container: a,
-      ${side}: {${utilization} averageUtilization: 1}}}, {type: External, external: {metric: {name: a}, ${side}: {${average}
+      metric: {name: a}, ${side}: {${averageType} averageValue: 1}}}, {type: Pods, pods: {metric: {name: a, selector: {matchLabels:
+      {a: b}}}, ${side}: {${averageType} averageValue: 1}}}, {type: ContainerResource, containerResource: {name: cpu, container: a,
+      ${side}: {${utilization} averageUtilization: 1}}}, {type: External, external: {metric: {name: a}, ${side}: {${averageType}
       averageValue: 1}}}]`;
 const hpaFields = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
-const alpha = 'autoscaling.alpha.kubernetes.io';
+const alphaPrefix = 'autoscaling.alpha.kubernetes.io';
 /**
  * The full resource name is needed to select autoscaling/v1: with the short name `hpa`, kubectl ignores the
  * version.
@@ -57,7 +57,7 @@ export const strategyScenarios: readonly Scenario[] = [
     JSON autoscaling/v2/horizontalpodautoscalers/a quiet [{op: add, path: /spec/metrics/1/object/target/value, value: 1}]
     MERGE autoscaling/v1/horizontalpodautoscalers/a quiet {spec: {targetCPUUtilizationPercentage: 6}}
     kubectl get hpa a -o jsonpath={.spec}
-    POST autoscaling/v1/horizontalpodautoscalers quiet {metadata: {name: b, annotations: {${alpha}/behavior: '{', ${alpha}/metrics:
+    POST autoscaling/v1/horizontalpodautoscalers quiet {metadata: {name: b, annotations: {${alphaPrefix}/behavior: '{', ${alphaPrefix}/metrics:
       '[{"type":"External","external":{"metricName":"a","targetValue":0.5}}]'}}, spec: {${hpaFields}}}
     kubectl get hpa b -o jsonpath={.spec}{.metadata.annotations}`,
   ),
@@ -174,14 +174,14 @@ export const strategyScenarios: readonly Scenario[] = [
   scripted(
     'strategy-reviews',
     `
-    ${accessReview('fieldSelector: {}')}
-    ${accessReview('labelSelector: {rawSelector: a, requirements: [{key: a, operator: Exists}]}')}
-    ${accessReview('fieldSelector: {requirements: [{operator: In}, {key: a, operator: Exists, values: [a]}]}')}
-    ${accessReview('labelSelector: {requirements: [{key: a, operator: In}]}')}
-    ${accessReview('fieldSelector: {requirements: [{key: a, operator: Exists}]}')}
-    ${accessReview('fieldSelector: {rawSelector: a}')}
-    ${accessReview("labelSelector: {rawSelector: '='}")}
-    ${accessReview('labelSelector: {requirements: [{key: a, operator: Other}]}')}
+    ${postAccessReview('fieldSelector: {}')}
+    ${postAccessReview('labelSelector: {rawSelector: a, requirements: [{key: a, operator: Exists}]}')}
+    ${postAccessReview('fieldSelector: {requirements: [{operator: In}, {key: a, operator: Exists, values: [a]}]}')}
+    ${postAccessReview('labelSelector: {requirements: [{key: a, operator: In}]}')}
+    ${postAccessReview('fieldSelector: {requirements: [{key: a, operator: Exists}]}')}
+    ${postAccessReview('fieldSelector: {rawSelector: a}')}
+    ${postAccessReview("labelSelector: {rawSelector: '='}")}
+    ${postAccessReview('labelSelector: {requirements: [{key: a, operator: Other}]}')}
     POST ${reviews} {spec: {user: a, resourceAttributes: {}, nonResourceAttributes: {path: /a}}}
     POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, nonResourceAttributes: {path: /a}}}
     POST authorization.k8s.io/v1/localsubjectaccessreviews {spec: {user: a, resourceAttributes: {namespace: $NS}}}
@@ -191,6 +191,6 @@ export const strategyScenarios: readonly Scenario[] = [
     POST ${rbac}/namespaces/$NS/rolebindings quiet {metadata: {name: a}, roleRef: {kind: Role, name: absent}, subjects: [{kind: User,
       name: a}]}
     settle
-    ${accessReview('namespace: $NS, verb: get, resource: pods')}`,
+    ${postAccessReview('namespace: $NS, verb: get, resource: pods')}`,
   ),
 ];

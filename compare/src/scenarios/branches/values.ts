@@ -63,7 +63,7 @@ function schedule(random: Random): string {
   );
 }
 
-function cronJob(text: string, namespace: string): Request {
+function cronJobRequest(text: string, namespace: string): Request {
   const jobTemplate = { spec: { template: { spec: { containers, restartPolicy: 'Never' } } } };
   return {
     path: `/apis/batch/v1/namespaces/${namespace}/cronjobs?dryRun=All`,
@@ -76,7 +76,7 @@ function cronJob(text: string, namespace: string): Request {
  * Kubernetes returns some quantities exactly as they were sent (docs/reference/differences.md), so such
  * quantities are canonicalized before the comparison.
  */
-function capacity(text: string, namespace: string): Request {
+function capacityRequest(text: string, namespace: string): Request {
   const stored = (value: unknown) => (value === text.trim() ? parseQuantity(value)?.text : value);
   return {
     path: `/apis/storage.k8s.io/v1/namespaces/${namespace}/csistoragecapacities?dryRun=All`,
@@ -90,7 +90,7 @@ function capacity(text: string, namespace: string): Request {
 
 const messageOf = ({ code, body }: ApiResult) => (code >= 400 && isObject(body) ? body.message : code);
 
-function generated(name: string, generate: (random: Random) => string, requestOf: typeof cronJob): Scenario {
+function generated(name: string, generate: (random: Random) => string, requestOf: typeof cronJobRequest): Scenario {
   const { random } = createSimulation({ seed: 1 });
   const texts = [...new Set(repeat(inputCount, () => generate(random)))];
   return {
@@ -109,7 +109,7 @@ function generated(name: string, generate: (random: Random) => string, requestOf
 }
 
 export const valueScenarios: readonly Scenario[] = [
-  generated('generated-quantities', quantity, capacity),
-  generated('generated-durations', (random) => `@every ${duration(random)}`, cronJob),
-  generated('generated-schedules', schedule, cronJob),
+  generated('generated-quantities', quantity, capacityRequest),
+  generated('generated-durations', (random) => `@every ${duration(random)}`, cronJobRequest),
+  generated('generated-schedules', schedule, cronJobRequest),
 ];

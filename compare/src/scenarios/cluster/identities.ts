@@ -82,14 +82,14 @@ export const identityScenarios: readonly Scenario[] = [
     name: 'certificate-requests',
     covers: ['csrapproving', 'csrsigning', 'csrcleaner'],
     async run(session) {
-      const client = ['digital signature', 'client auth'];
+      const clientUsages = ['digital signature', 'client auth'];
       const server = ['digital signature', 'server auth'];
       const csrCases = [
         ['user', userCsr, 'kube-apiserver-client', ['client auth'], 'approve'],
-        ['denied', userCsr, 'kube-apiserver-client', client, 'deny'],
+        ['denied', userCsr, 'kube-apiserver-client', clientUsages, 'deny'],
         ['server', userCsr, 'kube-apiserver-client', server, 'approve'],
         ['no-auth', userCsr, 'kube-apiserver-client', ['digital signature'], 'approve'],
-        ['node', nodeCsr, 'kube-apiserver-client-kubelet', client, undefined],
+        ['node', nodeCsr, 'kube-apiserver-client-kubelet', clientUsages, undefined],
         ['no-node', userCsr, 'kube-apiserver-client-kubelet', server, 'approve'],
         ['usages', nodeCsr, 'kube-apiserver-client-kubelet', ['client auth'], 'approve'],
         ['nameless', nodeCsr, 'kubelet-serving', server, 'approve'],
@@ -116,13 +116,13 @@ export const identityScenarios: readonly Scenario[] = [
   {
     name: 'bootstrap-tokens',
     covers: ['bootstrap-signer', 'token-cleaner'],
-    alone: true,
+    exclusive: true,
     async run(session) {
-      const configMaps = '/api/v1/namespaces/kube-public/configmaps';
+      const configMapsPath = '/api/v1/namespaces/kube-public/configmaps';
       const secrets = '/api/v1/namespaces/kube-system/secrets';
       await session.request({
         method: 'POST',
-        path: configMaps,
+        path: configMapsPath,
         body: manifest('v1', 'ConfigMap', 'cluster-info', { data: { kubeconfig: 'kind: Config' } }),
       });
       const expirations = { future: '2999-01-01T00:00:00Z', passed: '2001-01-01T00:00:00Z', broken: 'soon' };
@@ -144,8 +144,8 @@ export const identityScenarios: readonly Scenario[] = [
       }
       await session.settle();
       await session.kubectl('get secrets -n kube-system --field-selector type=bootstrap.kubernetes.io/token');
-      await session.request({ path: `${configMaps}/cluster-info` });
-      for (const path of [`${secrets}/bootstrap-token-future`, `${configMaps}/cluster-info`])
+      await session.request({ path: `${configMapsPath}/cluster-info` });
+      for (const path of [`${secrets}/bootstrap-token-future`, `${configMapsPath}/cluster-info`])
         await session.request({ method: 'DELETE', path });
     },
   },

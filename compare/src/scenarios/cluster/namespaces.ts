@@ -185,7 +185,7 @@ export const namespaceScenarios: readonly Scenario[] = [
   {
     name: 'quota-custom',
     covers: ['resourcequota'],
-    alone: true,
+    exclusive: true,
     slow: true,
     async run(session) {
       const group = `${session.namespace}.example.com`;
@@ -201,7 +201,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       // Waits for Kubernetes' next discovery (every 30 s). A quota that is created before the new kind is
       // discovered gets its usage only after five minutes.
       await sleep(35_000);
-      const bolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
+      const makeBolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
       const quotaKey = `count/bolts.${group}`;
       const waitForUsage = (count: string) =>
         session.until(
@@ -210,9 +210,9 @@ export const namespaceScenarios: readonly Scenario[] = [
             (await session.get<ResourceQuota>('resourcequotas/bolts'))?.status?.used?.[quotaKey] === count,
           60_000,
         );
-      await session.create(bolt('a'), quota('bolts', { [quotaKey]: 1 }));
+      await session.create(makeBolt('a'), quota('bolts', { [quotaKey]: 1 }));
       await waitForUsage('1');
-      await session.create(bolt('b'));
+      await session.create(makeBolt('b'));
       await session.delete(`bolts.${group}/a`);
       await waitForUsage('0');
     },

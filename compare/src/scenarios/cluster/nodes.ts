@@ -17,7 +17,7 @@ export const nodeScenarios: readonly Scenario[] = [
   {
     name: 'node-pod-cidrs',
     covers: ['node-ipam'],
-    alone: true,
+    exclusive: true,
     podRange: '10.244.0.0/22',
     async run(session) {
       const waitForPodCidr = (name: string) =>
@@ -52,7 +52,7 @@ export const nodeScenarios: readonly Scenario[] = [
   {
     name: 'node-conditions',
     covers: ['node-lifecycle', 'ttl'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', {
         metadata: { labels: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'arm64' } },
@@ -75,7 +75,7 @@ export const nodeScenarios: readonly Scenario[] = [
   {
     name: 'node-not-ready',
     covers: ['node-lifecycle'],
-    alone: true,
+    exclusive: true,
     slow: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
@@ -94,7 +94,7 @@ export const nodeScenarios: readonly Scenario[] = [
   {
     name: 'node-lost',
     covers: ['node-lifecycle', 'taint-eviction', 'pod-garbage-collector'],
-    alone: true,
+    exclusive: true,
     slow: true,
     async run(session) {
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
@@ -129,7 +129,7 @@ export const nodeScenarios: readonly Scenario[] = [
   {
     name: 'taint-eviction',
     covers: ['taint-eviction'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
       const tolerating = (name: string, ...seconds: (number | undefined)[]) =>
@@ -177,7 +177,7 @@ export const nodeScenarios: readonly Scenario[] = [
   {
     name: 'node-without-status',
     covers: ['node-lifecycle', 'ttl'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await prepare(session, manifest('v1', 'Node', 'a'));
       await schedule(session, makePod('web'));
@@ -188,7 +188,7 @@ export const nodeScenarios: readonly Scenario[] = [
   {
     name: 'node-drain',
     covers: ['node-lifecycle'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
       await schedule(session, makePod('web', requesting({ cpu: '100m' })));

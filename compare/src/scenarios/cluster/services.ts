@@ -177,7 +177,7 @@ export const serviceScenarios: readonly Scenario[] = [
   {
     name: 'traffic-distribution',
     covers: ['endpointslice'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', inZone('a'));
       await session.kubelet.addNode('b');
@@ -197,7 +197,7 @@ export const serviceScenarios: readonly Scenario[] = [
   {
     name: 'topology-mode',
     covers: ['endpointslice'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await schedule(session, makePod(appMetadata('a'), { nodeName: 'a' }));
@@ -257,7 +257,7 @@ export const serviceScenarios: readonly Scenario[] = [
   {
     name: 'service-cidr-protection',
     covers: ['service-cidr'],
-    alone: true,
+    exclusive: true,
     slow: true,
     async run(session) {
       const target = `servicecidrs/${session.namespace}`;

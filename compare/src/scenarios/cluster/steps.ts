@@ -47,7 +47,7 @@ export async function remove(session: Session, target: string): Promise<void> {
 }
 
 /** Creates PVCs, and waits until they are bound. */
-export async function bind(session: Session, ...claims: { metadata: { name: string } }[]): Promise<void> {
+export async function createBoundPvcs(session: Session, ...claims: { metadata: { name: string } }[]): Promise<void> {
   await session.create(...claims);
   for (const { metadata } of claims)
     await untilPhase(session, `persistentvolumeclaims/${metadata.name}`, 'Bound');

@@ -12,7 +12,7 @@ import {
   storageRequest,
   withLabel,
 } from './objects.js';
-import { bind, prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+import { createBoundPvcs, prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
 /**
  * Event counts vary between runs, because the PV controller repeats its Events at each resync (every 15 s).
@@ -93,7 +93,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
       ];
       await prepare(session, ...volumes);
-      await bind(session, ...volumes.map(({ metadata: { name } }) => makePvc(name, { volumeName: name })));
+      await createBoundPvcs(session, ...volumes.map(({ metadata: { name } }) => makePvc(name, { volumeName: name })));
       await session.kubectl('delete pvc --all');
       await session.snapshot('released', ignoreEventCounts);
       await session.patch(`persistentvolumes/${namespace}-kept`, { spec: { claimRef: null } });
@@ -107,7 +107,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const { makePvc, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
-      await bind(session, makePvc('data'));
+      await createBoundPvcs(session, makePvc('data'));
       await schedule(session, makePod('web', mounting('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
       await session.patch(dataVolume, { metadata: { finalizers: null } });
@@ -129,7 +129,7 @@ export const volumeScenarios: readonly Scenario[] = [
       const { makePvc, volume } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
       await prepare(session, volume('data'));
-      await bind(session, makePvc('data'));
+      await createBoundPvcs(session, makePvc('data'));
       const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
       await session.create(
         makePvc({ name: 'copy', annotations }, { volumeName: `${session.namespace}-data` }),
@@ -146,13 +146,13 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-provisioners',
     covers: ['persistentvolume-binder'],
     async run(session) {
-      const classes = {
+      const storageClassFields = {
         external: {},
         none: { provisioner: 'kubernetes.io/no-provisioner' },
         migrated: { provisioner: 'kubernetes.io/aws-ebs' },
         late: { volumeBindingMode: 'WaitForFirstConsumer' },
       };
-      for (const [name, fields] of Object.entries(classes)) {
+      for (const [name, fields] of Object.entries(storageClassFields)) {
         const { makePvc, storageClass } = storageFactories(`${session.namespace}-${name}`);
         await prepare(session, storageClass(fields));
         await session.create(makePvc(name));
@@ -169,7 +169,7 @@ export const volumeScenarios: readonly Scenario[] = [
     async run(session) {
       const { makePvc, volume, storageClass } = storageFactories(session.namespace);
       await prepare(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
-      await bind(session, makePvc('data'));
+      await createBoundPvcs(session, makePvc('data'));
       await session.patch(dataClaim, { spec: storageRequest('2Gi') });
       await session.snapshot('requested');
       await session.patch(`persistentvolumes/${session.namespace}-data`, {
@@ -194,7 +194,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('plain'),
         volume('tuned', { ...attributesClass, capacity: { storage: '2Gi' } }),
       );
-      await bind(session, makePvc('data', attributesClass));
+      await createBoundPvcs(session, makePvc('data', attributesClass));
       await session.delete(target);
       await session.snapshot('in use');
       await remove(session, dataClaim);
@@ -231,18 +231,18 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'volume-attachments',
     covers: ['attachdetach'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       const { makePvc, volume } = storageFactories(session.namespace);
       const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' };
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
       await prepare(session, volume('data'));
-      await bind(session, makePvc('data'));
+      await createBoundPvcs(session, makePvc('data'));
       await schedule(session, makePod('first', { ...mounting('data'), nodeName: 'a' }));
-      const attachmentOn = async (node: string) =>
+      const findAttachment = async (node: string) =>
         (await session.list('volumeattachments')).find(({ spec }) => propertiesOf(spec).nodeName === node);
-      await session.until('an attachment', () => attachmentOn('a'));
-      await session.patch(`volumeattachments/${(await attachmentOn('a'))?.metadata.name}/status`, {
+      await session.until('an attachment', () => findAttachment('a'));
+      await session.patch(`volumeattachments/${(await findAttachment('a'))?.metadata.name}/status`, {
         status: { attached: true },
       });
       await untilEvent(session, 'SuccessfulAttachVolume');
@@ -250,14 +250,14 @@ export const volumeScenarios: readonly Scenario[] = [
       await untilEvent(session, 'FailedAttachVolume');
       await session.snapshot('attached to one node');
       await remove(session, 'pods/first');
-      await session.until('another attachment', () => attachmentOn('b'));
+      await session.until('another attachment', () => findAttachment('b'));
       await session.snapshot('moved');
     },
   },
   {
     name: 'late-default-class',
     covers: ['persistentvolume-binder'],
-    alone: true,
+    exclusive: true,
     slow: true,
     async run(session) {
       const { makePvc, storageClass } = storageFactories(session.namespace);
@@ -285,7 +285,7 @@ export const volumeScenarios: readonly Scenario[] = [
         volume('data', { ...source, hostPath: { path: '/nonexistent/data' } }),
         volume('local', { ...source, local: { path: '/nonexistent/local' }, nodeAffinity }),
       );
-      await bind(
+      await createBoundPvcs(
         session,
         ...['data', 'local'].map((name) => makePvc(name, { volumeName: `${session.namespace}-${name}` })),
       );

@@ -6,22 +6,22 @@ import { valueAt } from '@kubelab/world/helpers';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { sendChanges } from '../requests/send-changes.js';
 
-const makePodSample = (spec: string, only: readonly string[], also: Sample['also'] = {}): Sample => ({
+const makePodSample = (spec: string, only: readonly string[], extraValues: Sample['extraValues'] = {}): Sample => ({
   kind: 'v1 Pod',
   body: `spec: {automountServiceAccountToken: false, ${spec}}`,
   only,
-  also,
+  extraValues,
   createOnly: true,
 });
 const containersYaml = 'containers: [{name: c, image: i}]';
 const source = 'spec.volumes.0.projected.sources.0';
-const projectedVolumePod = (name: string, fields: string, also?: Sample['also']) =>
+const projectedVolumePod = (name: string, fields: string, extraValues?: Sample['extraValues']) =>
   makePodSample(
     `${containersYaml}, volumes: [{name: v, projected: {sources: [{${name}: {${fields}}}]}}]`,
     [`${source}.${name}`],
-    also,
+    extraValues,
   );
-const addresses = ['010.0.0.1', '::ffff:10.0.0.1', '2001:DB8::1'];
+const nonCanonicalIps = ['010.0.0.1', '::ffff:10.0.0.1', '2001:DB8::1'];
 
 /** Valid objects whose fields `sendChanges` alters one at a time, to compare validation. */
 const samples: readonly Sample[] = [
@@ -40,12 +40,12 @@ const samples: readonly Sample[] = [
     [`${source}.podCertificate.maxExpirationSeconds`]: [3_600, 10_000_000],
     [`${source}.podCertificate.certificateChainPath`]: ['k'],
   }),
-  makePodSample(`${containersYaml}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': addresses }),
+  makePodSample(`${containersYaml}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': nonCanonicalIps }),
   {
     kind: 'networking.k8s.io/v1 NetworkPolicy',
     body: 'spec: {podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}]}',
     only: [],
-    also: {
+    extraValues: {
       'spec.ingress.0.from.0.ipBlock.cidr': ['10.0.0.1/8', '010.0.0.0/8', '::ffff:10.0.0.0/104', 'FD00::/8'],
     },
   },
@@ -53,7 +53,7 @@ const samples: readonly Sample[] = [
     kind: 'v1 Service',
     body: 'spec: {type: ExternalName, externalName: a}',
     only: ['metadata.name'],
-    also: { 'metadata.name': ['1st'] },
+    extraValues: { 'metadata.name': ['1st'] },
     createOnly: true,
   },
   {
@@ -85,14 +85,14 @@ async function trustBundles(session: Session): Promise<void> {
       body: { metadata: { name }, spec },
       select: codeAndMessage,
     });
-  const contents = {
+  const bundleContents = {
     empty: '',
     twice: `${pem}\n${pem}`,
     key: pem.replaceAll('CERTIFICATE', 'PRIVATE KEY'),
     damaged: pem.replace('\nM', '\nA'),
     commented: `# the root\n${pem}`,
   };
-  for (const [name, trustBundle] of Object.entries(contents)) await createBundle(name, name, { trustBundle });
+  for (const [name, trustBundle] of Object.entries(bundleContents)) await createBundle(name, name, { trustBundle });
   for (const name of ['a', 'example.com:a:b', 'example.com:a:'])
     for (const signerName of ['', 'example.com/a', 'a'])
       await createBundle(`${name} of '${signerName}'`, name, { signerName, trustBundle: pem });
@@ -103,7 +103,7 @@ export const gatedApiScenarios: readonly Scenario[] = [
   { name: 'gated-trust-bundles', run: trustBundles },
   {
     name: 'gated-zone-labels',
-    alone: true,
+    exclusive: true,
     async run(session) {
       const labels = { 'topology.kubernetes.io/zone': 'a', 'topology.kubernetes.io/region': 'b', other: 'c' };
       await session.kubelet.addNode('zoned', { metadata: { labels } });

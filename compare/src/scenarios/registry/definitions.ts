@@ -2,18 +2,18 @@
 // are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
+import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
-import { anyFields, crdPath, define, joinSteps, thing, version } from './parts.js';
+import { freeFormSchema, crdPath, define, joinSteps, thing, version } from './parts.js';
 
 const stepPerLine = (text: string, makeStep: (line: string) => string) =>
   joinSteps(text.trim().split(/\n */).map(makeStep));
-const dryRunCrd = (spec: string) => `POST ${crds}?dryRun=All quiet {${crdPrefix}, ${spec}}}`;
+const dryRunCrd = (spec: string) => `POST ${crdsPath}?dryRun=All quiet {${crdPrefix}, ${spec}}}`;
 const v1 = 'name: v1, served: true, storage: true';
 const mapList = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
 const setList = 'type: array, x-kubernetes-list-type: set, items';
 const rules = 'x-kubernetes-validations';
-const embedded = `${anyFields}, x-kubernetes-embedded-resource: true`;
+const embedded = `${freeFormSchema}, x-kubernetes-embedded-resource: true`;
 
 /** One test case per line, in inline YAML, as in the lists below. Most cases are invalid on purpose. */
 const fieldSchemas = `
@@ -155,9 +155,9 @@ export const crdScenarios: readonly Scenario[] = [
     ${stepPerLine(rootSchemas, (root) => dryRunCrd(`versions: [{${v1}, subresources: {status: {}}, schema: {openAPIV3Schema: {${root}}}}]`))}
     ${stepPerLine(versionParts, (part) => dryRunCrd(`versions: [${version('v1', 'a: {type: string}', part)}]`))}
     ${stepPerLine(specs, dryRunCrd)}
-    POST ${crds} {metadata: {name: a}}
-    POST ${crds} {metadata: {name: a}, spec: {group: a, scope: a, names: {plural: A, kind: a_, shortNames: ['']}}}
-    POST ${crds} quiet {metadata: {name: as.$NS.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}},
+    POST ${crdsPath} {metadata: {name: a}}
+    POST ${crdsPath} {metadata: {name: a}, spec: {group: a, scope: a, names: {plural: A, kind: a_, shortNames: ['']}}}
+    POST ${crdsPath} quiet {metadata: {name: as.$NS.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}},
       spec: {group: $NS.k8s.io, scope: Cluster, names: {plural: as, kind: A}, versions: [{${v1}, ${anySchema}}]}}
     ${define(version('v1', ''))}
     kubectl get crd as.$NS.k8s.io -o jsonpath={.status.conditions[?(@.status=="False")].message}
@@ -172,7 +172,7 @@ export const crdScenarios: readonly Scenario[] = [
     `
     ${define(version('v1', ''))}
     MERGE ${crdPath} quiet {spec: {names: {shortNames: [own]}}}
-    POST ${crds} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
+    POST ${crdsPath} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
       names: {plural: others, kind: Other, shortNames: [aa, bb]}, versions: [{${v1}, ${anySchema}}]}}
     settle
     MERGE ${crdPath} quiet {spec: {names: {shortNames: [aa, bb]}}}
@@ -180,7 +180,7 @@ export const crdScenarios: readonly Scenario[] = [
     GET ${crdPath}
     DELETE ${crdPath}?uid=a
     DELETE /api/v1/namespaces/$NS?uid=a
-    DELETE ${crds}/others.$NS.io?propagationPolicy=Foreground
+    DELETE ${crdsPath}/others.$NS.io?propagationPolicy=Foreground
     gone customresourcedefinitions/others.$NS.io
     settle
     GET ${crdPath}`,

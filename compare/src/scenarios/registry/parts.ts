@@ -1,17 +1,17 @@
 // Script fragments that create and change the CRD of the test kind Thing. ../api/script.ts describes the step
 // notation.
 
-import { crds, crdPrefix } from '../api/custom.js';
+import { crdsPath, crdPrefix } from '../api/custom.js';
 
-export const crdPath = `${crds}/things.$NS.io`;
-export const anyFields = 'type: object, x-kubernetes-preserve-unknown-fields: true';
+export const crdPath = `${crdsPath}/things.$NS.io`;
+export const freeFormSchema = 'type: object, x-kubernetes-preserve-unknown-fields: true';
 export const thing = (name: string, version = 'v1') =>
   `apiVersion: $NS.io/${version}, kind: Thing, metadata: {name: ${name}}`;
 
 /** Returns a CRD version whose spec has these properties. v1 is the storage version. */
 export const version = (name: string, properties: string, extraFields = '') =>
   `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object, properties: ` +
-  `{status: {${anyFields}}, spec: {type: object, properties: {${properties}}}}}}, ${extraFields}}`;
+  `{status: {${freeFormSchema}}, spec: {type: object, properties: {${properties}}}}}}, ${extraFields}}`;
 
 /** The JSON pointer to the schema of a version's spec. */
 export const specPointer = (versionIndex: number) =>
@@ -19,7 +19,7 @@ export const specPointer = (versionIndex: number) =>
 
 /** Steps that create the Thing CRD, for a script that is indented by four spaces. */
 export const define = (versions: string, extraFields = '') =>
-  `POST ${crds} quiet {${crdPrefix}, versions: [${versions}], ${extraFields}}}
+  `POST ${crdsPath} quiet {${crdPrefix}, versions: [${versions}], ${extraFields}}}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;
 

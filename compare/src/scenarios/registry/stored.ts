@@ -3,7 +3,7 @@ import { things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
 import { withWebhook } from '../usage/webhooks.js';
 import {
-  anyFields,
+  freeFormSchema,
   crdPath,
   define,
   deleteCrd,
@@ -76,7 +76,7 @@ export const storedScenarios: readonly Scenario[] = [
     ${define(
       version(
         'v1',
-        `tags: {type: array, maxItems: 9, items: {type: string, maxLength: 9}}, size: {type: integer}, free: {${anyFields}},
+        `tags: {type: array, maxItems: 9, items: {type: string, maxLength: 9}}, size: {type: integer}, free: {${freeFormSchema}},
         pair: {type: object, x-kubernetes-map-type: atomic, properties: {a: {type: integer}}}`,
         'subresources: {status: {}}',
       ),

@@ -71,7 +71,7 @@ const mutations: Readonly<Record<string, object>> = {
   owners: { op: 'copy', from: '/metadata/ownerReferences/0', path: '/metadata/ownerReferences/-' },
 };
 const ingresses = 'networking.k8s.io/v1/ingresses';
-const backend = 'spec: {ingressClassName: a, defaultBackend: {resource: {kind: A, name: a}}}';
+const ingressSpec = 'spec: {ingressClassName: a, defaultBackend: {resource: {kind: A, name: a}}}';
 
 const containerPatches = [
   'ports: [{containerPort: 53}, {containerPort: 53, protocol: UDP}]',
@@ -164,11 +164,11 @@ export const verbScenarios: readonly Scenario[] = [
       return { allowed: true, patchType: 'JSONPatch', patch };
     },
     `
-    POST ${ingresses} {metadata: {name: a, ownerReferences: [${owner}]}, ${backend}}
+    POST ${ingresses} {metadata: {name: a, ownerReferences: [${owner}]}, ${ingressSpec}}
     ${register('Mutating', 'operations: [CREATE, UPDATE], resources: [ingresses, ingresses/status]')}
     ${joinSteps(
       Object.keys(mutations).flatMap((name) => [
-        `POST ${ingresses}?dryRun=All {metadata: {labels: {patch: ${name}}, name: b, ownerReferences: [${owner}]}, ${backend}}`,
+        `POST ${ingresses}?dryRun=All {metadata: {labels: {patch: ${name}}, name: b, ownerReferences: [${owner}]}, ${ingressSpec}}`,
         `MERGE ${ingresses}/a?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
         `MERGE ${ingresses}/a/status?dryRun=All {metadata: {labels: {patch: ${name}}}}`,
       ]),
@@ -179,7 +179,7 @@ export const verbScenarios: readonly Scenario[] = [
     ({ object }) => ({ allowed: true, warnings: [`generation ${object?.metadata.generation}`] }),
     `
     ${register('Validating', 'operations: [CREATE, UPDATE], resources: [ingresses]')}
-    POST ${ingresses} {metadata: {name: a}, ${backend}}
+    POST ${ingresses} {metadata: {name: a}, ${ingressSpec}}
     MERGE ${ingresses}/a {spec: {ingressClassName: b}}
     MERGE ${ingresses}/a {}`,
   ),

@@ -82,37 +82,37 @@ function shouldChange(
  * tries other enum values, and combinations of mutually exclusive fields. To keep the number of requests low,
  * a subject's absent fields are set only in the first object of each type.
  */
-export function changesOf(subjects: readonly Subject[]): Change[][] {
+export function generateChanges(subjects: readonly Subject[]): Change[][] {
   const present = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);
   const decoded = new Set<string>();
   return subjects.map((subject) => {
-    const added = new Set<string>();
+    const addedKeys = new Set<string>();
     const changes = allFields(subject).flatMap((node) => {
-      if (!shouldChange(subject, node) || (node.value === undefined && added.has(node.key))) return [];
-      if (node.value === undefined) added.add(node.key);
+      if (!shouldChange(subject, node) || (node.value === undefined && addedKeys.has(node.key))) return [];
+      if (node.value === undefined) addedKeys.add(node.key);
       const elsewhere = present.filter(({ key }) => key === node.key).map(({ value }) => value);
       const isFirstOccurrence = !decoded.has(node.key);
       decoded.add(node.key);
-      return changesAt(node, elsewhere, isFirstOccurrence);
+      return generateFieldChanges(node, elsewhere, isFirstOccurrence);
     });
-    const explicitChanges = Object.entries(subject.sample.also ?? {}).flatMap(([path, values]) =>
+    const explicitChanges = Object.entries(subject.sample.extraValues ?? {}).flatMap(([path, values]) =>
       values.map((value): Change => ({ path: path.split('.'), value, sort: 'plausible' })),
     );
     return [...changes, ...explicitChanges];
   });
 }
 
-function changesAt(
+function generateFieldChanges(
   { path, type, value: currentValue }: FieldNode,
   elsewhere: unknown[],
   isFirstOccurrence: boolean,
 ): Change[] {
-  const choices = [
+  const enumValues = [
     ...new Set(elsewhere.filter((value) => typeof value === 'string' && /^[A-Z][a-zA-Z]+$/.test(value))),
   ];
   const alternativeValue =
     currentValue === undefined ? (elsewhere[0] ?? otherValue(type, currentValue)) : otherValue(type, currentValue);
-  const plausible = [undefined, ...(choices.length > 1 ? choices.slice(0, 5) : [alternativeValue])];
+  const plausible = [undefined, ...(enumValues.length > 1 ? enumValues.slice(0, 5) : [alternativeValue])];
   // An absent field gets odd values only if no other sample has that field.
   const odd =
     currentValue !== undefined || (isFirstOccurrence && elsewhere.length === 0)

@@ -41,7 +41,7 @@ export const requestsScenarios: readonly Scenario[] = [
       run: (session) => sendChanges(session, samples),
     }),
   ),
-  { name: 'fields-nodes', alone: true, slow: true, run: (session) => sendChanges(session, nodeSamples) },
+  { name: 'fields-nodes', exclusive: true, slow: true, run: (session) => sendChanges(session, nodeSamples) },
   { name: 'fields-sample', run: (session) => sendChanges(session, briefSamples, briefStride) },
   podChanges,
   ...divergenceScenarios,

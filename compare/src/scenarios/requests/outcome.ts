@@ -6,9 +6,9 @@ import type { ApiResult } from '../../contract.js';
 
 /** Fields that the server chooses or other scenarios compare, and the hash of the client's certificate. */
 const ignored = /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields)$|^\.spec\.extra$/;
-const allocated = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
+const allocatedPaths = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
 
-export interface Context {
+export interface OutcomeContext {
   /** The object that was sent, as JSON. IPs and ports that occur in the request are not masked. */
   readonly sent: string;
   /** The fields of the response to the unchanged sample. */
@@ -20,15 +20,15 @@ export interface Context {
 }
 
 /** Reduces a response to its error, or to the fields that differ from the baseline. */
-export function outcomeOf({ code, warnings, body }: ApiResult, context: Context): unknown {
+export function outcomeOf({ code, warnings, body }: ApiResult, context: OutcomeContext): unknown {
   const codeAndWarnings = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
   if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
   const fields = fieldsOf(body, context.sent);
-  const changed = [...new Set([...fields.keys(), ...context.usual.keys()])]
+  const changedFields = [...new Set([...fields.keys(), ...context.usual.keys()])]
     .filter((path) => context.recorded.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
     .sort()
     .map((path) => [path, fields.has(path) ? fields.get(path) : 'ABSENT']);
-  return { ...codeAndWarnings, changed: Object.fromEntries(changed) };
+  return { ...codeAndWarnings, changed: Object.fromEntries(changedFields) };
 }
 
 /** Returns the scalars and the empty lists and maps of an object, by their paths. */
@@ -39,7 +39,7 @@ export function fieldsOf(object: unknown, sent: string): Map<string, unknown> {
     const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
     for (const [name, item] of entries) visit(item, `${path}.${name}`);
     if (entries.length > 0) return;
-    if (allocated.test(path) && !sent.includes(String(value))) fields.set(path, 'ALLOCATED');
+    if (allocatedPaths.test(path) && !sent.includes(String(value))) fields.set(path, 'ALLOCATED');
     else fields.set(path, typeof value === 'string' ? maskRandom(value) : value);
   };
   visit(object, '');
@@ -59,7 +59,7 @@ function maskRandom(text: string): string {
     .replace(/a{300}/g, 'LONG');
 }
 
-function summarizeError(status: unknown, { unordered }: Context): object {
+function summarizeError(status: unknown, { unordered }: OutcomeContext): object {
   if (!isObject(status)) return { body: status };
   const { reason, message, details } = status;
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];

@@ -2,7 +2,7 @@ import { isObject, jsonPatch, objectPath } from '@kubelab/api';
 import { type Sample, type Subject, subjectOf } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Request, Session } from '../../contract.js';
-import { type Change, changesOf } from './changes.js';
+import { type Change, generateChanges } from './changes.js';
 import { fieldsOf, outcomeOf } from './outcome.js';
 
 /** A way to send a change as a dry run. */
@@ -20,15 +20,15 @@ interface Verb {
  */
 export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
   const subjects = samples.map((sample, subjectIndex) => subjectOf(sample, session.namespace, subjectIndex));
-  const changesBySubject = changesOf(subjects);
+  const changesBySubject = generateChanges(subjects);
   for (const [subjectIndex, subject] of subjects.entries()) {
     const changes = (changesBySubject[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
     const { kind, object, sample } = subject;
-    const collection = objectPath(kind, session.namespace);
+    const collectionPath = objectPath(kind, session.namespace);
     const path = objectPath(kind, session.namespace, object.metadata.name);
-    await send(session, subject, changes, creation(subject, collection));
+    await send(session, subject, changes, makeCreateVerb(subject, collectionPath));
     if (sample.createOnly === true) continue;
-    await session.request({ method: 'POST', path: collection, body: object, select: ({ code }) => code });
+    await session.request({ method: 'POST', path: collectionPath, body: object, select: ({ code }) => code });
     // Waits for the controller to write the status, because some validation rules depend on the stored
     // status.
     if (kind.group === 'apps' && kind.hasStatus) await session.settle();
@@ -40,7 +40,7 @@ export async function sendChanges(session: Session, samples: readonly Sample[], 
 
 const isStatusChange = ({ path }: Change) => path[0] === 'status';
 
-function creation({ object }: Subject, path: string): Verb {
+function makeCreateVerb({ object }: Subject, path: string): Verb {
   return {
     name: 'create',
     recorded: /./,

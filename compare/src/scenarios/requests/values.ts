@@ -4,7 +4,7 @@ import { type FieldType, isIP, isObject, parseCidr } from '@kubelab/api';
 
 const long = 'a'.repeat(300);
 const illFormed = 'Not valid!';
-const addresses = ['010.1.1.1', '::ffff:10.1.1.1', 'FD00:0::1', '0.0.0.0', '224.0.0.1', 'fe80::1'];
+const edgeCaseIps = ['010.1.1.1', '::ffff:10.1.1.1', 'FD00:0::1', '0.0.0.0', '224.0.0.1', 'fe80::1'];
 const ranges = ['10.1.1.1/8', '010.1.0.0/16', 'fd00::/64', '10.1.0.0/33'];
 
 /** Returns values of the right type that are likely to be refused, or to get a default or a warning. */
@@ -29,7 +29,7 @@ export function edgeCaseValues(type: FieldType, currentValue: unknown): unknown[
 
 function edgeCaseStrings(currentValue: unknown): string[] {
   if (typeof currentValue !== 'string' || /^[A-Z]/.test(currentValue)) return ['', illFormed, '/../%'];
-  if (isIP(currentValue) !== 0) return ['', illFormed, ...addresses];
+  if (isIP(currentValue) !== 0) return ['', illFormed, ...edgeCaseIps];
   if (parseCidr(currentValue) !== undefined) return ['', illFormed, ...ranges];
   return ['', illFormed, '/../%', long];
 }

@@ -38,7 +38,7 @@ export const deviceScenarios: readonly Scenario[] = [
   {
     name: 'waiting-for-devices',
     covers: ['DynamicResources'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
       await session.create(podWithClaim('web'));
@@ -56,7 +56,7 @@ export const deviceScenarios: readonly Scenario[] = [
   {
     name: 'shared-devices',
     covers: ['DynamicResources', 'resourceclaim'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
       await prepare(session, deviceClass, slice('b', 1), makeClaim('shared'), makeClaim('next'));
@@ -80,7 +80,7 @@ export const deviceScenarios: readonly Scenario[] = [
   {
     name: 'claim-templates',
     covers: ['DynamicResources', 'resourceclaim'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', inZone('a'));
       await prepare(
@@ -106,11 +106,11 @@ export const deviceScenarios: readonly Scenario[] = [
   {
     name: 'device-selection',
     covers: ['DynamicResources'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
       const attributes = `device.attributes["${driver}"]`;
-      const alternative = (name: string, count: number) => ({ name, count, deviceClassName: 'gpu' });
+      const makeSubrequest = (name: string, count: number) => ({ name, count, deviceClassName: 'gpu' });
       const claims = [
         makeClaim('nothing', {}),
         makeClaim('newest', {
@@ -130,7 +130,7 @@ export const deviceScenarios: readonly Scenario[] = [
           config: [{ requests: ['any'], opaque }],
         }),
         makeClaim('fallback', {
-          requests: [{ name: 'gpu', firstAvailable: [alternative('many', 5), alternative('few', 2)] }],
+          requests: [{ name: 'gpu', firstAvailable: [makeSubrequest('many', 5), makeSubrequest('few', 2)] }],
           config: [{ requests: ['gpu/many'], opaque }, { requests: ['gpu/few'], opaque }, { opaque }],
         }),
         makeClaim('admin', { requests: [deviceRequest('gpu', { adminAccess: true })] }),
@@ -151,7 +151,7 @@ export const deviceScenarios: readonly Scenario[] = [
 export const deviceTaintScenario: Scenario = {
   name: 'tainted-devices',
   covers: ['DynamicResources', 'device-taint-eviction'],
-  alone: true,
+  exclusive: true,
   async run(session) {
     const taint = (effect: string) => {
       const devices = ['gpu-0', 'gpu-1'].map((name) => ({ name, taints: [{ key: 'hot', effect }] }));

@@ -67,7 +67,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'no-nodes',
     covers: [],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await schedule(session, makePod('web'));
       await session.snapshot('waits');
@@ -79,7 +79,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'cordoned-node',
     covers: ['NodeUnschedulable', 'node-lifecycle'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
       await session.kubectl('cordon a');
@@ -94,7 +94,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'untolerated-taints',
     covers: ['TaintToleration'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
       await session.kubectl('taint node a team=red:NoSchedule');
@@ -117,7 +117,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'node-affinity',
     covers: ['NodeAffinity'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', { metadata: { labels: { cores: '4' } } });
       await session.kubelet.addNode('b', { metadata: { labels: { cores: '16' } } });
@@ -144,7 +144,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'host-ports',
     covers: ['NodePorts'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
       const podWithHostPort = (name: string, port: object) =>
@@ -167,7 +167,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'insufficient-resources',
     covers: ['NodeResourcesFit'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode(
         'a',
@@ -197,7 +197,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'repeated-failures',
     covers: ['NodeResourcesFit'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', withCapacity({ cpu: '4' }));
       const small = ['p', 'q', 'r', 't'];
@@ -217,7 +217,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'pod-affinity',
     covers: ['InterPodAffinity'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await schedule(
@@ -240,7 +240,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'pod-anti-affinity',
     covers: ['InterPodAffinity'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       const antiAffinity = interPodRule('podAntiAffinity', 'web');
@@ -262,7 +262,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'topology-spread',
     covers: ['PodTopologySpread'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await session.kubelet.addNode('c');
@@ -290,7 +290,7 @@ export const filterScenarios: readonly Scenario[] = [
   {
     name: 'queue-order',
     covers: ['PrioritySort'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', withCapacity({ pods: '1' }));
       await prepare(
@@ -299,8 +299,8 @@ export const filterScenarios: readonly Scenario[] = [
       );
       await schedule(session, makePod('holder'), makePod('low'), makePod('high', { priorityClassName: 'polite' }));
       await session.snapshot('both wait');
-      const backoffEndsMs = Date.now() + 2_000;
-      await session.until('both backoffs have ended', async () => Date.now() > backoffEndsMs);
+      const backoffEndsAtMs = Date.now() + 2_000;
+      await session.until('both backoffs have ended', async () => Date.now() > backoffEndsAtMs);
       await remove(session, 'pods/holder');
       await untilRunning(session, 'high');
       await session.snapshot('the higher one runs');

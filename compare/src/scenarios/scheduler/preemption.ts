@@ -25,7 +25,7 @@ export const preemptionScenarios: readonly Scenario[] = [
   {
     name: 'preemption-victims',
     covers: ['DefaultPreemption'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session, 'a');
       await schedule(
@@ -46,7 +46,7 @@ export const preemptionScenarios: readonly Scenario[] = [
   {
     name: 'preemption-choice',
     covers: ['DefaultPreemption'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session, 'a', 'b', 'c');
       await schedule(
@@ -70,7 +70,7 @@ export const preemptionScenarios: readonly Scenario[] = [
   {
     name: 'preemption-hopeless',
     covers: ['DefaultPreemption'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session, 'a', 'b');
       await schedule(
@@ -87,7 +87,7 @@ export const preemptionScenarios: readonly Scenario[] = [
   {
     name: 'preemption-outdone',
     covers: ['DefaultPreemption'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session, 'a');
       await schedule(session, priorityPod('victim', 'low', 4), priorityPod('first', 'middle', 4));

@@ -25,7 +25,7 @@ export const scoreScenarios: readonly Scenario[] = [
   {
     name: 'score-resources',
     covers: ['NodeResourcesFit', 'NodeResourcesBalancedAllocation'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', withCapacity({ cpu: '4', memory: '19Gi' }));
       await session.kubelet.addNode('b', withCapacity({ cpu: '13', memory: '5Gi' }));
@@ -52,7 +52,7 @@ export const scoreScenarios: readonly Scenario[] = [
   {
     name: 'score-nodes',
     covers: ['NodeAffinity', 'TaintToleration', 'ImageLocality'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await session.kubelet.addNode('c', {
@@ -79,7 +79,7 @@ export const scoreScenarios: readonly Scenario[] = [
   {
     name: 'score-pods',
     covers: ['InterPodAffinity', 'PodTopologySpread'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', { ...inZone('a'), ...withCapacity({ cpu: '64' }) });
       await session.kubelet.addNode('b', { ...inZone('b'), ...withCapacity({ cpu: '2' }) });

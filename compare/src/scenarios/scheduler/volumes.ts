@@ -13,7 +13,7 @@ import {
   withLabel,
   zoneLabel,
 } from '../cluster/objects.js';
-import { bind, prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
+import { createBoundPvcs, prepare, remove, schedule, untilRunning } from '../cluster/steps.js';
 
 const { driver, storageClass, makePvc, volume } = storageFactories('fast');
 const delayed = { volumeBindingMode: 'WaitForFirstConsumer' };
@@ -47,7 +47,7 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'unusable-claims',
     covers: ['VolumeBinding', 'VolumeRestrictions'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session);
       await session.create(makePvc('unbound'), makePvc({ name: 'leaving', finalizers: ['example.com/hold'] }));
@@ -61,7 +61,7 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'local-volumes',
     covers: ['VolumeBinding', 'persistentvolume-binder'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session);
       await prepare(
@@ -83,7 +83,7 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'delayed-provisioning',
     covers: ['VolumeBinding', 'persistentvolume-binder'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session);
       await prepare(
@@ -112,10 +112,10 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'storage-capacity',
     covers: ['VolumeBinding'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session, { storageCapacity: true });
-      const capacityIn = (zone: string, sizes: object) =>
+      const makeZoneCapacity = (zone: string, sizes: object) =>
         manifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
           storageClassName: 'fast',
           nodeTopology: withLabel(zoneLabel, zone),
@@ -124,12 +124,12 @@ export const volumeScenarios: readonly Scenario[] = [
       await prepare(
         session,
         storageClass(delayed),
-        capacityIn('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
+        makeZoneCapacity('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
       await prepare(session, makePvc('data', storageRequest('2Gi')));
       await schedule(session, makePod('web', mounting('data')));
       await session.snapshot('no room', ignoreRepeatedEvents);
-      await session.create(capacityIn('b', { capacity: '2Gi' }));
+      await session.create(makeZoneCapacity('b', { capacity: '2Gi' }));
       await untilSelected(session);
       await session.snapshot('room', ignoreRepeatedEvents);
     },
@@ -137,7 +137,7 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'volume-zones',
     covers: ['VolumeZone'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session);
       const labelsByName = {
@@ -149,7 +149,7 @@ export const volumeScenarios: readonly Scenario[] = [
         await session.create(volume(name, {}, { labels }));
       await session.settle();
       const volumeNames = Object.keys(labelsByName);
-      await bind(session, ...volumeNames.map((name) => makePvc(name, { volumeName: `fast-${name}` })));
+      await createBoundPvcs(session, ...volumeNames.map((name) => makePvc(name, { volumeName: `fast-${name}` })));
       await schedule(session, ...volumeNames.map((name) => makePod(name, mounting(name))));
       await session.snapshot('decided');
     },
@@ -157,12 +157,12 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'exclusive-volumes',
     covers: ['VolumeRestrictions', 'DefaultPreemption'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session);
       const exclusive = { accessModes: ['ReadWriteOncePod'] };
       await prepare(session, volume('data', { ...exclusive, ...zoneAffinity('a') }));
-      await bind(session, makePvc('data', exclusive));
+      await createBoundPvcs(session, makePvc('data', exclusive));
       const disk = {
         nodeSelector: { [zoneLabel]: 'b' },
         volumes: [{ name: 'disk', rbd: { monitors: ['ceph'], image: 'disk' } }],
@@ -183,7 +183,7 @@ export const volumeScenarios: readonly Scenario[] = [
   {
     name: 'volume-limits',
     covers: ['NodeVolumeLimits'],
-    alone: true,
+    exclusive: true,
     async run(session) {
       await setUp(session);
       const drivers = [{ name: driver, nodeID: 'a', allocatable: { count: 2 } }];
@@ -194,7 +194,7 @@ export const volumeScenarios: readonly Scenario[] = [
         manifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
         ...['x', 'y', 'left'].map((name) => volume(name, zoneAffinity('a'))),
       );
-      await bind(session, ...['x', 'y'].map((name) => makePvc(name, { volumeName: `fast-${name}` })));
+      await createBoundPvcs(session, ...['x', 'y'].map((name) => makePvc(name, { volumeName: `fast-${name}` })));
       await schedule(
         session,
         makePod('first', mounting('x')),
@@ -212,7 +212,7 @@ export const volumeScenarios: readonly Scenario[] = [
 export const storageScoreScenario: Scenario = {
   name: 'roomiest-storage',
   covers: ['VolumeBinding'],
-  alone: true,
+  exclusive: true,
   async run(session) {
     await setUp(session, { storageCapacity: true });
     const storageCapacity = (zone: string, capacity: string) =>

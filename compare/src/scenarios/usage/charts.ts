@@ -23,7 +23,7 @@ const database = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')
 const hook = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
 const release = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
       metadata: {name: sh.helm.release.v1.web.v${version}, labels: {owner: helm, status: ${status}}}}`;
-const applyWeb = 'APPLY apps/v1/deployments/web?fieldManager';
+const applyWebAs = 'APPLY apps/v1/deployments/web?fieldManager';
 const duplicateEnv = 'env: [{name: A, value: a}, {name: A, value: b}]';
 const bothProtocols = 'ports: [{name: tcp, port: 53}, {name: udp, port: 53, protocol: UDP}]';
 
@@ -45,12 +45,12 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-server-side',
     `
-    ${applyWeb}=helm ${scaffold}
+    ${applyWebAs}=helm ${scaffold}
     APPLY v1/services/web?fieldManager=helm ${emptyService}
     ready
-    ${applyWeb}=helm ${scaffold}
+    ${applyWebAs}=helm ${scaffold}
     APPLY v1/services/web?fieldManager=helm ${emptyService}
-    ${applyWeb}=flux&dryRun=All&force=true ${scaffold}
+    ${applyWebAs}=flux&dryRun=All&force=true ${scaffold}
     snapshot upgraded`,
   ),
   scripted(
@@ -75,8 +75,8 @@ export const chartScenarios: readonly Scenario[] = [
     `
     create ${scaledToZero(podTemplate('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
     settle
-    ${applyWeb}=helm&force=true ${scaledToZero('strategy: {type: Recreate}')}
-    ${applyWeb}=helm ${scaledToZero(podTemplate('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
+    ${applyWebAs}=helm&force=true ${scaledToZero('strategy: {type: Recreate}')}
+    ${applyWebAs}=helm ${scaledToZero(podTemplate('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
     STRATEGIC apps/v1/deployments/web {spec: {${podTemplate('env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]')}}}
     STRATEGIC apps/v1/deployments/web {spec: {selector: {matchLabels: {release: a}}}}
     STRATEGIC apps/v1/deployments/web {spec: {strategy: {$retainKeys: [type], type: Recreate}}}
@@ -88,11 +88,11 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-repeated-keys',
     `
-    ${applyWeb}=helm ${scaledToZero(podTemplate(duplicateEnv))}
+    ${applyWebAs}=helm ${scaledToZero(podTemplate(duplicateEnv))}
     kubectl apply -f - < ${scaledToZero(podTemplate(duplicateEnv))}
     snapshot repeated
-    ${applyWeb}=other&dryRun=All ${scaledToZero(podTemplate('env: [{name: B, value: b}]'))}
-    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(podTemplate('env: [{name: A, value: c}]'))}
+    ${applyWebAs}=other&dryRun=All ${scaledToZero(podTemplate('env: [{name: B, value: b}]'))}
+    ${applyWebAs}=other&dryRun=All&force=true ${scaledToZero(podTemplate('env: [{name: A, value: c}]'))}
     kubectl apply -f - < ${scaledToZero(podTemplate('env: [{name: A, value: b}]'))}
     kubectl apply -f - < ${serviceYaml('ports: [{name: tcp, port: 53}]')}
     kubectl apply -f - < ${serviceYaml(bothProtocols)}
@@ -140,27 +140,27 @@ export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-replicas-handover',
     `
-    ${applyWeb}=helm quiet {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
+    ${applyWebAs}=helm quiet {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
     ready
     PUT apps/v1/deployments/web/scale?fieldManager=scaler {${header('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
     ready
-    ${applyWeb}=helm {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
-    ${applyWeb}=helm {${webHeader}, spec: {${selector}, ${podTemplate()}}}
+    ${applyWebAs}=helm {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
+    ${applyWebAs}=helm {${webHeader}, spec: {${selector}, ${podTemplate()}}}
     JSON apps/v1/deployments/web [{op: replace, path: /metadata/managedFields, value: [{}]}]
-    ${applyWeb}=flux {${webHeader}, spec: {replicas: 1}}
-    ${applyWeb}=flux {${webHeader}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
+    ${applyWebAs}=flux {${webHeader}, spec: {replicas: 1}}
+    ${applyWebAs}=flux {${webHeader}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
     snapshot end`,
   ),
   scripted(
     'chart-unset-values',
     `
-    ${applyWeb}=helm ${scaledToZero(`revisionHistoryLimit: 3, ${podTemplate('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
+    ${applyWebAs}=helm ${scaledToZero(`revisionHistoryLimit: 3, ${podTemplate('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
     settle
-    ${applyWeb}=other&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
-    ${applyWeb}=other&dryRun=All&force=true ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null')}`)}
-    ${applyWeb}=helm&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
-    ${applyWeb}=helm&dryRun=All ${scaledToZero(podTemplate('env: [{name: A, value: true}]'))}
-    ${applyWeb}=helm&dryRun=All ${scaledToZero(podTemplate('env: {A: a}'))}
+    ${applyWebAs}=other&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
+    ${applyWebAs}=other&dryRun=All&force=true ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null')}`)}
+    ${applyWebAs}=helm&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
+    ${applyWebAs}=helm&dryRun=All ${scaledToZero(podTemplate('env: [{name: A, value: true}]'))}
+    ${applyWebAs}=helm&dryRun=All ${scaledToZero(podTemplate('env: {A: a}'))}
     APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
     APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: {a: null}}
     APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: null}`,

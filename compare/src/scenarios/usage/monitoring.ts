@@ -1,7 +1,7 @@
 // Compares the types, labels and buckets of the apiserver metrics of Kubernetes and kubelab.
 
 import type { Scenario } from '../../contract.js';
-import { crds, crdPrefix, things } from '../api/custom.js';
+import { crdsPath, crdPrefix, things } from '../api/custom.js';
 import { header } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
@@ -29,19 +29,19 @@ const metricNames = [
   'apiserver_validating_admission_policy_check_duration_seconds',
   'apiserver_validating_admission_policy_check_total',
 ];
-const admission = 'admissionregistration.k8s.io/v1';
+const admissionApi = 'admissionregistration.k8s.io/v1';
 
 /** Generates requests first, because many metrics appear only once they have a value. */
-const activity = withWebhook(
+const warmUpScenario = withWebhook(
   'monitoring',
   () => ({ allowed: true }),
   `
-    POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
+    POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true,
       schema: {openAPIV3Schema: {type: object, x-kubernetes-validations: [{rule: 'true'}]}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
-    create {${header(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
+    create {${header(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {validations: [{expression: 'false'}],
       matchConstraints: {resourceRules: [{apiGroups: [$NS.io], apiVersions: [v1], operations: [CREATE], resources: [things]}]}}}
-    create {${header(admission, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
+    create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
     ${register('Validating', 'operations: [CREATE], resources: [things]')}
     POST ${things} quiet {${header('$NS.io/v1', 'Thing', 'a')}}
     GET v1/endpoints`,
@@ -58,9 +58,9 @@ function shapeOf(metricsText: string, name: string): object {
 }
 
 export const monitoring: Scenario = {
-  ...activity,
+  ...warmUpScenario,
   async run(session) {
-    await activity.run(session);
+    await warmUpScenario.run(session);
     await session.request({
       path: '/metrics',
       select: ({ body }) => Object.fromEntries(metricNames.map((name) => [name, shapeOf(String(body), name)])),

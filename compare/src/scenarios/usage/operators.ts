@@ -1,11 +1,11 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
+import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
 import { header, podTemplate, selector } from './parts.js';
 
-const crd = (schema: string) =>
+const crdYaml = (schema: string) =>
   `{${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
-const installCrd = (schema: string) => `POST ${crds} quiet ${crd(schema)}
+const installCrd = (schema: string) => `POST ${crdsPath} quiet ${crdYaml(schema)}
     condition customresourcedefinitions/things.$NS.io Established
     settle`;
 /** A schema as controller-gen writes it, with these properties in its spec. */
@@ -71,7 +71,7 @@ export const operatorScenarios: readonly Scenario[] = [
     `
     ${installCrd(generatedSchema('size: {type: integer}, old: {type: string}'))}
     POST ${things} {${thing()}, spec: {size: 9, old: a}}
-    MERGE ${crds}/things.$NS.io quiet ${crd(
+    MERGE ${crdsPath}/things.$NS.io quiet ${crdYaml(
       generatedSchema(`size: {type: integer, maximum: 5}, mode:
       {type: string, default: fast, x-kubernetes-validations: [{rule: self == oldSelf, message: is immutable}]}`),
     )}
@@ -81,18 +81,18 @@ export const operatorScenarios: readonly Scenario[] = [
     MERGE ${things}/a {spec: {size: 8}}
     MERGE ${things}/a {spec: {mode: slow}}
     MERGE ${things}/a {spec: {mode: null, size: 5}}
-    MERGE ${crds}/things.$NS.io {spec: {scope: Cluster}}
-    MERGE ${crds}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true, ${anySchema}}]}}
-    GET ${crds}/things.$NS.io`,
+    MERGE ${crdsPath}/things.$NS.io {spec: {scope: Cluster}}
+    MERGE ${crdsPath}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true, ${anySchema}}]}}
+    GET ${crdsPath}/things.$NS.io`,
   ),
   scripted(
     'operator-uninstall',
     `
     ${installCrd(anySchema)}
     POST ${things} {${thing('finalizers: [example.com/cleanup]')}}
-    DELETE ${crds}/things.$NS.io
+    DELETE ${crdsPath}/things.$NS.io
     settle
-    GET ${crds}/things.$NS.io
+    GET ${crdsPath}/things.$NS.io
     GET ${things}
     POST ${things} {${header('$NS.io/v1', 'Thing', 'b')}}
     MERGE ${things}/a {metadata: {finalizers: []}}

@@ -1,16 +1,16 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
+import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
 import { idleSpec, scripted } from '../api/script.js';
 import { header } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
-const admission = 'admissionregistration.k8s.io/v1';
+const admissionApi = 'admissionregistration.k8s.io/v1';
 const policy = (resources: string, fields: string) =>
-  `{${header(admission, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
+  `{${header(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
       {resourceRules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: [${resources}]}],
       objectSelector: {matchLabels: {checked: $NS}}}}}`;
 const tryPolicy = (fields: string) =>
-  `POST /apis/${admission}/validatingadmissionpolicies?dryRun=All quiet ${policy('secrets', fields)}`;
+  `POST /apis/${admissionApi}/validatingadmissionpolicies?dryRun=All quiet ${policy('secrets', fields)}`;
 const passing = "validations: [{expression: 'true'}]";
 const variable = "variables: [{name: a, expression: '1'}]";
 const partial = 'accept:application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadata';
@@ -37,7 +37,7 @@ export const rareScenarios: readonly Scenario[] = [
     ${tryPolicy(`validations: [{expression: 'true',
       messageExpression: 'authorizer.path("/").check("get").reason()'}]`)}
     create ${policy('secrets, tokenreviews', "validations: [{expression: 'has(request.name)'}]")}
-    create {${header(admission, 'ValidatingAdmissionPolicyBinding', '$NS')},
+    create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')},
       spec: {policyName: $NS, validationActions: [Deny]}}
     settle
     settle
@@ -63,7 +63,7 @@ export const rareScenarios: readonly Scenario[] = [
   scripted(
     'rare-requests',
     `
-    POST ${crds} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema},
+    POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema},
       subresources: {status: {}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle
@@ -73,7 +73,7 @@ export const rareScenarios: readonly Scenario[] = [
     GET ${things} ${partial}
     GET apps/v1/deployments ${partial}
     GET v1/serviceaccounts/default ${partial}List
-    DELETE ${crds}/things.$NS.io quiet
+    DELETE ${crdsPath}/things.$NS.io quiet
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}
     MERGE v1/events/a {count: 2}
     APPLY events.k8s.io/v1/events/a?fieldManager=a ${event}

@@ -4,9 +4,9 @@
 import type { KubeObject } from '@kubelab/api';
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Scenario, Session } from '../../contract.js';
-import { anySchema, crds, crdPrefix, things } from '../api/custom.js';
+import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
 import { runScript } from '../api/script.js';
-import { certificateFor, createCa } from '../authority.js';
+import { issueServingCert, createCa } from '../authority.js';
 import { header, podTemplate, selector, webHeader } from './parts.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
@@ -25,13 +25,13 @@ type Respond = (review: Review, session: Session) => object;
 export function withWebhook(name: string, respond: Respond, steps: string): Scenario {
   const run = async (session: Session) => {
     const authority = await createCa('webhooks');
-    const server = await serve(await certificateFor(authority, ['127.0.0.1']), (body, outgoing) => {
+    const server = await serve(await issueServingCert(authority, ['127.0.0.1']), (body, outgoing) => {
       const { apiVersion, kind, request } = JSON.parse(body);
       send(outgoing, { apiVersion, kind, response: { uid: request.uid, ...respond(request, session) } });
     });
-    const client = `{url: 'https://127.0.0.1:${server.port}', caBundle: ${btoa(authority.certPem)}}`;
+    const clientConfig = `{url: 'https://127.0.0.1:${server.port}', caBundle: ${btoa(authority.certPem)}}`;
     try {
-      await runScript(session, steps.replaceAll('$CLIENT', client));
+      await runScript(session, steps.replaceAll('$CLIENT', clientConfig));
     } finally {
       server.stop();
     }
@@ -111,13 +111,13 @@ export const webhookScenarios: readonly Scenario[] = [
     GET $NS.io/v2/things
     APPLY $NS.io/v2/things/a?fieldManager=b {${header('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
     MERGE $NS.io/v2/things/a {replicas: 3}
-    JSON ${crds}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
+    JSON ${crdsPath}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
       {op: add, path: /spec/versions/1/storage, value: true}]
     settle
     MERGE ${things}/a {}
-    MERGE ${crds}/things.$NS.io/status {status: {storedVersions: [v2]}}
+    MERGE ${crdsPath}/things.$NS.io/status {status: {storedVersions: [v2]}}
     DELETE ${things}/a
-    DELETE ${crds}/things.$NS.io quiet
+    DELETE ${crdsPath}/things.$NS.io quiet
     gone customresourcedefinitions/things.$NS.io`,
   ),
 ];

@@ -3,20 +3,20 @@
 
 import type { Event } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { autoscaler, labels, replicaSet, template } from './manifests.js';
+import { makeAutoscaler, labels, replicaSet, template } from './manifests.js';
 import { withMetrics } from './metrics-adapter.js';
-import { condition, untilCount, reach } from './steps.js';
+import { untilCondition, untilCount, reach } from './steps.js';
 
 const webHpa = 'horizontalpodautoscalers/web';
-const average = { type: 'AverageValue', averageValue: '1' };
+const averageTarget = { type: 'AverageValue', averageValue: '1' };
 const external = {
   type: 'External',
-  external: { metric: { name: 'queue', selector: { matchLabels: labels } }, target: average },
+  external: { metric: { name: 'queue', selector: { matchLabels: labels } }, target: averageTarget },
 };
 
 const utilization = (averageUtilization: number) => ({ type: 'Utilization', averageUtilization });
 const resource = (name: string, target: object) => ({ type: 'Resource', resource: { name, target } });
-const cpu = (percent: number) => resource('cpu', utilization(percent));
+const cpuMetric = (percent: number) => resource('cpu', utilization(percent));
 const serviceMetric = (target: object) => ({
   type: 'Object',
   object: {
@@ -46,10 +46,10 @@ async function recordFirstDecisions(
   );
   for (const [name, , metrics, behavior] of cases) {
     const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name };
-    await session.create(autoscaler({ scaleTargetRef, maxReplicas: 5, metrics, behavior }, { name }));
+    await session.create(makeAutoscaler({ scaleTargetRef, maxReplicas: 5, metrics, behavior }, { name }));
   }
   for (const [name] of cases) {
-    await condition(session, `horizontalpodautoscalers/${name}`, 'ScalingActive');
+    await untilCondition(session, `horizontalpodautoscalers/${name}`, 'ScalingActive');
     session.record(name, await session.get(`horizontalpodautoscalers/${name}`));
     // Deletes the autoscaler before its next decision, which is due in 15 s.
     await session.delete(`horizontalpodautoscalers/${name}`);
@@ -70,7 +70,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
     covers: ['horizontalpodautoscaling'],
     slow: true,
     run: async (session) => {
-      await session.create(replicaSet(), autoscaler({ minReplicas: 2 }));
+      await session.create(replicaSet(), makeAutoscaler({ minReplicas: 2 }));
       await reach(session, 'replicasets/web', { readyReplicas: 2 });
       await session.snapshot('raised');
       await session.kubectl('get hpa');
@@ -84,7 +84,7 @@ export const autoscalerScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(replicaSet({ replicas: 4 }));
       await reach(session, 'replicasets/web', { readyReplicas: 4 });
-      await session.create(autoscaler());
+      await session.create(makeAutoscaler());
       await untilCount(session, 'pods', 3);
       await session.snapshot('lowered');
     },
@@ -100,9 +100,9 @@ export const autoscalerScenarios: readonly Scenario[] = [
         unscalable: { apiVersion: 'apps/v1', kind: 'DaemonSet' },
       };
       for (const [name, target] of Object.entries(targets))
-        await session.create(autoscaler({ scaleTargetRef: { ...target, name } }, { name }));
-      await session.create(replicaSet({ replicas: 0 }), autoscaler());
-      await condition(session, webHpa, 'ScalingDisabled');
+        await session.create(makeAutoscaler({ scaleTargetRef: { ...target, name } }, { name }));
+      await session.create(replicaSet({ replicas: 0 }), makeAutoscaler());
+      await untilCondition(session, webHpa, 'ScalingDisabled');
       await session.snapshot('disabled');
     },
   },
@@ -113,12 +113,12 @@ export const autoscalerScenarios: readonly Scenario[] = [
     run: async (session) => {
       const describedObject = { apiVersion: 'v1', kind: 'Service', name: 'web' };
       const metrics = [
-        { type: 'Pods', pods: { metric: { name: 'requests' }, target: average } },
-        { type: 'Object', object: { metric: { name: 'hits' }, describedObject, target: average } },
+        { type: 'Pods', pods: { metric: { name: 'requests' }, target: averageTarget } },
+        { type: 'Object', object: { metric: { name: 'hits' }, describedObject, target: averageTarget } },
         external,
       ];
-      await session.create(replicaSet(), autoscaler({ metrics }));
-      await condition(session, webHpa, 'ScalingActive');
+      await session.create(replicaSet(), makeAutoscaler({ metrics }));
+      await untilCondition(session, webHpa, 'ScalingActive');
       await session.snapshot('no adapter');
       await session.kubectl('get hpa');
     },
@@ -130,10 +130,10 @@ export const autoscalerScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(replicaSet());
       await reach(session, 'replicasets/web', { readyReplicas: 1 });
-      await session.create(autoscaler({ metrics: [external] }, { name: 'first' }));
-      await condition(session, 'horizontalpodautoscalers/first', 'ScalingActive');
-      await session.create(autoscaler({ metrics: [external] }));
-      await condition(session, webHpa, 'AmbiguousSelector');
+      await session.create(makeAutoscaler({ metrics: [external] }, { name: 'first' }));
+      await untilCondition(session, 'horizontalpodautoscalers/first', 'ScalingActive');
+      await session.create(makeAutoscaler({ metrics: [external] }));
+      await untilCondition(session, webHpa, 'AmbiguousSelector');
       // Records only the reasons, because the message lists both autoscalers in random order.
       await session.kubectl('get hpa web -o jsonpath={.status.conditions[*].reason}');
     },
@@ -141,29 +141,29 @@ export const autoscalerScenarios: readonly Scenario[] = [
   {
     name: 'autoscaler-metrics',
     covers: ['horizontalpodautoscaling'],
-    alone: true,
+    exclusive: true,
     slow: true,
     run: async (session) => {
       await session.kubelet.addNode('a');
       const noStabilization = { scaleDown: { stabilizationWindowSeconds: 0 } };
       await withMetrics(session, () =>
         recordFirstDecisions(session, [
-          ['rate', 1, [cpu(10)]],
-          ['maximum', 2, [cpu(10)], {}],
-          ['tolerated', 2, [cpu(150)]],
-          ['stabilized', 2, [cpu(900)]],
-          ['down', 2, [cpu(900)], noStabilization],
-          ['partial', 4, [cpu(900)], noStabilization],
+          ['rate', 1, [cpuMetric(10)]],
+          ['maximum', 2, [cpuMetric(10)], {}],
+          ['tolerated', 2, [cpuMetric(150)]],
+          ['stabilized', 2, [cpuMetric(900)]],
+          ['down', 2, [cpuMetric(900)], noStabilization],
+          ['partial', 4, [cpuMetric(900)], noStabilization],
           [
             'policy',
             1,
-            [cpu(10)],
+            [cpuMetric(10)],
             { scaleUp: { policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] } },
           ],
-          ['delayed', 1, [cpu(10)], { scaleUp: { stabilizationWindowSeconds: 60 } }],
+          ['delayed', 1, [cpuMetric(10)], { scaleUp: { stabilizationWindowSeconds: 60 } }],
           ['memory', 1, [resource('memory', { type: 'AverageValue', averageValue: '60Mi' })]],
           ['no-request', 1, [resource('memory', utilization(50))]],
-          ['one-missing', 1, [resource('memory', utilization(50)), cpu(100)]],
+          ['one-missing', 1, [resource('memory', utilization(50)), cpuMetric(100)]],
           [
             'container',
             1,
@@ -174,9 +174,9 @@ export const autoscalerScenarios: readonly Scenario[] = [
               },
             ],
           ],
-          ['pods', 1, [{ type: 'Pods', pods: { metric: { name: 'requests' }, target: average } }]],
+          ['pods', 1, [{ type: 'Pods', pods: { metric: { name: 'requests' }, target: averageTarget } }]],
           ['object', 1, [serviceMetric({ type: 'Value', value: '4' })]],
-          ['object-average', 3, [serviceMetric(average)]],
+          ['object-average', 3, [serviceMetric(averageTarget)]],
           ['external', 1, [external]],
         ]),
       );

@@ -2,8 +2,8 @@
 // compared. The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { budget, deployment, job, makePod, statefulSet, template } from './manifests.js';
-import { condition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
+import { makeBudget, deployment, job, makePod, statefulSet, template } from './manifests.js';
+import { untilCondition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
 const webBudget = 'poddisruptionbudgets/web';
 
@@ -23,7 +23,7 @@ export const budgetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(makePod('a'), makePod('b'));
       await session.settle();
-      await session.create(budget({ minAvailable: 1 }));
+      await session.create(makeBudget({ minAvailable: 1 }));
       await reach(session, webBudget, { disruptionsAllowed: 1 });
       await session.kubelet.holdTermination(true);
       await evict(session, 'a', { dryRun: ['All'] });
@@ -46,7 +46,7 @@ export const budgetScenarios: readonly Scenario[] = [
         makePod('c', 'succeeded', { finalizers: ['example.com/keep'] }),
       );
       await session.settle();
-      await session.create(budget({ minAvailable: 1 }));
+      await session.create(makeBudget({ minAvailable: 1 }));
       await session.kubelet.holdTermination(true);
       for (const name of ['a', 'b', 'c']) await evict(session, name);
       await setSpec(session, webBudget, { unhealthyPodEvictionPolicy: 'AlwaysAllow' });
@@ -61,7 +61,7 @@ export const budgetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(deployment({ replicas: 2, template: template('unready') }), statefulSet());
       await makeReady(session, 2);
-      await session.create(budget({ maxUnavailable: '34%' }));
+      await session.create(makeBudget({ maxUnavailable: '34%' }));
       await session.snapshot('two owners');
       await setImage(session, 'deployments/web', 'pending');
       await setSpec(session, webBudget, { maxUnavailable: null, minAvailable: '50%' });
@@ -74,13 +74,13 @@ export const budgetScenarios: readonly Scenario[] = [
     name: 'budget-unmanaged',
     covers: ['disruption'],
     run: async (session) => {
-      await session.create(budget({ maxUnavailable: 1 }));
+      await session.create(makeBudget({ maxUnavailable: 1 }));
       await session.snapshot('no pods');
       await session.create(makePod('a'));
       await evict(session, 'a');
       const matchExpressions = [{ key: 'app', operator: 'In', values: ['web', 'db'] }];
       await session.create(
-        budget({ minAvailable: '10%', selector: { matchExpressions } }, { name: 'second' }),
+        makeBudget({ minAvailable: '10%', selector: { matchExpressions } }, { name: 'second' }),
       );
       await evict(session, 'a');
       await session.snapshot('two budgets');
@@ -92,8 +92,8 @@ export const budgetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.create(job());
       await reach(session, 'jobs/web', { ready: 1 });
-      await session.create(budget({ maxUnavailable: 1 }));
-      await condition(session, webBudget, 'SyncFailed');
+      await session.create(makeBudget({ maxUnavailable: 1 }));
+      await untilCondition(session, webBudget, 'SyncFailed');
       await evict(session, await runningPod(session));
       await session.snapshot('a Job has no scale');
     },

@@ -2,8 +2,8 @@
 
 import type { Job } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { cronJob } from './manifests.js';
-import { condition, untilCount, exitPod, reach, setSpec } from './steps.js';
+import { makeCronJob } from './manifests.js';
+import { untilCondition, untilCount, exitPod, reach, setSpec } from './steps.js';
 
 const webCronJob = 'cronjobs/web';
 
@@ -31,7 +31,7 @@ export const cronJobScenarios: readonly Scenario[] = [
     name: 'cronjob-run',
     covers: ['cronjob'],
     run: async (session) => {
-      await session.create(cronJob({ timeZone: 'Asia/Kolkata' }));
+      await session.create(makeCronJob({ timeZone: 'Asia/Kolkata' }));
       await makeDue(session, 1);
       await untilJobsReady(session);
       await session.snapshot('active');
@@ -47,7 +47,7 @@ export const cronJobScenarios: readonly Scenario[] = [
     name: 'cronjob-concurrency',
     covers: ['cronjob'],
     run: async (session) => {
-      await session.create(cronJob({ concurrencyPolicy: 'Forbid' }));
+      await session.create(makeCronJob({ concurrencyPolicy: 'Forbid' }));
       await makeDue(session, 1);
       await untilJobsReady(session);
       await makeDue(session, 2);
@@ -65,7 +65,7 @@ export const cronJobScenarios: readonly Scenario[] = [
     name: 'cronjob-lost-jobs',
     covers: ['cronjob'],
     run: async (session) => {
-      await session.create(cronJob());
+      await session.create(makeCronJob());
       await makeDue(session, 1);
       await exitPod(session, 1);
       await untilNoActiveJob(session);
@@ -83,12 +83,12 @@ export const cronJobScenarios: readonly Scenario[] = [
     name: 'cronjob-manual',
     covers: ['cronjob'],
     run: async (session) => {
-      await session.create(cronJob());
+      await session.create(makeCronJob());
       await session.kubectl('create job manual --from=cronjob/web');
       await untilJobsReady(session);
       await session.snapshot('unexpected');
       await exitPod(session, 0);
-      await condition(session, 'jobs/manual', 'Complete');
+      await untilCondition(session, 'jobs/manual', 'Complete');
       await session.snapshot('complete');
     },
   },
@@ -97,8 +97,8 @@ export const cronJobScenarios: readonly Scenario[] = [
     covers: ['cronjob'],
     run: async (session) => {
       await session.create(
-        cronJob({ startingDeadlineSeconds: 1 }),
-        cronJob({ schedule: '0 0 31 2 *' }, { name: 'never' }),
+        makeCronJob({ startingDeadlineSeconds: 1 }),
+        makeCronJob({ schedule: '0 0 31 2 *' }, { name: 'never' }),
       );
       await makeDue(session, 1, 1900);
       await session.snapshot('too late');

@@ -96,7 +96,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
   {
     name: 'daemonset-nodes',
     covers: ['daemonset'],
-    alone: true,
+    exclusive: true,
     run: async (session) => {
       const taint = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', effect }] } });
       await session.kubelet.addNode('a', { metadata: { labels } });
@@ -116,7 +116,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
   {
     name: 'daemonset-unavailable',
     covers: ['daemonset'],
-    alone: true,
+    exclusive: true,
     run: async (session) => {
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
       await startDaemonSet(session, { updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } } }, 3);
@@ -132,7 +132,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
   {
     name: 'daemonset-new-taint',
     covers: ['daemonset'],
-    alone: true,
+    exclusive: true,
     divergence: 'status of a DaemonSet after a node got a `NoSchedule` taint',
     run: async (session) => {
       await session.kubelet.addNode('a');

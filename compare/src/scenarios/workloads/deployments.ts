@@ -3,7 +3,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { deployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
-import { condition, untilCount, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
+import { untilCondition, untilCount, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
 
 const webDeployment = 'deployments/web';
 const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({
@@ -184,7 +184,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await session.create(deployment({ progressDeadlineSeconds: 3, template: template('unready') }));
-      await condition(session, webDeployment, 'ProgressDeadlineExceeded');
+      await untilCondition(session, webDeployment, 'ProgressDeadlineExceeded');
       await session.snapshot('late');
       await session.kubectl('rollout status deployment/web');
       await setSpec(session, webDeployment, { paused: true });
@@ -224,7 +224,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
       await session.create(deployment({ template: template('unready', { serviceAccountName: 'late' }) }));
-      await condition(session, webDeployment, 'ReplicaFailure');
+      await untilCondition(session, webDeployment, 'ReplicaFailure');
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));
       await makeReady(session);

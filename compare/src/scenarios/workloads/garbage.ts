@@ -2,11 +2,11 @@
 // are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { configMap, deployment, template } from './manifests.js';
+import { makeConfigMap, deployment, template } from './manifests.js';
 import { untilCount, makeReady, ownerReferenceTo } from './steps.js';
 
 const withFinalizer = { finalizers: ['example.com/keep'] };
-const blocking = { blockOwnerDeletion: true };
+const blocksOwnerDeletion = { blockOwnerDeletion: true };
 const foreground = { propagationPolicy: 'Foreground' };
 
 /** Returns metadata with an owner reference to each of the named ConfigMaps. */
@@ -52,8 +52,8 @@ export const garbageScenarios: readonly Scenario[] = [
     name: 'garbage-two-owners',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(configMap('a'), configMap('b'), configMap('c'));
-      await session.create(configMap('shared', await ownedBy(session, ['a', 'b', 'c'], blocking)));
+      await session.create(makeConfigMap('a'), makeConfigMap('b'), makeConfigMap('c'));
+      await session.create(makeConfigMap('shared', await ownedBy(session, ['a', 'b', 'c'], blocksOwnerDeletion)));
       await session.settle();
       await session.delete('configmaps/a');
       await session.delete('configmaps/b', foreground);
@@ -66,11 +66,11 @@ export const garbageScenarios: readonly Scenario[] = [
     name: 'garbage-blocking',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(configMap('owner'));
+      await session.create(makeConfigMap('owner'));
       await session.create(
-        configMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocking)) }),
+        makeConfigMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocksOwnerDeletion)) }),
       );
-      await session.create(configMap('free', { ...withFinalizer, ...(await ownedBy(session, ['owner'])) }));
+      await session.create(makeConfigMap('free', { ...withFinalizer, ...(await ownedBy(session, ['owner'])) }));
       await session.settle();
       await session.delete('configmaps/owner', foreground);
       await session.snapshot('blocked');
@@ -82,16 +82,16 @@ export const garbageScenarios: readonly Scenario[] = [
     name: 'garbage-own-policy',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(configMap('top'));
+      await session.create(makeConfigMap('top'));
       for (const [name, finalizer] of [
         ['keeps', 'orphan'],
         ['waits', 'foregroundDeletion'],
       ] as const) {
         await session.create(
-          configMap(name, { finalizers: [finalizer], ...(await ownedBy(session, ['top'])) }),
+          makeConfigMap(name, { finalizers: [finalizer], ...(await ownedBy(session, ['top'])) }),
         );
         await session.create(
-          configMap(`below-${name}`, { ...withFinalizer, ...(await ownedBy(session, [name], blocking)) }),
+          makeConfigMap(`below-${name}`, { ...withFinalizer, ...(await ownedBy(session, [name], blocksOwnerDeletion)) }),
         );
       }
       await session.settle();
@@ -103,14 +103,14 @@ export const garbageScenarios: readonly Scenario[] = [
     name: 'garbage-odd-owners',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(configMap('a'));
-      await session.create(configMap('wrong-uid', await ownedBy(session, ['a'], { uid: 'other' })));
-      await session.create(configMap('wrong-name', await ownedBy(session, ['a'], { name: 'other' })));
+      await session.create(makeConfigMap('a'));
+      await session.create(makeConfigMap('wrong-uid', await ownedBy(session, ['a'], { uid: 'other' })));
+      await session.create(makeConfigMap('wrong-name', await ownedBy(session, ['a'], { name: 'other' })));
       await session.create(
-        configMap('unknown-kind', await ownedBy(session, ['a'], { uid: 'thing', kind: 'Thing' })),
+        makeConfigMap('unknown-kind', await ownedBy(session, ['a'], { uid: 'thing', kind: 'Thing' })),
       );
-      await session.create(configMap('b', await ownedBy(session, ['a'], blocking)));
-      await session.patch('configmaps/a', { metadata: await ownedBy(session, ['b'], blocking) });
+      await session.create(makeConfigMap('b', await ownedBy(session, ['a'], blocksOwnerDeletion)));
+      await session.patch('configmaps/a', { metadata: await ownedBy(session, ['b'], blocksOwnerDeletion) });
       await session.snapshot('a circle stays');
       await session.delete('configmaps/a', foreground);
       await session.snapshot('and can be deleted');
@@ -120,11 +120,11 @@ export const garbageScenarios: readonly Scenario[] = [
     name: 'garbage-cluster-wide',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(configMap('a'));
+      await session.create(makeConfigMap('a'));
       const metadata = { name: `role:${session.namespace}`, ...(await ownedBy(session, ['a'])) };
       await session.create({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata });
       await session.create(
-        configMap('b', {
+        makeConfigMap('b', {
           ownerReferences: [await ownerReferenceTo(session, `clusterroles/${metadata.name}`)],
         }),
       );
@@ -139,11 +139,11 @@ export const garbageScenarios: readonly Scenario[] = [
     name: 'garbage-second-deletion',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(configMap('owner'), configMap('marked', { finalizers: ['orphan'] }));
+      await session.create(makeConfigMap('owner'), makeConfigMap('marked', { finalizers: ['orphan'] }));
       await session.create(
-        configMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocking)) }),
+        makeConfigMap('blocks', { ...withFinalizer, ...(await ownedBy(session, ['owner'], blocksOwnerDeletion)) }),
       );
-      await session.create(configMap('below', await ownedBy(session, ['marked'])));
+      await session.create(makeConfigMap('below', await ownedBy(session, ['marked'])));
       await session.settle();
       await session.delete('configmaps/owner', foreground);
       await session.delete('configmaps/owner');

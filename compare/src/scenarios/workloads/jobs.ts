@@ -2,7 +2,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { job, jobTemplate, labels, makePod } from './manifests.js';
-import { condition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
+import { untilCondition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const webJob = 'jobs/web';
 const indexed = (podCount: number) => ({ completionMode: 'Indexed', completions: podCount, parallelism: podCount });
@@ -28,7 +28,7 @@ export const jobScenarios: readonly Scenario[] = [
       await session.snapshot('one done');
       await exitPod(session, 0);
       await exitPod(session, 0);
-      await condition(session, webJob, 'Complete');
+      await untilCondition(session, webJob, 'Complete');
       await session.snapshot('complete');
       await session.kubectl('get jobs -o wide');
     },
@@ -43,7 +43,7 @@ export const jobScenarios: readonly Scenario[] = [
       await setSpec(session, webJob, { parallelism: 0 });
       await session.snapshot('the other pod runs on');
       await exitPod(session, 1);
-      await condition(session, webJob, 'Complete');
+      await untilCondition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
   },
@@ -56,7 +56,7 @@ export const jobScenarios: readonly Scenario[] = [
       await reach(session, webJob, { failed: 1 });
       await session.snapshot('waiting');
       await exitPod(session, 1);
-      await condition(session, webJob, 'Failed');
+      await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -73,7 +73,7 @@ export const jobScenarios: readonly Scenario[] = [
       await reach(session, webJob, { failed: 1, terminating: 1 });
       await session.snapshot('failing');
       await session.kubelet.holdTermination(false);
-      await condition(session, webJob, 'Failed');
+      await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -84,10 +84,10 @@ export const jobScenarios: readonly Scenario[] = [
       await startJob(session, 2, { parallelism: 2, podReplacementPolicy: 'Failed' });
       await session.kubelet.holdTermination(true);
       await setSpec(session, webJob, { activeDeadlineSeconds: 1 });
-      await condition(session, webJob, 'FailureTarget');
+      await untilCondition(session, webJob, 'FailureTarget');
       await session.snapshot('failing');
       await session.kubelet.holdTermination(false);
-      await condition(session, webJob, 'Failed');
+      await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -104,7 +104,7 @@ export const jobScenarios: readonly Scenario[] = [
       await reach(session, webJob, { active: 1, terminating: 0 });
       await session.snapshot('shrunk');
       await exitPod(session, 0, 1);
-      await condition(session, webJob, 'Complete');
+      await untilCondition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
   },
@@ -125,7 +125,7 @@ export const jobScenarios: readonly Scenario[] = [
       await session.snapshot('replaced');
       await exitPod(session, 1, 0);
       await exitPod(session, 0, 1);
-      await condition(session, webJob, 'Failed');
+      await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -143,7 +143,7 @@ export const jobScenarios: readonly Scenario[] = [
       await reach(session, webJob, { failed: 1 });
       await session.snapshot('one index has failed');
       await exitPod(session, 3, 2);
-      await condition(session, webJob, 'Failed');
+      await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -159,7 +159,7 @@ export const jobScenarios: readonly Scenario[] = [
       await reach(session, webJob, { ready: 0 });
       await session.snapshot('an ignored failure delays the next pod');
       await exitPod(session, 42);
-      await condition(session, webJob, 'Failed');
+      await untilCondition(session, webJob, 'Failed');
       await session.snapshot('failed');
     },
   },
@@ -173,10 +173,10 @@ export const jobScenarios: readonly Scenario[] = [
       });
       await session.kubelet.holdTermination(true);
       await exitPod(session, 0, 1);
-      await condition(session, webJob, 'SuccessCriteriaMet');
+      await untilCondition(session, webJob, 'SuccessCriteriaMet');
       await session.snapshot('the others terminate');
       await session.kubelet.holdTermination(false);
-      await condition(session, webJob, 'Complete');
+      await untilCondition(session, webJob, 'Complete');
       await session.snapshot('complete');
     },
   },
@@ -185,7 +185,7 @@ export const jobScenarios: readonly Scenario[] = [
     covers: ['job'],
     run: async (session) => {
       await session.create(job({ suspend: true, parallelism: 2 }));
-      await condition(session, webJob, 'Suspended');
+      await untilCondition(session, webJob, 'Suspended');
       await session.snapshot('born suspended');
       await session.kubectl('describe job web');
       await setSpec(session, webJob, { suspend: false });
@@ -220,7 +220,7 @@ export const jobScenarios: readonly Scenario[] = [
       await reach(session, webJob, { terminating: 1 });
       await session.snapshot('not counted yet');
       await session.kubelet.setPod(name, 'succeeded');
-      await condition(session, webJob, 'Complete');
+      await untilCondition(session, webJob, 'Complete');
       await session.snapshot('it has succeeded after all');
     },
   },
@@ -248,7 +248,7 @@ export const jobScenarios: readonly Scenario[] = [
       await session.create(
         job({ template: jobTemplate('web:1', { serviceAccountName: 'none' }) }, { name: 'refused' }),
       );
-      await condition(session, webJob, 'Complete');
+      await untilCondition(session, webJob, 'Complete');
       await session.snapshot('no pods');
     },
   },
@@ -258,7 +258,7 @@ export const jobScenarios: readonly Scenario[] = [
     run: async (session) => {
       await startJob(session, 1, { ttlSecondsAfterFinished: 500 });
       await exitPod(session, 0);
-      await condition(session, webJob, 'Complete');
+      await untilCondition(session, webJob, 'Complete');
       await session.patch(webJob, {
         metadata: { finalizers: ['example.com/keep'] },
         spec: { ttlSecondsAfterFinished: 1 },

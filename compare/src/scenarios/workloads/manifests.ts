@@ -27,13 +27,13 @@ export const replicationController = manifest('v1', 'ReplicationController', { t
 export const statefulSet = manifest('apps/v1', 'StatefulSet', { ...replicated, serviceName: 'web' });
 export const daemonSet = manifest('apps/v1', 'DaemonSet', replicated);
 export const job = manifest('batch/v1', 'Job', { template: jobTemplate() });
-export const budget = manifest('policy/v1', 'PodDisruptionBudget', { selector });
+export const makeBudget = manifest('policy/v1', 'PodDisruptionBudget', { selector });
 /** The schedule is yearly, so the CronJob creates a Job only when a scenario backdates its last run. */
-export const cronJob = manifest('batch/v1', 'CronJob', {
+export const makeCronJob = manifest('batch/v1', 'CronJob', {
   schedule: '0 0 1 1 *',
   jobTemplate: { spec: { backoffLimit: 0, template: jobTemplate() } },
 });
-export const autoscaler = manifest('autoscaling/v2', 'HorizontalPodAutoscaler', {
+export const makeAutoscaler = manifest('autoscaling/v2', 'HorizontalPodAutoscaler', {
   scaleTargetRef: { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web' },
   maxReplicas: 3,
 });
@@ -47,7 +47,7 @@ export function makePod(name: string, image = 'web:1', metadata: object = {}) {
   };
 }
 
-export function configMap(name: string, metadata: object = {}) {
+export function makeConfigMap(name: string, metadata: object = {}) {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, ...metadata } };
 }
 

@@ -3,9 +3,9 @@
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Session } from '../../contract.js';
 import { createCa } from '../authority.js';
-import { condition } from './steps.js';
+import { untilCondition } from './steps.js';
 
-const apis = [
+const metricsApis = [
   { group: 'metrics.k8s.io', version: 'v1beta1', kind: 'PodMetricsList' },
   { group: 'custom.metrics.k8s.io', version: 'v1beta2', kind: 'MetricValueList' },
   { group: 'external.metrics.k8s.io', version: 'v1beta1', kind: 'ExternalMetricValueList' },
@@ -17,7 +17,7 @@ const apis = [
  */
 async function respond(session: Session, { pathname, searchParams }: URL): Promise<object | undefined> {
   const [, , group, version, ...resourceSegments] = pathname.split('/');
-  const kind = apis.find((api) => api.group === group)?.kind;
+  const kind = metricsApis.find((api) => api.group === group)?.kind;
   if (kind === undefined) return undefined;
   const apiVersion = `${group}/${version}`;
   const resources = [{ name: 'pods', kind: kind.replace('List', ''), namespaced: true, verbs: ['get'] }];
@@ -50,7 +50,7 @@ export async function withMetrics(session: Session, use: () => Promise<void>): P
       metadata: { name: service.name },
       spec: { type: 'ExternalName', externalName: '127.0.0.1' },
     });
-    for (const { group, version } of apis) {
+    for (const { group, version } of metricsApis) {
       const name = `${version}.${group}`;
       const spec = {
         group,
@@ -66,11 +66,11 @@ export async function withMetrics(session: Session, use: () => Promise<void>): P
         metadata: { name },
         spec,
       });
-      await condition(session, `apiservices/${name}`, 'Passed');
+      await untilCondition(session, `apiservices/${name}`, 'Passed');
     }
     await use();
   } finally {
-    for (const { group, version } of apis) await session.delete(`apiservices/${version}.${group}`);
+    for (const { group, version } of metricsApis) await session.delete(`apiservices/${version}.${group}`);
     server.stop();
   }
 }

@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { labels, makePod, replicaSet, replicationController, template } from './manifests.js';
-import { condition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
+import { untilCondition, untilCount, exitPod, reach, runningPod, setSpec } from './steps.js';
 
 const webReplicaSet = 'replicasets/web';
 
@@ -42,12 +42,12 @@ export const replicaSetScenarios: readonly Scenario[] = [
     name: 'replicaset-deletion-order',
     covers: ['replicaset'],
     run: async (session) => {
-      const cost = (value: string) => ({
+      const withDeletionCost = (value: string) => ({
         annotations: { 'controller.kubernetes.io/pod-deletion-cost': value },
       });
-      await session.create(makePod('dear', 'web:1', cost('5')), makePod('cheap', 'web:1', cost('-5')), makePod('plain'));
+      await session.create(makePod('dear', 'web:1', withDeletionCost('5')), makePod('cheap', 'web:1', withDeletionCost('-5')), makePod('plain'));
       await session.create(
-        makePod('waiting', 'pending', cost('9')),
+        makePod('waiting', 'pending', withDeletionCost('9')),
         makePod('unready', 'unready'),
         makePod('crashing', 'unready'),
       );
@@ -78,7 +78,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
         replicas: 29,
         template: template('web:1', { serviceAccountName: 'none' }),
       });
-      await condition(session, webReplicaSet, 'ReplicaFailure');
+      await untilCondition(session, webReplicaSet, 'ReplicaFailure');
       await session.snapshot('a warning after the limit');
     },
   },

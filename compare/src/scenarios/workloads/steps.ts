@@ -24,7 +24,7 @@ export async function reach(
 }
 
 /** Waits for a condition with this type or reason. */
-export function condition(session: Session, target: string, typeOrReason: string): Promise<void> {
+export function untilCondition(session: Session, target: string, typeOrReason: string): Promise<void> {
   return session.until(`${target} is ${typeOrReason}`, async () =>
     (await session.get<Job>(target))?.status?.conditions?.some(
       ({ type, reason }) => type === typeOrReason || reason === typeOrReason,

@@ -1,7 +1,7 @@
 // The API behavior and `kubectl get` columns of the Container Storage Interface (CSI) kinds.
 
 import type { CSIDriver, CSINode, VolumeAttachment } from '../generated/types.js';
-import { ageColumn, boolean, column, nameColumn, unset } from '../printing/column.js';
+import { ageColumn, booleanType, column, nameColumn, unset } from '../printing/column.js';
 import {
   attachmentValidator,
   capacityValidator,
@@ -18,14 +18,14 @@ export const csiDriver: BuiltInKind = {
   validator: driverValidator,
   columns: [
     nameColumn,
-    column<CSIDriver>('AttachRequired', ({ spec }) => spec?.attachRequired ?? true, boolean),
-    column<CSIDriver>('PodInfoOnMount', ({ spec }) => spec?.podInfoOnMount ?? false, boolean),
-    column<CSIDriver>('StorageCapacity', ({ spec }) => spec?.storageCapacity ?? false, boolean),
+    column<CSIDriver>('AttachRequired', ({ spec }) => spec?.attachRequired ?? true, booleanType),
+    column<CSIDriver>('PodInfoOnMount', ({ spec }) => spec?.podInfoOnMount ?? false, booleanType),
+    column<CSIDriver>('StorageCapacity', ({ spec }) => spec?.storageCapacity ?? false, booleanType),
     column<CSIDriver>('TokenRequests', ({ spec }) => {
       const audiences = (spec?.tokenRequests ?? []).map(({ audience }) => audience);
       return audiences.length === 0 ? unset : audiences.join(',');
     }),
-    column<CSIDriver>('RequiresRepublish', ({ spec }) => spec?.requiresRepublish ?? false, boolean),
+    column<CSIDriver>('RequiresRepublish', ({ spec }) => spec?.requiresRepublish ?? false, booleanType),
     column<CSIDriver>('Modes', ({ spec }) => {
       const modes = spec?.volumeLifecycleModes ?? [];
       return modes.length === 0 ? '<none>' : modes.join(',');
@@ -65,7 +65,7 @@ export const volumeAttachment: BuiltInKind = {
     column<VolumeAttachment>('Attacher', ({ spec }) => spec?.attacher ?? '', { format: 'name' }),
     column<VolumeAttachment>('PV', ({ spec }) => spec?.source?.persistentVolumeName ?? ''),
     column<VolumeAttachment>('Node', ({ spec }) => spec?.nodeName ?? ''),
-    column<VolumeAttachment>('Attached', ({ status }) => status?.attached ?? false, boolean),
+    column<VolumeAttachment>('Attached', ({ status }) => status?.attached ?? false, booleanType),
     ageColumn,
   ],
 };

@@ -2,7 +2,7 @@
 
 import type { DeviceTaintRule, ResourceResourceClaim, ResourceSlice } from '../generated/types.js';
 import { isObject } from '../json/json.js';
-import { age, ageColumn, column, nameColumn } from '../printing/column.js';
+import { ageText, ageColumn, column, nameColumn } from '../printing/column.js';
 import { claimTemplateValidator, resourceClaimValidator } from '../validate/devices/claims.js';
 import {
   deviceClassValidator,
@@ -66,7 +66,7 @@ export const deviceTaintRule: BuiltInKind = {
     column<DeviceTaintRule>('Key', ({ spec }) => spec.taint.key),
     column<DeviceTaintRule>('Value', ({ spec }) => spec.taint.value ?? ''),
     column<DeviceTaintRule>('Effect', ({ spec }) => spec.taint.effect),
-    column<DeviceTaintRule>('TimeAdded', ({ spec }, nowMs) => age(spec.taint.timeAdded, nowMs)),
+    column<DeviceTaintRule>('TimeAdded', ({ spec }, nowMs) => ageText(spec.taint.timeAdded, nowMs)),
     ageColumn,
   ],
 };

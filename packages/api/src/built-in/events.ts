@@ -1,13 +1,13 @@
 // The API behavior and `kubectl get` columns of Events, in both the core group and events.k8s.io.
 
 import type { Event } from '../generated/types.js';
-import { age, column, nameColumn, wide } from '../printing/column.js';
+import { ageText, column, nameColumn, wide } from '../printing/column.js';
 import { coreEventValidator, eventValidator } from '../validate/cluster/events.js';
 import type { BuiltInKind } from './contract.js';
 
 const eventColumns = [
   column<Event>('Last Seen', (object, nowMs) =>
-    age(
+    ageText(
       object.series?.lastObservedTime ?? object.lastTimestamp ?? object.firstTimestamp ?? object.eventTime,
       nowMs,
     ),
@@ -32,7 +32,7 @@ const eventColumns = [
     wide,
   ),
   column<Event>('Message', ({ message }) => message?.trim() ?? ''),
-  column<Event>('First Seen', (object, nowMs) => age(object.firstTimestamp ?? object.eventTime, nowMs), wide),
+  column<Event>('First Seen', (object, nowMs) => ageText(object.firstTimestamp ?? object.eventTime, nowMs), wide),
   column<Event>('Count', ({ count, series }) => series?.count ?? count ?? 1, wide),
   { ...nameColumn, priority: 1 },
 ];

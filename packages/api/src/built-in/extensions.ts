@@ -4,7 +4,7 @@ import type { APIService, CustomResourceDefinition, StorageVersionMigration } fr
 import { qualifiedResource } from '../kinds.js';
 import {
   ageColumn,
-  boolean,
+  booleanType,
   type Cell,
   type Column,
   column,
@@ -53,7 +53,7 @@ export const customResourceDefinition: BuiltInKind = {
     definitionColumn('Group', ({ spec }) => spec.group, wide),
     definitionColumn('Kind', ({ spec }) => spec.names.kind, wide),
     definitionColumn('ShortNames', ({ spec }) => spec.names.shortNames?.join(',') ?? '', wide),
-    definitionColumn('Established', isEstablished, { ...wide, ...boolean }),
+    definitionColumn('Established', isEstablished, { ...wide, ...booleanType }),
   ],
 };
 
@@ -76,7 +76,7 @@ function apiServiceTarget({ spec }: APIService): string {
   return service === undefined ? 'Local' : `${service.namespace ?? ''}/${service.name ?? ''}`;
 }
 
-function apiServiceAvailable({ status }: APIService): string {
+function formatAvailability({ status }: APIService): string {
   const availableCondition = (status?.conditions ?? []).find(({ type }) => type === 'Available');
   if (availableCondition === undefined) return 'Unknown';
   return availableCondition.status === 'True' ? 'True' : `${availableCondition.status} (${availableCondition.reason ?? ''})`;
@@ -91,7 +91,7 @@ export const apiService: BuiltInKind = {
   columns: [
     nameColumn,
     column<APIService>('Service', apiServiceTarget),
-    column<APIService>('Available', apiServiceAvailable),
+    column<APIService>('Available', formatAvailability),
     ageColumn,
   ],
 };

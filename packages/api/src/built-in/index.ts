@@ -111,9 +111,9 @@ export const builtInKinds: readonly BuiltInKind[] = [
   eventsApiEvent,
 ];
 
-const byName = new Map(builtInKinds.map((entry) => [`${entry.apiVersion} ${entry.kind}`, entry]));
+const kindsByName = new Map(builtInKinds.map((entry) => [`${entry.apiVersion} ${entry.kind}`, entry]));
 
 /** Returns undefined for custom resources, and for kinds without stored objects, such as reviews. */
 export function builtInOf(kind: KindInfo): BuiltInKind | undefined {
-  return kind.custom === undefined ? byName.get(`${groupVersionOf(kind)} ${kind.kind}`) : undefined;
+  return kind.custom === undefined ? kindsByName.get(`${groupVersionOf(kind)} ${kind.kind}`) : undefined;
 }

@@ -2,7 +2,7 @@
 
 import type { CronJob, Job } from '../generated/types.js';
 import {
-  age,
+  ageText,
   ageColumn,
   column,
   integer,
@@ -77,7 +77,7 @@ export const cronJob: BuiltInKind = {
     }),
     column<CronJob>('Active', ({ status }) => (status?.active ?? []).length, integer),
     column<CronJob>('Last Schedule', ({ status }, nowMs) =>
-      status?.lastScheduleTime === undefined ? none : age(status.lastScheduleTime, nowMs),
+      status?.lastScheduleTime === undefined ? none : ageText(status.lastScheduleTime, nowMs),
     ),
     ageColumn,
     ...templateColumns<CronJob>(({ spec }) => spec?.jobTemplate.spec?.template.spec),

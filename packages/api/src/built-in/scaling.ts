@@ -23,8 +23,8 @@ function formatMetricValue(value: unknown, target: unknown): string {
 }
 
 function averageSuffix(type: string, target: unknown): string {
-  const averaged = isObject(target) && target.averageValue !== undefined;
-  return averaged && (type === 'External' || type === 'Object') ? ' (avg)' : '';
+  const isAverage = isObject(target) && target.averageValue !== undefined;
+  return isAverage && (type === 'External' || type === 'Object') ? ' (avg)' : '';
 }
 
 /** Formats the Targets column, for example `cpu: <unknown>/80%, memory: 12Mi/50Mi + 1 more...` */

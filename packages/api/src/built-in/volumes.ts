@@ -21,7 +21,7 @@ const modeAbbreviations: Readonly<Record<string, string>> = {
 };
 
 /** Returns abbreviations without duplicates, in Kubernetes' order: `RWO,RWX`. */
-function accessModes(modes: readonly string[] | undefined): string {
+function formatAccessModes(modes: readonly string[] | undefined): string {
   return Object.entries(modeAbbreviations)
     .filter(([mode]) => modes?.includes(mode) === true)
     .map(([, short]) => short)
@@ -42,7 +42,7 @@ export const persistentVolume: BuiltInKind = {
   columns: [
     nameColumn,
     column<PersistentVolume>('Capacity', ({ spec }) => spec?.capacity?.storage ?? ''),
-    column<PersistentVolume>('Access Modes', ({ spec }) => accessModes(spec?.accessModes)),
+    column<PersistentVolume>('Access Modes', ({ spec }) => formatAccessModes(spec?.accessModes)),
     column<PersistentVolume>('Reclaim Policy', ({ spec }) => spec?.persistentVolumeReclaimPolicy ?? ''),
     column<PersistentVolume>('Status', ({ metadata, status }) =>
       metadata.deletionTimestamp === undefined ? (status?.phase ?? '') : 'Terminating',
@@ -77,7 +77,7 @@ export const persistentVolumeClaim: BuiltInKind = {
       isBound(object) ? (object.status?.capacity?.storage ?? '0') : '',
     ),
     column<PersistentVolumeClaim>('Access Modes', (object) =>
-      isBound(object) ? accessModes(object.status?.accessModes) : '',
+      isBound(object) ? formatAccessModes(object.status?.accessModes) : '',
     ),
     column<PersistentVolumeClaim>('StorageClass', storageClassOf),
     column<PersistentVolumeClaim>(

@@ -28,11 +28,11 @@ export interface Declarations {
   /** Looks up the type that an object literal such as `Object{...}` names. */
   readonly structOf: (name: string) => Type | undefined;
   /** Whether lists and maps may mix values of different types. */
-  readonly allowsMixed: boolean;
+  readonly allowsMixedTypes: boolean;
 }
 
 /** A type-checked expression, with the type and the overloads of each subexpression. */
-export interface Checked {
+export interface CheckedExpr {
   readonly expr: Expr;
   readonly type: Type;
   readonly typeOf: (expr: Expr) => Type;
@@ -47,7 +47,7 @@ export interface Checked {
 }
 
 /** Type-checks a CEL expression, with the rules of cel-go's checker. Throws CompileError. */
-export function check(source: string, expr: Expr, declarations: Declarations): Checked {
+export function check(source: string, expr: Expr, declarations: Declarations): CheckedExpr {
   const checker = new Checker(declarations);
   const type = checker.typeOf(expr);
   if (checker.problems.length > 0) throw new CompileError(source, checker.problems);
@@ -97,8 +97,8 @@ class Checker {
     return types.error;
   }
 
-  #mismatch(at: number, expected: Type, actual: Type): Type {
-    const [a, b] = [expected, actual].map((type) => formatType(this.mapping.resolve(type)));
+  #mismatch(at: number, expected: Type, actualType: Type): Type {
+    const [a, b] = [expected, actualType].map((type) => formatType(this.mapping.resolve(type)));
     return this.#report(at, `expected type '${a}' but found '${b}'`);
   }
 
@@ -160,9 +160,9 @@ class Checker {
   }
 
   #checkField(at: number, operand: Expr, field: string, isOptionalSelection = false): Type {
-    const actual = this.mapping.resolve(this.typeOf(operand));
-    const wasOptional = isOptional(actual);
-    const target = wasOptional ? (actual.params[0] ?? types.dyn) : actual;
+    const operandType = this.mapping.resolve(this.typeOf(operand));
+    const wasOptional = isOptional(operandType);
+    const target = wasOptional ? (operandType.params[0] ?? types.dyn) : operandType;
     const type = this.#fieldOf(at, target, field);
     return wasOptional || isOptionalSelection ? optionalOf(type) : type;
   }
@@ -174,7 +174,7 @@ class Checker {
       case 'struct':
         return declaredType(target, field) ?? this.#report(at, `undefined field '${field}'`);
       case 'param':
-        this.mapping.assign([types.dyn], [target]);
+        this.mapping.tryAssign([types.dyn], [target]);
         return types.dyn;
       case 'dyn':
       case 'error':
@@ -193,18 +193,18 @@ class Checker {
       return operand === undefined ? types.error : this.#checkField(at, operand, fieldName, true);
     }
     if (name === 'format') for (const arg of args) this.#mixed.add(arg);
-    const actual = args.map((arg) => this.typeOf(arg));
-    if (target === undefined) return this.#overload(expr, name.replace(/^\./, ''), actual, false);
+    const argTypes = args.map((arg) => this.typeOf(arg));
+    if (target === undefined) return this.#overload(expr, name.replace(/^\./, ''), argTypes, false);
     // `a.b.c()` calls the function a.b.c if it exists, and otherwise the member function c of a.b.
     const qualified = qualifiedName(target);
     if (qualified !== undefined && functions.has(`${qualified}.${name}`)) {
       this.resolvedNames.set(expr, `${qualified}.${name}`);
-      return this.#overload(expr, `${qualified}.${name}`, actual, false);
+      return this.#overload(expr, `${qualified}.${name}`, argTypes, false);
     }
-    return this.#overload(expr, name, [this.typeOf(target), ...actual], true);
+    return this.#overload(expr, name, [this.typeOf(target), ...argTypes], true);
   }
 
-  #overload(expr: Expr, name: string, actual: readonly Type[], isMember: boolean): Type {
+  #overload(expr: Expr, name: string, argTypes: readonly Type[], isMember: boolean): Type {
     const declared = this.#declarations.functions.get(name);
     if (declared === undefined) return this.#undeclared(expr.at, name);
     const matching: Overload[] = [];
@@ -213,7 +213,7 @@ class Checker {
       if (overload.isMember !== isMember) continue;
       const names = new Map<string, Type>();
       const expected = overload.args.map((type) => instantiate(type, names, this.mapping));
-      if (!this.mapping.assign(actual, expected)) continue;
+      if (!this.mapping.tryAssign(argTypes, expected)) continue;
       matching.push(overload);
       const resultType = this.mapping.resolve(instantiate(overload.result, names, this.mapping));
       if (result === undefined) result = resultType;
@@ -221,14 +221,14 @@ class Checker {
     }
     this.overloads.set(expr, matching);
     if (result !== undefined) return result;
-    const typeTexts = actual.map((type) => formatType(this.mapping.resolve(type, true)));
+    const typeTexts = argTypes.map((type) => formatType(this.mapping.resolve(type, true)));
     const signature = isMember ? `${typeTexts[0]}.(${typeTexts.slice(1).join(', ')})` : `(${typeTexts.join(', ')})`;
     return this.#report(expr.at, `found no matching overload for '${name}' applied to '${signature}'`);
   }
 
   /** The common type of the elements of a list or map. Kubernetes does not allow mixed types. */
   #commonType<T extends Item>(items: readonly T[], expr: (item: T) => Expr, isExempt = false): Type {
-    const mayMix = isExempt || this.#declarations.allowsMixed;
+    const mayMix = isExempt || this.#declarations.allowsMixedTypes;
     let joined: Type | undefined;
     for (const item of items) {
       const subexpr = expr(item);
@@ -240,7 +240,7 @@ class Checker {
         else type = resolvedType.params[0] ?? types.dyn;
       }
       if (joined === undefined) joined = type;
-      else if (this.mapping.assign([joined], [type])) joined = mostGeneral(joined, type);
+      else if (this.mapping.tryAssign([joined], [type])) joined = mostGeneral(joined, type);
       else joined = mayMix ? types.dyn : this.#mismatch(subexpr.at, joined, type);
     }
     return joined ?? this.mapping.fresh();
@@ -251,11 +251,11 @@ class Checker {
     if (type === undefined) return this.#undeclared(at, name);
     for (const { field, value, at: position, isOptional: isOptionalField } of fields) {
       const valueType = this.typeOf(value);
-      const actual = isOptionalField && isOptional(valueType) ? (valueType.params[0] ?? types.dyn) : valueType;
+      const actualType = isOptionalField && isOptional(valueType) ? (valueType.params[0] ?? types.dyn) : valueType;
       const expected = declaredType(type, field);
       if (expected === undefined) this.#report(position, `undefined field '${field}'`);
-      else if (!this.mapping.assign([actual], [expected])) {
-        const [a, b] = [expected, actual].map((type) => formatType(this.mapping.resolve(type)));
+      else if (!this.mapping.tryAssign([actualType], [expected])) {
+        const [a, b] = [expected, actualType].map((type) => formatType(this.mapping.resolve(type)));
         this.#report(position, `expected type of field '${field}' is '${a}' but provided type is '${b}'`);
       }
     }
@@ -278,8 +278,8 @@ class Checker {
   }
 
   #require(expr: Expr, expected: Type): void {
-    const actual = this.typeOf(expr);
-    if (!this.mapping.assign([expected], [actual])) this.#mismatch(expr.at, expected, actual);
+    const actualType = this.typeOf(expr);
+    if (!this.mapping.tryAssign([expected], [actualType])) this.#mismatch(expr.at, expected, actualType);
   }
 
   /** The types of the variables of a comprehension. */
@@ -293,7 +293,7 @@ class Checker {
       case 'dyn':
       case 'error':
       case 'param':
-        this.mapping.assign([types.dyn], [range]);
+        this.mapping.tryAssign([types.dyn], [range]);
         return [types.dyn, types.dyn];
       default: {
         const reason = 'cannot be range of a comprehension (must be list, map, or dynamic)';

@@ -11,11 +11,11 @@ import { EntryMap, EvaluationError, typeNameOf, type Value } from './values.js';
 const costMax = 1_000_000;
 const typeName = 'kubernetes.DRADevice';
 
-const byDomainOf = (type: Type) => mapOf(types.string, mapOf(types.string, type));
+const domainMapType = (type: Type) => mapOf(types.string, mapOf(types.string, type));
 const deviceFields = Object.entries({
   driver: types.string,
-  attributes: byDomainOf(types.dyn),
-  capacity: byDomainOf(opaque('kubernetes.Quantity')),
+  attributes: domainMapType(types.dyn),
+  capacity: domainMapType(opaque('kubernetes.Quantity')),
 }).map(([property, type]) => [property, { property, type }] as const);
 
 /** Compiles a selector of a DeviceClass or ResourceClaim (KEP-4381). Throws CompileError. */
@@ -36,8 +36,8 @@ export function isTooComplex(selector: CelProgram): boolean {
 export function selectsDevice(selector: CelProgram, driver: string, device: Device): boolean {
   const entries = Object.entries<Value>({
     driver,
-    attributes: byDomain(driver, device.attributes ?? {}, attributeValue),
-    capacity: byDomain(driver, device.capacity ?? {}, ({ value }) => new Quantity(value)),
+    attributes: groupByDomain(driver, device.attributes ?? {}, attributeValue),
+    capacity: groupByDomain(driver, device.capacity ?? {}, ({ value }) => new Quantity(value)),
   });
   const variable = new EntryMap(entries, typeName);
   const result = selector.evaluate(() => variable, { limit: costMax });
@@ -61,7 +61,7 @@ class DomainMap extends EntryMap {
 }
 
 /** A name without a domain has the driver's name as its domain. */
-function byDomain<T>(driver: string, values: Readonly<Record<string, T>>, convert: (value: T) => Value) {
+function groupByDomain<T>(driver: string, values: Readonly<Record<string, T>>, convert: (value: T) => Value) {
   const domains = new Map<string, EntryMap>();
   for (const [name, value] of Object.entries(values)) {
     const slash = name.indexOf('/');

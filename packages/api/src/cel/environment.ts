@@ -1,6 +1,6 @@
 import { getField } from '../json/json.js';
 import { compilePattern } from '../values/regex.js';
-import { type Checked, check } from './checker.js';
+import { type CheckedExpr, check } from './checker.js';
 import type { Range } from './cost.js';
 import { estimateCost } from './estimate.js';
 import { type Functions, functionsOf } from './functions.js';
@@ -44,11 +44,11 @@ function functions(): Functions {
   return allFunctions;
 }
 
-let allWithPatches: Functions | undefined;
+let allFunctionsWithPatches: Functions | undefined;
 
 function functionsWithPatches(): Functions {
-  allWithPatches ??= new Map([...functions(), ...functionsOf([patchLibrary])]);
-  return allWithPatches;
+  allFunctionsWithPatches ??= new Map([...functions(), ...functionsOf([patchLibrary])]);
+  return allFunctionsWithPatches;
 }
 
 export interface EnvironmentOptions {
@@ -60,7 +60,7 @@ export interface EnvironmentOptions {
    */
   readonly hasPatches?: boolean;
   /** Whether lists and maps may mix values of different types. Kubernetes does not allow it. */
-  readonly allowsMixed?: boolean;
+  readonly allowsMixedTypes?: boolean;
 }
 
 /** Cost units that several evaluations share. */
@@ -90,43 +90,43 @@ export class CelEnvironment {
   }
 
   #compile(source: string): CelProgram {
-    const { variables, hasPatches = false, allowsMixed = false } = this.#options;
+    const { variables, hasPatches = false, allowsMixedTypes = false } = this.#options;
     const expr = parse(source);
-    const checked = check(source, expr, {
+    const checkedExpr = check(source, expr, {
       functions: hasPatches ? functionsWithPatches() : functions(),
       variables: new Map(Object.entries(variables)),
       structOf: hasPatches ? patchType : () => undefined,
-      allowsMixed,
+      allowsMixedTypes,
     });
     const problems = literalProblems(expr);
     if (problems.length > 0) throw new CompileError(source, problems);
-    return new CelProgram(checked);
+    return new CelProgram(checkedExpr);
   }
 }
 
 /** A compiled CEL expression, which can be evaluated many times. */
 export class CelProgram {
-  readonly #checked: Checked;
+  readonly #checkedExpr: CheckedExpr;
   readonly #rootStep: Evaluator;
 
-  constructor(checked: Checked) {
-    this.#checked = checked;
-    this.#rootStep = plan(checked);
+  constructor(checkedExpr: CheckedExpr) {
+    this.#checkedExpr = checkedExpr;
+    this.#rootStep = plan(checkedExpr);
   }
 
   /** The type of the result. */
   get type(): Type {
-    return this.#checked.type;
+    return this.#checkedExpr.type;
   }
 
   /** The variables that the expression uses. */
   get variables(): ReadonlySet<string> {
-    return this.#checked.variables;
+    return this.#checkedExpr.variables;
   }
 
   /** The lowest and highest possible cost, in the units of cel-go. */
   estimate(): Range {
-    return estimateCost(this.#checked);
+    return estimateCost(this.#checkedExpr);
   }
 
   /**

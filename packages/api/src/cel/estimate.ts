@@ -1,4 +1,4 @@
-import type { Checked } from './checker.js';
+import type { CheckedExpr } from './checker.js';
 import { exactly, type Operand, product, type Range, sum, union, unknownSize } from './cost.js';
 import { accumulatorName } from './macros.js';
 import type { Call, Expr, Fold } from './syntax.js';
@@ -33,12 +33,12 @@ const zero = exactly(0);
  * (checker/cost.go), so that Kubernetes' limits accept the same rules. The highest
  * possible cost depends on the sizes that schemas allow.
  */
-export function estimateCost(checked: Checked): Range {
-  return new Estimator(checked).estimate(checked.expr).cost;
+export function estimateCost(checkedExpr: CheckedExpr): Range {
+  return new Estimator(checkedExpr).estimate(checkedExpr.expr).cost;
 }
 
 class Estimator {
-  readonly #checked: Checked;
+  readonly #checkedExpr: CheckedExpr;
   readonly #locals: (readonly [string, Estimate])[] = [];
   /**
    * Caches the subexpressions that a macro uses several times. The variables in scope are the same each time.
@@ -46,9 +46,9 @@ class Estimator {
   readonly #cache = new Map<Expr, Estimate>();
   readonly #self: Source;
 
-  constructor(checked: Checked) {
-    this.#checked = checked;
-    this.#self = checked.declared('self') ?? 'undeclared';
+  constructor(checkedExpr: CheckedExpr) {
+    this.#checkedExpr = checkedExpr;
+    this.#self = checkedExpr.declared('self') ?? 'undeclared';
   }
 
   estimate(expr: Expr): Estimate {
@@ -61,7 +61,7 @@ class Estimator {
   }
 
   #sizeOfType(expr: Expr): Range | undefined {
-    const { kind } = this.#checked.typeOf(expr);
+    const { kind } = this.#checkedExpr.typeOf(expr);
     const isScalar = ['bool', 'int', 'uint', 'double', 'null', 'timestamp', 'duration'].includes(kind);
     return isScalar ? exactly(1) : undefined;
   }
@@ -84,10 +84,10 @@ class Estimator {
       case 'ident':
         return this.#ident(expr);
       case 'select': {
-        if (this.#checked.nameOf(expr) !== undefined) return this.#ident(expr);
+        if (this.#checkedExpr.nameOf(expr) !== undefined) return this.#ident(expr);
         const operand = this.estimate(expr.operand);
         if (expr.isTest) return { cost: operand.cost };
-        const { kind } = this.#checked.typeOf(expr.operand);
+        const { kind } = this.#checkedExpr.typeOf(expr.operand);
         const isCharged = kind === 'map' || kind === 'struct' || kind === 'param';
         return {
           cost: isCharged ? sum(operand.cost, accessCost) : operand.cost,
@@ -132,16 +132,16 @@ class Estimator {
       const size = sizeFor(local[1].source) ?? this.#sizeOfType(expr) ?? local[1].size;
       return { ...local[1], size, cost: accessCost };
     }
-    const variable = this.#checked.nameOf(expr);
-    const isVariable = variable !== undefined && this.#checked.variables.has(variable);
+    const variable = this.#checkedExpr.nameOf(expr);
+    const isVariable = variable !== undefined && this.#checkedExpr.variables.has(variable);
     // The name of a type, as in `type(self) == string`, is a path with one segment, so Kubernetes gives it
     // the type of `self`.
-    return { cost: accessCost, source: isVariable ? this.#checked.typeOf(expr) : this.#self };
+    return { cost: accessCost, source: isVariable ? this.#checkedExpr.typeOf(expr) : this.#self };
   }
 
   #estimateCall(expr: Call): Estimate {
     const { name, target, args } = expr;
-    const overloads = this.#checked.overloadsOf(expr);
+    const overloads = this.#checkedExpr.overloadsOf(expr);
     const isMember = overloads[0]?.isMember === true && target !== undefined;
     const argExprs = isMember ? [target, ...args] : args;
     const estimates = argExprs.map((arg) => this.estimate(arg));
@@ -174,7 +174,7 @@ class Estimator {
   #operand(expr: Expr | undefined, { size, source }: Estimate): Operand {
     return {
       size: size ?? unknownSize,
-      type: expr === undefined ? { kind: 'dyn', name: '', params: [] } : this.#checked.typeOf(expr),
+      type: expr === undefined ? { kind: 'dyn', name: '', params: [] } : this.#checkedExpr.typeOf(expr),
       itemSize: (source === undefined ? undefined : sizeFor(this.#childType(source, elementOf))) ?? unknownSize,
       literal: expr?.node === 'const' ? expr.value : undefined,
     };
@@ -189,7 +189,7 @@ class Estimator {
       this.#locals.pop();
       return { ...result, cost: sum(range.cost, init.cost, result.cost) };
     }
-    const { kind } = this.#checked.typeOf(fold.range);
+    const { kind } = this.#checkedExpr.typeOf(fold.range);
     const value = {
       cost: accessCost,
       size: range.entries?.value,

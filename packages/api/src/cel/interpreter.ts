@@ -1,4 +1,4 @@
-import type { Checked } from './checker.js';
+import type { CheckedExpr } from './checker.js';
 import { accepts, isStaticallyChecked, type Overload } from './functions.js';
 import { accumulatorName } from './macros.js';
 import type { Call, Expr, Fold, Select } from './syntax.js';
@@ -52,12 +52,12 @@ const mapCost = 30;
 const structCost = 40;
 
 /** Translates a checked expression to functions, which evaluate it and count the cost in cel-go's units. */
-export function plan(checked: Checked): Evaluator {
-  return new Planner(checked).evaluatorFor(checked.expr);
+export function plan(checkedExpr: CheckedExpr): Evaluator {
+  return new Planner(checkedExpr).evaluatorFor(checkedExpr.expr);
 }
 
 class Planner {
-  readonly #checked: Checked;
+  readonly #checkedExpr: CheckedExpr;
   /** Variables of comprehensions, in the order of `Evaluation.locals`. */
   readonly #locals: string[] = [];
   /**
@@ -65,8 +65,8 @@ class Planner {
    */
   readonly #cache = new Map<Expr, Evaluator>();
 
-  constructor(checked: Checked) {
-    this.#checked = checked;
+  constructor(checkedExpr: CheckedExpr) {
+    this.#checkedExpr = checkedExpr;
   }
 
   evaluatorFor(expr: Expr): Evaluator {
@@ -107,8 +107,8 @@ class Planner {
         if (value instanceof Failure) throw value.error;
         return value;
       };
-    const name = this.#checked.nameOf(expr) ?? written;
-    if (!this.#checked.variables.has(name)) {
+    const name = this.#checkedExpr.nameOf(expr) ?? written;
+    if (!this.#checkedExpr.variables.has(name)) {
       const type = new TypeValue(name);
       return () => type;
     }
@@ -122,7 +122,7 @@ class Planner {
 
   #select(expr: Select): Evaluator {
     const { operand, field, isTest } = expr;
-    if (this.#checked.nameOf(expr) !== undefined) return this.#ident(expr, '');
+    if (this.#checkedExpr.nameOf(expr) !== undefined) return this.#ident(expr, '');
     const evaluateOperand = this.evaluatorFor(operand);
     if (isTest)
       return (evaluation) => {
@@ -143,25 +143,25 @@ class Planner {
 
   #planCall(expr: Call): Evaluator {
     const { name, args, target } = expr;
-    const item = name === '_+_' ? this.#appended(args) : undefined;
+    const item = name === '_+_' ? this.#planAppendedItem(args) : undefined;
     const evaluators = item === undefined ? args.map((arg) => this.evaluatorFor(arg)) : [];
     const [a, b, c] = evaluators;
-    if (item !== undefined && args[0] !== undefined) return append(this.evaluatorFor(args[0]), item);
+    if (item !== undefined && args[0] !== undefined) return planAppend(this.evaluatorFor(args[0]), item);
     if (name === '@not_strictly_false' && a !== undefined) return notStrictlyFalse(a);
     if (target !== undefined && a !== undefined && (name === 'or' || name === 'orValue'))
-      return alternative(this.evaluatorFor(target), a, name === 'orValue');
+      return planOptionalOr(this.evaluatorFor(target), a, name === 'orValue');
     if (a !== undefined && b !== undefined) {
       if (name === '_&&_') return logical(a, b, false);
       if (name === '_||_') return logical(a, b, true);
-      if (name === '_?_:_' && c !== undefined) return conditional(a, b, c);
+      if (name === '_?_:_' && c !== undefined) return planConditional(a, b, c);
       if (name === '_?._') return (evaluation) => optionalField(evaluation, a(evaluation), b(evaluation));
     }
-    const overloads = this.#checked.overloadsOf(expr);
+    const overloads = this.#checkedExpr.overloadsOf(expr);
     const isMember = target !== undefined && overloads[0]?.isMember === true;
     const operands = isMember ? [this.evaluatorFor(target), ...evaluators] : evaluators;
     const operandExprs = isMember ? [target, ...args] : args;
     const isOverloadResolved =
-      overloads.length === 1 && operandExprs.every((arg) => isStaticallyChecked(this.#checked.typeOf(arg)));
+      overloads.length === 1 && operandExprs.every((arg) => isStaticallyChecked(this.#checkedExpr.typeOf(arg)));
     // Any number can be an index, so only the list or map selects the overload of an index operator.
     return invoke(operands, overloads, isOverloadResolved ? 0 : name.startsWith('_[') ? 1 : operands.length);
   }
@@ -170,7 +170,7 @@ class Planner {
    * For `accumulator + [x]`, returns x. The accumulator is private until the comprehension finishes, so the
    * list can grow in place.
    */
-  #appended([left, right]: readonly Expr[]): Evaluator | undefined {
+  #planAppendedItem([left, right]: readonly Expr[]): Evaluator | undefined {
     if (left?.node !== 'ident' || left.name !== accumulatorName || right?.node !== 'list') return undefined;
     const [item, ...otherItems] = right.items;
     return item === undefined || item.isOptional || otherItems.length > 0 ? undefined : this.evaluatorFor(item.value);
@@ -288,12 +288,12 @@ function deferErrors(step: () => Value): Value {
  * Plans a call to the first overload that accepts the arguments. Only the given number of leading arguments
  * is type-checked at run time.
  */
-function invoke(operands: readonly Evaluator[], overloads: readonly Overload[], checked: number): Evaluator {
+function invoke(operands: readonly Evaluator[], overloads: readonly Overload[], checkCount: number): Evaluator {
   const [only] = overloads;
   return (evaluation) => {
     const values = operands.map((operand) => operand(evaluation));
     const chosenOverload =
-      checked === 0 ? only : overloads.find((overload) => matchesOverload(overload, values, checked));
+      checkCount === 0 ? only : overloads.find((overload) => matchesOverload(overload, values, checkCount));
     if (chosenOverload === undefined) throw noOverload();
     const result = chosenOverload.call(values);
     evaluation.charge(chosenOverload.cost.actual(values, result));
@@ -301,11 +301,11 @@ function invoke(operands: readonly Evaluator[], overloads: readonly Overload[], 
   };
 }
 
-function matchesOverload({ args }: Overload, values: readonly Value[], checked: number): boolean {
-  return args.every((type, at) => at >= checked || accepts(type, values[at] ?? null));
+function matchesOverload({ args }: Overload, values: readonly Value[], checkCount: number): boolean {
+  return args.every((type, at) => at >= checkCount || accepts(type, values[at] ?? null));
 }
 
-function append(list: Evaluator, item: Evaluator): Evaluator {
+function planAppend(list: Evaluator, item: Evaluator): Evaluator {
   return (evaluation) => {
     const items = list(evaluation);
     const value = item(evaluation);
@@ -328,7 +328,7 @@ function logical(left: Evaluator, right: Evaluator, deciding: boolean): Evaluato
   };
 }
 
-function conditional(condition: Evaluator, yes: Evaluator, no: Evaluator): Evaluator {
+function planConditional(condition: Evaluator, yes: Evaluator, no: Evaluator): Evaluator {
   return (evaluation) => {
     const value = condition(evaluation);
     if (typeof value !== 'boolean') throw noOverload();
@@ -337,7 +337,7 @@ function conditional(condition: Evaluator, yes: Evaluator, no: Evaluator): Evalu
 }
 
 /** Implements `or` and `orValue`. `fallback` is evaluated only if the optional is absent. */
-function alternative(optional: Evaluator, fallback: Evaluator, shouldUnwrap: boolean): Evaluator {
+function planOptionalOr(optional: Evaluator, fallback: Evaluator, shouldUnwrap: boolean): Evaluator {
   return (evaluation) => {
     const receiver = optional(evaluation);
     evaluation.charge(1);

@@ -125,13 +125,13 @@ function decodeStringLiteral(prefix: string, body: string, at: number): Value {
   const piece =
     /\\(?:x([0-9a-fA-F]{2})|X([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-3][0-7]{2})|(.))|[^\\]+/gs;
   for (const [whole, x, upperX, u, upperU, octal, simple] of body.matchAll(piece)) {
-    const code = x ?? upperX ?? u ?? upperU;
+    const hexDigits = x ?? upperX ?? u ?? upperU;
     const point =
-      code === undefined
+      hexDigits === undefined
         ? octal === undefined
           ? undefined
           : Number.parseInt(octal, 8)
-        : Number.parseInt(code, 16);
+        : Number.parseInt(hexDigits, 16);
     if (point !== undefined) {
       const isByte = (u ?? upperU) === undefined;
       if (!isByte && (isBytes || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff)))

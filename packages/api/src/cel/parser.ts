@@ -84,13 +84,13 @@ class Parser {
     this.#depth += 1;
     if (this.#depth > depthMax)
       throw new SyntaxProblem(this.#token.at, `expression recursion limit exceeded: ${depthMax}`);
-    const condition = this.#chain('||', '_||_', () => this.#chain('&&', '_&&_', () => this.#relation()));
+    const condition = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#relation()));
     const question = this.#accept('?');
     if (question === undefined) {
       this.#depth -= 1;
       return condition;
     }
-    const whenTrue = this.#chain('||', '_||_', () => this.#chain('&&', '_&&_', () => this.#relation()));
+    const whenTrue = this.#parseChain('||', '_||_', () => this.#parseChain('&&', '_&&_', () => this.#relation()));
     this.#expect(':');
     const whenFalse = this.#expr();
     this.#depth -= 1;
@@ -98,20 +98,20 @@ class Parser {
   }
 
   /** Long chains become balanced trees, so that they are no deeper than necessary. */
-  #chain(symbol: string, name: string, operand: () => Expr): Expr {
+  #parseChain(symbol: string, name: string, operand: () => Expr): Expr {
     const terms = [operand()];
     const positions: number[] = [];
     for (let operator = this.#accept(symbol); operator !== undefined; operator = this.#accept(symbol)) {
       positions.push(operator.at);
       terms.push(operand());
     }
-    const balanced = (from: number, to: number): Expr => {
+    const buildBalancedTree = (from: number, to: number): Expr => {
       const middle = Math.floor((from + to + 1) / 2);
       const first = terms[from];
       if (from === to && first !== undefined) return first;
-      return callNode(positions[middle - 1] ?? 0, name, balanced(from, middle - 1), balanced(middle, to));
+      return callNode(positions[middle - 1] ?? 0, name, buildBalancedTree(from, middle - 1), buildBalancedTree(middle, to));
     };
-    return balanced(0, terms.length - 1);
+    return buildBalancedTree(0, terms.length - 1);
   }
 
   #relation(): Expr {
@@ -124,10 +124,10 @@ class Parser {
   }
 
   #sum(): Expr {
-    return this.#binary(['+', '-'], () => this.#binary(['*', '/', '%'], () => this.#unary()));
+    return this.#parseBinary(['+', '-'], () => this.#parseBinary(['*', '/', '%'], () => this.#unary()));
   }
 
-  #binary(symbols: readonly string[], operand: () => Expr): Expr {
+  #parseBinary(symbols: readonly string[], operand: () => Expr): Expr {
     let left = operand();
     while (this.#token.type === 'symbol' && symbols.includes(this.#token.text)) {
       const { text, at } = this.#take();

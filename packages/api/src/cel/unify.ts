@@ -20,7 +20,7 @@ export class TypeBindings {
   /**
    * Whether each actual type is assignable to its expected type. Type parameters are bound only on success.
    */
-  assign(actual: readonly Type[], expected: readonly Type[]): boolean {
+  tryAssign(actual: readonly Type[], expected: readonly Type[]): boolean {
     const savedBindings = new Map(this.#bindings);
     const isAssignable = this.#areAssignable(actual, expected);
     if (!isAssignable) this.#bindings = savedBindings;

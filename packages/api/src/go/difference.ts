@@ -57,12 +57,12 @@ function changedSpans(oldLines: readonly string[], newLines: readonly string[]):
     const cost = (span.oldTo - span.oldFrom) * (span.newTo - span.newFrom);
     const isAffordable = comparisons + cost <= comparisonsMax;
     if (isAffordable) comparisons += cost;
-    const common = (isAffordable ? longestBlock : outerBlock)(oldLines, newLines, span);
-    if (common === undefined) changes.push(span);
+    const commonBlock = (isAffordable ? longestBlock : outerBlock)(oldLines, newLines, span);
+    if (commonBlock === undefined) changes.push(span);
     else
       pending.push(
-        { ...span, oldFrom: common.oldTo, newFrom: common.newTo },
-        { ...span, oldTo: common.oldFrom, newTo: common.newFrom },
+        { ...span, oldFrom: commonBlock.oldTo, newFrom: commonBlock.newTo },
+        { ...span, oldTo: commonBlock.oldFrom, newTo: commonBlock.newFrom },
       );
   }
   return changes;
@@ -70,7 +70,7 @@ function changedSpans(oldLines: readonly string[], newLines: readonly string[]):
 
 /** Returns the longest block of common lines, or the first such block if there is a tie. */
 function longestBlock(oldLines: readonly string[], newLines: readonly string[], span: Span): Span | undefined {
-  let [best, bestLength]: [Span | undefined, number] = [undefined, 0];
+  let [bestBlock, bestLength]: [Span | undefined, number] = [undefined, 0];
   // The lengths of the blocks that end in the previous line, by their diagonal.
   const lengths = new Int32Array(span.oldTo - span.oldFrom + span.newTo - span.newFrom);
   for (let oldAt = span.oldFrom; oldAt < span.oldTo; oldAt += 1)
@@ -80,9 +80,9 @@ function longestBlock(oldLines: readonly string[], newLines: readonly string[], 
       lengths[diagonal] = length;
       if (length <= bestLength) continue;
       bestLength = length;
-      best = { oldFrom: oldAt + 1 - length, oldTo: oldAt + 1, newFrom: newAt + 1 - length, newTo: newAt + 1 };
+      bestBlock = { oldFrom: oldAt + 1 - length, oldTo: oldAt + 1, newFrom: newAt + 1 - length, newTo: newAt + 1 };
     }
-  return best;
+  return bestBlock;
 }
 
 /** Returns the common lines at the start or else at the end, which takes linear time. */

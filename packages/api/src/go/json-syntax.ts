@@ -9,30 +9,30 @@ type ScanResult = readonly [at: number, context?: string];
  * character of the input.
  */
 export function jsonSyntaxError(text: string): string {
-  const [at, context] = firstError(text);
+  const [at, errorContext] = firstError(text);
   if (at >= text.length) return 'unexpected end of JSON input';
   const character = text.charAt(at);
   const escapedCharacter = character === '"' ? character : JSON.stringify(character).slice(1, -1).replace("'", "\\'");
-  return `invalid character '${escapedCharacter}' ${context}`;
+  return `invalid character '${escapedCharacter}' ${errorContext}`;
 }
 
 function firstError(text: string): ScanResult {
-  const closers: string[] = [];
+  const closingBrackets: string[] = [];
   let expected: Expected = 'value';
   for (let at = 0; at < text.length; at += 1) {
-    const [character, closer] = [text.charAt(at), closers.at(-1)];
+    const [character, closingBracket] = [text.charAt(at), closingBrackets.at(-1)];
     if (' \t\r\n'.includes(character)) continue;
-    if (character === closer && (expected === 'comma' || expected.startsWith('first'))) {
-      closers.pop();
+    if (character === closingBracket && (expected === 'comma' || expected.startsWith('first'))) {
+      closingBrackets.pop();
       expected = 'comma';
       continue;
     }
-    const context = unexpectedTokenContext(character, expected, closer);
-    if (context !== undefined) return [at, context];
+    const errorContext = unexpectedTokenContext(character, expected, closingBracket);
+    if (errorContext !== undefined) return [at, errorContext];
     const [end, fault] = scanToken(text, at);
     if (fault !== undefined) return [end, fault];
-    if ('[{'.includes(character)) closers.push(character === '[' ? ']' : '}');
-    expected = nextExpected(character, expected, closer);
+    if ('[{'.includes(character)) closingBrackets.push(character === '[' ? ']' : '}');
+    expected = nextExpected(character, expected, closingBracket);
     at = end - 1;
   }
   return [text.length];
@@ -41,22 +41,22 @@ function firstError(text: string): ScanResult {
 function unexpectedTokenContext(
   character: string,
   expected: Expected,
-  closer: string | undefined,
+  closingBracket: string | undefined,
 ): string | undefined {
   if (expected.endsWith('value'))
     return /[-\d"[{tfn]/.test(character) ? undefined : 'looking for beginning of value';
   if (expected.endsWith('key'))
     return character === '"' ? undefined : 'looking for beginning of object key string';
   if (expected === 'colon') return character === ':' ? undefined : 'after object key';
-  if (closer === undefined) return 'after top-level value';
+  if (closingBracket === undefined) return 'after top-level value';
   if (character === ',') return undefined;
-  return closer === ']' ? 'after array element' : 'after object key:value pair';
+  return closingBracket === ']' ? 'after array element' : 'after object key:value pair';
 }
 
-function nextExpected(character: string, expected: Expected, closer: string | undefined): Expected {
+function nextExpected(character: string, expected: Expected, closingBracket: string | undefined): Expected {
   if (character === '[') return 'first value';
   if (character === '{') return 'first key';
-  if (character === ',') return closer === '}' ? 'key' : 'value';
+  if (character === ',') return closingBracket === '}' ? 'key' : 'value';
   if (character === ':') return 'value';
   return expected.endsWith('key') ? 'colon' : 'comma';
 }

@@ -5,12 +5,12 @@ import { isObject } from './json.js';
 export function goJson(value: unknown, indent = ''): string {
   const serialize = (item: unknown, margin: string): string => {
     const innerMargin = margin + indent;
-    const body = (parts: string[]) => (parts.length === 0 ? '' : innerMargin + parts.join(`,${innerMargin}`) + margin);
-    if (Array.isArray(item)) return `[${body(item.map((part) => serialize(part, innerMargin)))}]`;
+    const joinMembers = (parts: string[]) => (parts.length === 0 ? '' : innerMargin + parts.join(`,${innerMargin}`) + margin);
+    if (Array.isArray(item)) return `[${joinMembers(item.map((part) => serialize(part, innerMargin)))}]`;
     if (!isObject(item)) return typeof item === 'bigint' ? String(item) : JSON.stringify(item ?? null);
     const keys = Object.keys(item).filter((key) => item[key] !== undefined);
     const pair = (key: string) => `${JSON.stringify(key)}:${indent && ' '}${serialize(item[key], innerMargin)}`;
-    return `{${body(keys.sort().map(pair))}}`;
+    return `{${joinMembers(keys.sort().map(pair))}}`;
   };
   return serialize(value, indent && '\n').replace(
     /[<>&\u2028\u2029]/g,

@@ -77,10 +77,10 @@ export function parseTemplate(text: string, isForgiving: boolean): Path[] {
   if (text.length > templateLengthMax) fail(`the template has more than ${templateLengthMax} characters`);
   const paths: Path[] = [];
   for (let at = 0; at < text.length; ) {
-    const brace = text.indexOf('{', at);
-    if (brace !== at) paths.push([{ is: 'constant', value: text.slice(at, brace < 0 ? undefined : brace) }]);
-    if (brace < 0) break;
-    const { path, end } = pathAt(text, brace + 1, isForgiving ? forgivingRules : kubernetesRules);
+    const braceIndex = text.indexOf('{', at);
+    if (braceIndex !== at) paths.push([{ is: 'constant', value: text.slice(at, braceIndex < 0 ? undefined : braceIndex) }]);
+    if (braceIndex < 0) break;
+    const { path, end } = pathAt(text, braceIndex + 1, isForgiving ? forgivingRules : kubernetesRules);
     paths.push(path);
     at = end + 1;
   }

@@ -74,7 +74,7 @@ class Search {
   template(paths: readonly Path[], value: unknown, depth: number): unknown[][] {
     if (depth > rangeDepthMax) fail(`ranges are nested deeper than ${rangeDepthMax} levels`);
     let end = -1;
-    return this.#chargeValues(paths).flatMap((path, at) => {
+    return this.#countTowardLimit(paths).flatMap((path, at) => {
       if (at <= end) return [];
       if (keywordOf(path) !== 'range') return [this.follow(path, [value])];
       // Without an {end}, the rest is printed for each item, and once more for the value itself.
@@ -88,7 +88,7 @@ class Search {
     return path.reduce((values, step) => this.#applyStep(step, values), start);
   }
 
-  #chargeValues<T>(values: readonly T[]): readonly T[] {
+  #countTowardLimit<T>(values: readonly T[]): readonly T[] {
     this.#valuesLeft -= values.length;
     return this.#valuesLeft < 0 ? fail('the path leads to too many values') : values;
   }
@@ -96,7 +96,7 @@ class Search {
   #applyStep(step: Step, values: unknown[]): unknown[] {
     const each = (take: (value: unknown) => unknown[], inputs = values) =>
       inputs.flatMap((value) =>
-        this.#chargeValues(this.#isForgiving ? emptyOnError(() => take(value)) : take(value)),
+        this.#countTowardLimit(this.#isForgiving ? emptyOnError(() => take(value)) : take(value)),
       );
     switch (step.is) {
       case 'word':
@@ -113,7 +113,7 @@ class Search {
         return each((value) =>
           typeof value === 'string' && !this.#isForgiving
             ? [...new TextEncoder().encode(value)]
-            : children(value),
+            : childrenOf(value),
         );
       case 'descendants':
         return each(descendants, this.#isForgiving ? [...new Set(values)] : values);
@@ -133,7 +133,7 @@ class Search {
       case 'filter':
         return each((value) =>
           Array.isArray(value)
-            ? this.#chargeValues(value).filter((item) => this.#matchesFilter(step, item))
+            ? this.#countTowardLimit(value).filter((item) => this.#matchesFilter(step, item))
             : fail(`${goText(value)} is not array or slice and cannot be filtered`),
         );
       default:
@@ -179,9 +179,9 @@ function comparisonError(a: string, b: string, operator: string): string | undef
 }
 
 function signOf(a: unknown, b: unknown): number {
-  const comparable = (value: unknown) =>
+  const toComparable = (value: unknown) =>
     typeof value === 'string' || typeof value === 'bigint' ? value : Number(value);
-  return Number(comparable(a) > comparable(b)) - Number(comparable(a) < comparable(b));
+  return Number(toComparable(a) > toComparable(b)) - Number(toComparable(a) < toComparable(b));
 }
 
 function goTypeOf(value: unknown): string {
@@ -190,13 +190,13 @@ function goTypeOf(value: unknown): string {
   return typeof value === 'number' ? 'float64' : typeof value === 'boolean' ? 'bool' : 'string';
 }
 
-function children(value: unknown): unknown[] {
+function childrenOf(value: unknown): unknown[] {
   return typeof value === 'object' && value !== null ? Object.values(value) : [];
 }
 
 /** Returns the value and its descendants, limited to non-empty objects, lists and strings. */
 function descendants(value: unknown): unknown[] {
-  const childValues = children(value);
+  const childValues = childrenOf(value);
   return childValues.length > 0 || (typeof value === 'string' && value !== '')
     ? [value, ...childValues.flatMap(descendants)]
     : [];

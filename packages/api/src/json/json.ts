@@ -44,16 +44,16 @@ function countKeys(value: unknown): number {
   return keyCount;
 }
 
-const colon = 0x3a;
+const colonCode = 0x3a;
 const quote = 0x22;
-const backslash = 0x5c;
+const backslashCode = 0x5c;
 
 /** Counts the colons outside of strings. `text` must be valid JSON. */
 function countKeysInText(text: string): number {
   let keyCount = 0;
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);
-    if (code === colon) keyCount += 1;
+    if (code === colonCode) keyCount += 1;
     else if (code === quote) at = endOfString(text, at);
   }
   return keyCount;
@@ -63,7 +63,7 @@ function countKeysInText(text: string): number {
 function endOfString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
     let escapes = 0;
-    while (text.charCodeAt(end - 1 - escapes) === backslash) escapes += 1;
+    while (text.charCodeAt(end - 1 - escapes) === backslashCode) escapes += 1;
     if (escapes % 2 === 0) return end;
   }
 }
@@ -107,7 +107,7 @@ export function duplicateFields(text: string): string[] {
     key: string;
   }[] = [];
   const string = /"(?:[^"\\]|\\.)*"/y;
-  const colon = /\s*:/y;
+  const colonPattern = /\s*:/y;
   for (let at = 0; at < text.length; at += 1) {
     const scope = scopes.at(-1);
     const childPath = () =>
@@ -134,8 +134,8 @@ export function duplicateFields(text: string): string[] {
         string.lastIndex = at;
         const raw = string.exec(text)?.[0] ?? '""';
         at += raw.length - 1;
-        colon.lastIndex = at + 1;
-        if (scope?.seenKeys === undefined || !colon.test(text)) break;
+        colonPattern.lastIndex = at + 1;
+        if (scope?.seenKeys === undefined || !colonPattern.test(text)) break;
         const key: unknown = JSON.parse(raw);
         scope.key = String(key);
         if (scope.seenKeys.has(scope.key)) duplicatePaths.push(join(scope.path, scope.key));

@@ -23,7 +23,7 @@ const isBuiltIn = ({ custom }: KindInfo) => custom === undefined;
 /** The fields of a type that may be null, and the fields whose nested types have nullable fields. */
 interface Plan {
   readonly nullable: readonly GoField[];
-  readonly below: readonly { readonly name: string; readonly plan: Plan }[];
+  readonly nestedFields: readonly { readonly name: string; readonly plan: Plan }[];
 }
 
 type Rewrite = (object: JsonObject, nullable: readonly GoField[]) => JsonObject;
@@ -33,14 +33,14 @@ const plans = new Map<string, Plan>();
 function planOf(typeName: string): Plan {
   const cachedPlan = plans.get(typeName);
   if (cachedPlan !== undefined) return cachedPlan;
-  plans.set(typeName, { nullable: [], below: [] }); // Ends the recursion for types that contain themselves.
+  plans.set(typeName, { nullable: [], nestedFields: [] }); // Ends the recursion for types that contain themselves.
   const fields = [...goType(typeName).fields.values()];
-  const below = fields
+  const nestedFields = fields
     .flatMap(({ name, inner, type }) =>
       inner === undefined || type.is === 'map' ? [] : [{ name, plan: planOf(inner) }],
     )
-    .filter(({ plan }) => plan.nullable.length + plan.below.length > 0);
-  const plan = { nullable: fields.filter(({ unset }) => unset === 'null'), below };
+    .filter(({ plan }) => plan.nullable.length + plan.nestedFields.length > 0);
+  const plan = { nullable: fields.filter(({ unset }) => unset === 'null'), nestedFields };
   plans.set(typeName, plan);
   return plan;
 }
@@ -58,7 +58,7 @@ function rewrite(plan: Plan, value: unknown, rewriteObject: Rewrite): unknown {
   }
   if (!isObject(value)) return value;
   let result = plan.nullable.length === 0 ? value : rewriteObject(value, plan.nullable);
-  for (const { name, plan: nestedPlan } of plan.below) {
+  for (const { name, plan: nestedPlan } of plan.nestedFields) {
     const oldValue = result[name];
     const newValue = oldValue === undefined ? oldValue : rewrite(nestedPlan, oldValue, rewriteObject);
     if (newValue === oldValue) continue;

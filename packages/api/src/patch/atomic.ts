@@ -1,16 +1,16 @@
 import { isObject, type JsonObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 
-const core = 'io.k8s.api.core.v1';
+const coreTypePrefix = 'io.k8s.api.core.v1';
 const ownerReferenceType = 'io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference';
 /**
  * Types that server-side apply replaces as a whole when they are list items. Outside lists, the schema
  * already marks such fields as atomic.
  */
-const atomicItems: ReadonlySet<string> = new Set([
-  `${core}.LocalObjectReference`,
-  `${core}.NodeSelectorTerm`,
-  `${core}.ObjectReference`,
+const atomicItemTypes: ReadonlySet<string> = new Set([
+  `${coreTypePrefix}.LocalObjectReference`,
+  `${coreTypePrefix}.NodeSelectorTerm`,
+  `${coreTypePrefix}.ObjectReference`,
   'io.k8s.apimachinery.pkg.apis.meta.v1.LabelSelector',
   'io.k8s.api.admissionregistration.v1.Variable',
   ownerReferenceType,
@@ -18,7 +18,7 @@ const atomicItems: ReadonlySet<string> = new Set([
 
 export function isAtomicItem(type: FieldType): boolean {
   if (type.is === 'scalar' || type.is === 'list') return false;
-  return type.isAtomic === true || (type.is === 'object' && atomicItems.has(type.name));
+  return type.isAtomic === true || (type.is === 'object' && atomicItemTypes.has(type.name));
 }
 
 const untyped: FieldType = { is: 'scalar', scalar: 'any' };

@@ -222,8 +222,8 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
     if (isEmpty(set) || isEmpty(otherSet)) {
       if (isMember(set) && isMember(otherSet)) result[key] = emptySet;
     } else {
-      const common = intersection(set, otherSet);
-      if (!isEmpty(common)) result[key] = common;
+      const commonFields = intersection(set, otherSet);
+      if (!isEmpty(commonFields)) result[key] = commonFields;
     }
   }
   return result;

@@ -66,7 +66,7 @@ function convertObjects(
  * Compares two objects in another version, because an entry names the fields of the version in which it was
  * written.
  */
-export function changesIn(
+export function changesInVersion(
   otherKind: KindInfo,
   context: ConversionContext,
   before: KubeObject,

@@ -92,7 +92,7 @@ interface Location {
   readonly parent: JsonObject | unknown[];
   readonly key: string;
   /** The prefix of error messages about this location. */
-  readonly about: string;
+  readonly errorPrefix: string;
 }
 
 class Document {
@@ -128,11 +128,11 @@ class Document {
         `${op} operation failed to decode from: operation, missing from field: missing value`,
       );
     const location = this.#find(op, from, `doc is missing from path: ${from}`);
-    if (op === 'move') return removeAt({ ...location, about: `error in move for path: '${location.key}'` });
-    const copied = read({ ...location, about: `error in copy for from: '${from}'` });
-    if (isDeeperThan(copied, depthMax)) throw tooDeep();
-    this.#copiedBytes += jsonText(copied).length;
-    if (this.#copiedBytes <= copiedBytesMax) return deepClone(copied);
+    if (op === 'move') return removeAt({ ...location, errorPrefix: `error in move for path: '${location.key}'` });
+    const copiedValue = read({ ...location, errorPrefix: `error in copy for from: '${from}'` });
+    if (isDeeperThan(copiedValue, depthMax)) throw tooDeep();
+    this.#copiedBytes += jsonText(copiedValue).length;
+    if (this.#copiedBytes <= copiedBytesMax) return deepClone(copiedValue);
     throw new NotApplicable(
       `Unable to complete the copy, the accumulated size increase of copy is ${this.#copiedBytes}, exceeding the limit ${copiedBytesMax}`,
     );
@@ -144,26 +144,26 @@ class Document {
       .slice(1)
       .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
     const key = keys.pop();
-    const parent = keys.reduce(child, this.root);
+    const parent = keys.reduce(childAt, this.root);
     if (key === undefined || key === '__proto__' || !(isObject(parent) || Array.isArray(parent)))
       throw new NotApplicable(`${op} operation does not apply: ${missingMessage}: missing value`);
-    return { parent, key, about: `error in ${op} for path: '${path}'` };
+    return { parent, key, errorPrefix: `error in ${op} for path: '${path}'` };
   }
 }
 
 const integer = /^[-+]?\d+$/;
 
-function child(parent: unknown, key: string): unknown {
+function childAt(parent: unknown, key: string): unknown {
   if (Array.isArray(parent)) return integer.test(key) ? parent.at(Number(key)) : undefined;
   return isObject(parent) ? getField(parent, key) : undefined;
 }
 
 /** Parses the key as a list index below `count`. A negative index counts from the end. */
-function positionOf({ key, about }: Location, count: number): number {
-  if (!integer.test(key)) throw new NotApplicable(`${about}: strconv.Atoi: parsing "${key}": invalid syntax`);
+function positionOf({ key, errorPrefix }: Location, count: number): number {
+  if (!integer.test(key)) throw new NotApplicable(`${errorPrefix}: strconv.Atoi: parsing "${key}": invalid syntax`);
   const index = Number(key);
   if (index >= -count && index < count) return (index + count) % count;
-  throw new NotApplicable(`${about}: Unable to access invalid index: ${index}: invalid index referenced`);
+  throw new NotApplicable(`${errorPrefix}: Unable to access invalid index: ${index}: invalid index referenced`);
 }
 
 function read(location: Location): unknown {
@@ -182,17 +182,17 @@ function insert(location: Location, value: unknown): void {
 function replace(location: Location, path: string, value: unknown): void {
   const { parent, key } = location;
   if (!Array.isArray(parent)) parent[key] = value;
-  else if (child(parent, key) !== undefined) parent[positionOf(location, parent.length)] = value;
+  else if (childAt(parent, key) !== undefined) parent[positionOf(location, parent.length)] = value;
   else
     throw new NotApplicable(`replace operation does not apply: doc is missing key: ${path}: missing value`);
 }
 
 function removeAt(location: Location): unknown {
-  const { parent, key, about } = location;
+  const { parent, key, errorPrefix } = location;
   if (Array.isArray(parent)) return parent.splice(positionOf(location, parent.length), 1)[0];
   const value = getField(parent, key);
   if (value === undefined)
-    throw new NotApplicable(`${about}: Unable to remove nonexistent key: ${key}: missing value`);
+    throw new NotApplicable(`${errorPrefix}: Unable to remove nonexistent key: ${key}: missing value`);
   delete parent[key];
   return value;
 }

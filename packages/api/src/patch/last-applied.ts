@@ -11,20 +11,20 @@ import { difference, type FieldSet, fieldsOf, union } from './field-set.js';
  * apply updates it, so that users can return to client-side apply.
  */
 export const kubectlManager = 'kubectl';
-const annotation = 'kubectl.kubernetes.io/last-applied-configuration';
+const lastAppliedKey = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Limit for all annotations of an object. The annotation is omitted if it would be longer. */
 const annotationBytesMax = 256 * 1024;
 
 function lastApplied(object: KubeObject): string | undefined {
-  return object.metadata.annotations?.[annotation];
+  return object.metadata.annotations?.[lastAppliedKey];
 }
 
 /** Returns the fields whose live value is still the one in the annotation. */
 export function lastAppliedFields(schema: string, live: KubeObject): FieldSet {
-  const applied = parseAnnotation(lastApplied(live));
-  if (applied === undefined) return {};
-  const { changed, removed } = compareObjects(schema, applied, live);
-  return difference(fieldsOf(schema, applied, 'applied'), union(changed, removed));
+  const appliedObject = parseAnnotation(lastApplied(live));
+  if (appliedObject === undefined) return {};
+  const { changed, removed } = compareObjects(schema, appliedObject, live);
+  return difference(fieldsOf(schema, appliedObject, 'applied'), union(changed, removed));
 }
 
 /** Ignores annotations that are not a JSON object, because kubectl did not write them. */
@@ -42,9 +42,9 @@ export function updateLastApplied(result: KubeObject, intent: KubeObject): void 
   const { annotations } = result.metadata;
   if (annotations === undefined || lastApplied(result) === undefined) return;
   const { managedFields: _fields, annotations: intentAnnotations, ...metadata } = intent.metadata;
-  const { [annotation]: _itself, ...otherAnnotations } = intentAnnotations ?? {};
+  const { [lastAppliedKey]: _itself, ...otherAnnotations } = intentAnnotations ?? {};
   const retainedAnnotations = Object.keys(otherAnnotations).length === 0 ? undefined : otherAnnotations;
   const text = `${jsonText({ ...intent, metadata: { annotations: retainedAnnotations, ...metadata } })}\n`;
-  if (text.length > annotationBytesMax) delete annotations[annotation];
-  else annotations[annotation] = text;
+  if (text.length > annotationBytesMax) delete annotations[lastAppliedKey];
+  else annotations[lastAppliedKey] = text;
 }

@@ -30,7 +30,7 @@ import {
 import {
   abandonedFields,
   type ConvertVersion,
-  changesIn,
+  changesInVersion,
   isOfGroup,
   otherVersion,
 } from './field-versions.js';
@@ -68,9 +68,9 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
   const { kind } = context;
   const sentEntries = after.metadata.managedFields;
   // Clients reset the ownership by sending an empty list, or a list with one empty entry.
-  const cleared = context.subresource === '' && (deepEqual(sentEntries, []) || deepEqual(sentEntries, [{}]));
+  const isReset = context.subresource === '' && (deepEqual(sentEntries, []) || deepEqual(sentEntries, [{}]));
   const baseObject = before ?? emptyObject(kind);
-  const entries = cleared ? [] : readEntries(kind, managedFieldsSource(context, baseObject, after));
+  const entries = isReset ? [] : readEntries(kind, managedFieldsSource(context, baseObject, after));
   // An existing object without entries is not tracked until its first apply.
   if (before !== undefined && entries.length === 0) {
     delete after.metadata.managedFields;
@@ -87,7 +87,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
     .map((entry) => {
       const otherKind = otherVersion(kind, entry.apiVersion);
       const inEntryVersion =
-        otherKind === undefined ? undefined : changesIn(otherKind, context, before ?? after, after);
+        otherKind === undefined ? undefined : changesInVersion(otherKind, context, before ?? after, after);
       return {
         ...entry,
         ownedFields: difference(
@@ -172,7 +172,7 @@ export function applyIntent(
       : compareObjects(kind.schema, before, merged).changed;
   const conflicts = otherEntries.map((entry) => {
     const otherKind = otherVersion(kind, entry.apiVersion);
-    const inEntryVersion = otherKind === undefined ? changed : changesIn(otherKind, context, baseObject, result).changed;
+    const inEntryVersion = otherKind === undefined ? changed : changesInVersion(otherKind, context, baseObject, result).changed;
     return { entry, set: intersection(entry.ownedFields, inEntryVersion) };
   });
   if (!context.force) {
@@ -183,13 +183,13 @@ export function applyIntent(
       conflicts.map((conflict) => reported(withoutOmitted(kind, baseObject, sent ?? intent, conflict))),
     );
   }
-  const abandoned =
+  const abandonedPaths =
     mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others: otherEntries, wanted: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
-  const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, baseObject, result).removed;
+  const removed = isEmpty(abandonedPaths) ? emptySet : compareObjects(kind.schema, baseObject, result).removed;
   const remainingEntries = conflicts.map(({ entry, set }) => {
     const otherKind = otherVersion(kind, entry.apiVersion);
-    const inEntryVersion = otherKind === undefined ? removed : changesIn(otherKind, context, baseObject, result).removed;
+    const inEntryVersion = otherKind === undefined ? removed : changesInVersion(otherKind, context, baseObject, result).removed;
     return { ...entry, ownedFields: difference(entry.ownedFields, union(set, inEntryVersion)) };
   });
   const time =
@@ -216,20 +216,20 @@ function removeAbandoned(
   const hasMixedVersions = [mine, ...otherEntries].some(
     ({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined,
   );
-  const abandoned = hasMixedVersions
+  const abandonedPaths = hasMixedVersions
     ? abandonedFields(context, merged, mine, [...otherEntries, { apiVersion: groupVersionOf(kind), ownedFields: intentFields }])
     : otherEntries.reduce((rest, { ownedFields }) => difference(rest, ownedFields), difference(mine.ownedFields, intentFields));
-  if (isEmpty(abandoned)) return abandoned;
+  if (isEmpty(abandonedPaths)) return abandonedPaths;
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
-  const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(otherEntries);
-  const applied = ownedBy(otherEntries.filter(({ operation }) => operation === 'Apply'));
-  removePaths(kind.schema, merged, abandoned, {
+  const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandonedPaths) : ownedBy(otherEntries);
+  const appliedByOthers = ownedBy(otherEntries.filter(({ operation }) => operation === 'Apply'));
+  removePaths(kind.schema, merged, abandonedPaths, {
     owned,
     intentFields,
-    applied,
+    appliedByOthers,
     isCustom: kind.custom !== undefined,
   });
-  return abandoned;
+  return abandonedPaths;
 }
 
 function sameContent(a: KubeObject, b: KubeObject): boolean {
@@ -262,8 +262,8 @@ function entriesBeforeApply(context: WriteContext, live: KubeObject): Entry[] {
   const { changed } = compareObjects(kind.schema, emptyObject(kind), live);
   // Leaves out what this request cannot change: the spec for the status subresource, and otherwise the
   // status.
-  const { [subresource === 'status' ? 'f:spec' : 'f:status']: _other, ...changeable } = changed;
-  const ownedFields = kind.hasStatus ? changeable : changed;
+  const { [subresource === 'status' ? 'f:spec' : 'f:status']: _other, ...changeableFields } = changed;
+  const ownedFields = kind.hasStatus ? changeableFields : changed;
   return [
     {
       ...entryIdentity({ ...context, manager: 'before-first-apply', subresource: '' }, 'Update'),
@@ -292,8 +292,8 @@ function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, co
 }
 
 function throwConflicts(conflicts: readonly Conflict[]): void {
-  const byManager = conflicts.toSorted((a, b) => (a.entry.manager < b.entry.manager ? -1 : 1));
-  const causes = byManager.flatMap(({ entry, set }) =>
+  const sortedConflicts = conflicts.toSorted((a, b) => (a.entry.manager < b.entry.manager ? -1 : 1));
+  const causes = sortedConflicts.flatMap(({ entry, set }) =>
     memberPaths(set)
       .sort(inWalkOrder)
       .map(

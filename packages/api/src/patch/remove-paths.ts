@@ -10,7 +10,7 @@ interface RemovalOptions {
   /** The fields that the current apply sets. */
   readonly intentFields: FieldSet;
   /** The subset of `owned` that managers own through an apply, not an update. Defaults to the whole set. */
-  readonly applied?: FieldSet;
+  readonly appliedByOthers?: FieldSet;
   /** In a custom resource, an owned field that loses its last member becomes null. */
   readonly isCustom?: boolean;
 }
@@ -25,16 +25,16 @@ interface RemovalOptions {
 export function removePaths(
   typeName: string,
   object: JsonObject,
-  abandoned: FieldSet,
-  { owned, intentFields, applied = owned, isCustom = false }: RemovalOptions,
+  abandonedFields: FieldSet,
+  { owned, intentFields, appliedByOthers = owned, isCustom = false }: RemovalOptions,
 ): void {
   const root: FieldType = { is: 'object', name: typeName };
   const retainedFields = union(owned, intentFields);
   const isKept = (outer: readonly string[]) => subtree(retainedFields, outer) !== undefined;
   const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isKept, isCustom };
-  for (const path of memberPaths(abandoned).sort((a, b) => a.length - b.length)) {
+  for (const path of memberPaths(abandonedFields).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
-    const isApplied = (subtree(applied, path) ?? subtree(intentFields, path)) !== undefined;
+    const isApplied = (subtree(appliedByOthers, path) ?? subtree(intentFields, path)) !== undefined;
     const shouldKeep = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfOwnedItem(owned, path);
     if (isItem || !shouldKeep) removePath(removal, object, path);
   }
@@ -78,7 +78,7 @@ interface Removal {
  */
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
   const { typeName, itemCache, sizes, isKept } = removal;
-  const alwaysRetained = removal.isCustom ? ['f:metadata'] : builtInStructs;
+  const permanentFields = removal.isCustom ? ['f:metadata'] : builtInStructs;
   const steps: { readonly inside: Container; readonly remove: () => void }[] = [];
   let value: unknown = object;
   let type: FieldType = { is: 'object', name: typeName };
@@ -91,7 +91,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
       steps.push({ inside, remove: () => void delete inside[name] });
       field = type.is === 'object' ? objectType(type.name).get(name) : undefined;
       const outer = path.slice(0, depth + 1);
-      if (field !== undefined && !(depth === 0 && alwaysRetained.includes(element)) && !isKept(outer)) break;
+      if (field !== undefined && !(depth === 0 && permanentFields.includes(element)) && !isKept(outer)) break;
       type = type.is === 'map' ? type.of : (field?.type ?? { is: 'scalar', scalar: 'any' });
       value = inside[name];
     } else {
@@ -119,6 +119,6 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const parent = steps[length - 2]?.inside;
     if (removal.isCustom && isKept(outer) && outer[0] !== 'f:metadata' && isObject(parent))
       setField(parent, outer.at(-1)?.slice(2) ?? '', null);
-    if ((outer.length === 1 && alwaysRetained.includes(outer[0] ?? '')) || isKept(outer)) return;
+    if ((outer.length === 1 && permanentFields.includes(outer[0] ?? '')) || isKept(outer)) return;
   }
 }

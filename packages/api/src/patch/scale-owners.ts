@@ -50,13 +50,13 @@ export function managedFieldsFromScale(
     const setOperation = managers.delete(keyOf(entry)) ? union : difference;
     return { ...entry, fieldsV1: setOperation(fieldsIn(entry), setOf(pathIn(entry.apiVersion))) };
   });
-  const added = [...managers.values()].map(({ time: _time, ...entry }) => ({
+  const addedEntries = [...managers.values()].map(({ time: _time, ...entry }) => ({
     ...entry,
     apiVersion: object.apiVersion,
     fieldsV1: setOf(pathIn(object.apiVersion)),
   }));
   const rank = ({ operation }: ManagedFieldsEntry) => Number(operation === 'Update');
-  return [...added, ...existing]
+  return [...addedEntries, ...existing]
     .filter(({ fieldsV1 }) => !isEmpty(fieldsV1))
     .sort((a, b) => rank(a) - rank(b));
 }

@@ -136,13 +136,13 @@ function mergeList(
   const indexInPatch = positionsIn(toMerge, mergeKey);
   const result = [...live];
   /** For each new merge key, the position at which the patch's first item with that key was added. */
-  const added = new Map<number, number>();
+  const addedPositions = new Map<number, number>();
   for (const item of toMerge) {
     const [liveAt, patchAt] = [indexInLive(item), indexInPatch(item)];
-    const at = liveAt >= 0 ? liveAt : (added.get(patchAt) ?? result.length);
+    const at = liveAt >= 0 ? liveAt : (addedPositions.get(patchAt) ?? result.length);
     const existingItem = result[at];
     result[at] = isObject(existingItem) ? mergeObject(typeName, existingItem, item) : withoutDirectives(item);
-    if (liveAt < 0) added.set(patchAt, at);
+    if (liveAt < 0) addedPositions.set(patchAt, at);
   }
   return sortMergedList(result, order ?? toMerge, live, mergeKey);
 }

@@ -24,7 +24,7 @@ export interface Column {
 export const nameColumn: Column = { name: 'Name', cell: (object) => object.metadata.name };
 export const ageColumn: Column = {
   name: 'Age',
-  cell: (object, nowMs) => age(object.metadata.creationTimestamp, nowMs),
+  cell: (object, nowMs) => ageText(object.metadata.creationTimestamp, nowMs),
 };
 
 export const createdColumn: Column = {
@@ -33,7 +33,7 @@ export const createdColumn: Column = {
   cell: (object) => object.metadata.creationTimestamp ?? '',
 };
 
-export function age(timestamp: string | undefined, nowMs: number): string {
+export function ageText(timestamp: string | undefined, nowMs: number): string {
   return timestamp === undefined ? '<unknown>' : formatAge(nowMs - Date.parse(timestamp));
 }
 
@@ -61,7 +61,7 @@ export function selectorText(selector: LabelSelector | undefined): string {
 
 export const unset = '<unset>';
 
-export const boolean = { type: 'boolean' } as const;
+export const booleanType = { type: 'boolean' } as const;
 
 /** Containers and images of a pod template. */
 export function templateColumns<T extends KubeObject>(

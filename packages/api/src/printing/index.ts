@@ -1,5 +1,5 @@
 export {
-  age,
+  ageText,
   ageColumn,
   type Cell,
   type Column,

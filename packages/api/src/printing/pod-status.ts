@@ -1,7 +1,7 @@
 // Computes the Ready, Status and Restarts columns of `kubectl get pods`.
 
 import type { ContainerStatus, Pod } from '../generated/types.js';
-import { age, none } from './column.js';
+import { ageText, none } from './column.js';
 
 const hasCondition = ({ status }: Pod, type: string) =>
   status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
@@ -10,7 +10,7 @@ const sidecarsOf = ({ spec }: Pod) =>
 const isSidecar = (pod: Pod, { name }: ContainerStatus) => sidecarsOf(pod).some((spec) => spec.name === name);
 
 /** The position of the init container for which the pod waits, or -1. */
-function awaitedIndex(pod: Pod): number {
+function pendingInitIndex(pod: Pod): number {
   return (pod.status?.initContainerStatuses ?? []).findIndex(
     (status) =>
       status.state?.terminated?.exitCode !== 0 && !(status.started === true && isSidecar(pod, status)),
@@ -24,9 +24,9 @@ function awaitedIndex(pod: Pod): number {
  */
 function countedStatuses(pod: Pod): { init: ContainerStatus[]; main: readonly ContainerStatus[] } {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  const awaited = awaitedIndex(pod);
-  const init = initContainerStatuses.slice(0, awaited < 0 ? undefined : awaited + 1);
-  if (awaited >= 0 && !hasCondition(pod, 'Initialized')) return { init, main: [] };
+  const pendingIndex = pendingInitIndex(pod);
+  const init = initContainerStatuses.slice(0, pendingIndex < 0 ? undefined : pendingIndex + 1);
+  if (pendingIndex >= 0 && !hasCondition(pod, 'Initialized')) return { init, main: [] };
   return { init: init.filter((status) => isSidecar(pod, status)), main: containerStatuses };
 }
 
@@ -59,7 +59,7 @@ export function restartsText(pod: Pod, nowMs: number): string {
   const restarts = statuses.reduce((sum, status) => sum + status.restartCount, 0);
   const finishTimes = statuses.flatMap((status) => status.lastState?.terminated?.finishedAt ?? []).sort();
   const lastFinishTime = finishTimes.at(-1);
-  return restarts === 0 || lastFinishTime === undefined ? String(restarts) : `${restarts} (${age(lastFinishTime, nowMs)} ago)`;
+  return restarts === 0 || lastFinishTime === undefined ? String(restarts) : `${restarts} (${ageText(lastFinishTime, nowMs)} ago)`;
 }
 
 /**
@@ -71,12 +71,12 @@ export function statusText(pod: Pod): string {
     status?.conditions?.some(
       (condition) => condition.type === 'PodScheduled' && condition.reason === 'SchedulingGated',
     ) === true;
-  const base = gated ? 'SchedulingGated' : (status?.reason ?? status?.phase ?? 'Unknown');
+  const baseText = gated ? 'SchedulingGated' : (status?.reason ?? status?.phase ?? 'Unknown');
   // Sidecars may fail after the pod's work is done, so the other containers determine
   // the status of an initialized pod.
   const isInitialized = hasCondition(pod, 'Initialized');
   const init = initText(pod);
-  const text = init === undefined || isInitialized ? containersText(pod, init ?? base) : init;
+  const text = init === undefined || isInitialized ? containersText(pod, init ?? baseText) : init;
   if (metadata.deletionTimestamp === undefined) return text;
   if (status?.reason === 'NodeLost') return 'Unknown';
   return status?.phase === 'Succeeded' || status?.phase === 'Failed' ? text : 'Terminating';
@@ -84,7 +84,7 @@ export function statusText(pod: Pod): string {
 
 /** Describes the first init container that is not finished. */
 function initText(pod: Pod): string | undefined {
-  const index = awaitedIndex(pod);
+  const index = pendingInitIndex(pod);
   if (index < 0) return undefined;
   const { terminated, waiting } = pod.status?.initContainerStatuses?.[index]?.state ?? {};
   if (terminated !== undefined) return `Init:${terminationText(terminated)}`;
@@ -93,8 +93,8 @@ function initText(pod: Pod): string | undefined {
   return `Init:${index}/${pod.spec?.initContainers?.length ?? 0}`;
 }
 
-function containersText(pod: Pod, base: string): string {
-  let text = base;
+function containersText(pod: Pod, baseText: string): string {
+  let text = baseText;
   let hasRunningContainer = false;
   for (const { state, ready } of [...(pod.status?.containerStatuses ?? [])].reverse()) {
     if ((state?.waiting?.reason ?? '') !== '') text = state?.waiting?.reason ?? text;

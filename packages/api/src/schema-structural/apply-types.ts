@@ -7,7 +7,7 @@ import {
   type ObjectType,
 } from '../schema.js';
 import {
-  additionalOf,
+  additionalPropertiesOf,
   isEmbedded,
   isIntOrString,
   itemsOf,
@@ -30,10 +30,10 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
   const typeOf = (subschema: Schema, typeName: string): FieldType => {
     if (isIntOrString(subschema)) return untyped;
     const items = itemsOf(subschema);
-    const additional = additionalOf(subschema);
+    const mapValueSchema = additionalPropertiesOf(subschema);
     const isAtomic = subschema['x-kubernetes-map-type'] === 'atomic';
     if (items !== undefined) return { is: 'list', of: typeOf(items, `${typeName}[]`) };
-    if (additional !== undefined) return { is: 'map', of: typeOf(additional, `${typeName}{}`), isAtomic };
+    if (mapValueSchema !== undefined) return { is: 'map', of: typeOf(mapValueSchema, `${typeName}{}`), isAtomic };
     if (
       subschema.properties === undefined &&
       !isEmbedded(subschema) &&
@@ -68,12 +68,12 @@ function scalarOf({ type, format }: Schema): FieldType {
 
 function fieldOf(name: string, schema: Schema, type: FieldType): Field {
   const listType = schema['x-kubernetes-list-type'];
-  const atomic = schema['x-kubernetes-map-type'] === 'atomic' || listType === 'atomic';
+  const isAtomic = schema['x-kubernetes-map-type'] === 'atomic' || listType === 'atomic';
   return {
     name,
     type,
     required: false,
-    listType: listType === 'map' || listType === 'set' ? listType : atomic ? 'atomic' : undefined,
+    listType: listType === 'map' || listType === 'set' ? listType : isAtomic ? 'atomic' : undefined,
     mapKeys: schema['x-kubernetes-list-map-keys'] ?? [],
     mergeKey: undefined,
     strategies: [],

@@ -1,6 +1,6 @@
 import type { DefaultingOptions } from '../contract.js';
 import { deepClone, isObject } from '../json/json.js';
-import { additionalOf, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
+import { additionalPropertiesOf, itemsOf, propertiesOf, propertyOf, type Schema } from './model.js';
 
 /**
  * Applies the defaults of a CRD schema to a custom resource, in place. A null in a field that does not allow
@@ -26,9 +26,9 @@ export function applySchemaDefaults(schema: Schema, value: unknown, options?: De
     if (currentValue === undefined || (currentValue === null && property.nullable !== true))
       value[name] = deepClone(property.default);
   }
-  const additional = additionalOf(schema);
+  const mapValueSchema = additionalPropertiesOf(schema);
   for (const name of Object.keys(value)) {
-    const fieldSchema = propertyOf(schema, name) ?? additional;
+    const fieldSchema = propertyOf(schema, name) ?? mapValueSchema;
     if (fieldSchema === undefined) continue;
     if (value[name] === null && fieldSchema.nullable !== true) {
       if (fieldSchema.default !== undefined) value[name] = deepClone(fieldSchema.default);

@@ -2,8 +2,8 @@ import type { FieldError } from '../contract.js';
 import type { CustomResourceDefinition } from '../generated/types.js';
 import { fieldErrors } from '../status-errors.js';
 
-const annotation = 'api-approved.kubernetes.io';
-const requirement = `protected groups must have approval annotation "${annotation}"`;
+const approvalAnnotation = 'api-approved.kubernetes.io';
+const requirement = `protected groups must have approval annotation "${approvalAnnotation}"`;
 const reference = 'see https://github.com/kubernetes/enhancements/pull/1111';
 
 /**
@@ -12,18 +12,18 @@ const reference = 'see https://github.com/kubernetes/enhancements/pull/1111';
  */
 export function approvalCondition({ metadata, spec }: CustomResourceDefinition) {
   if (!/(^|\.)(k8s|kubernetes)\.io$/.test(spec.group)) return undefined;
-  const approval = metadata.annotations?.[annotation] ?? '';
-  const condition = (state: string, message: string) => ({
+  const approval = metadata.annotations?.[approvalAnnotation] ?? '';
+  const buildCondition = (state: string, message: string) => ({
     type: 'KubernetesAPIApprovalPolicyConformant',
     status: state === 'Approved' ? 'True' : 'False',
     reason: `${state}Annotation`,
     message,
   });
-  if (approval === '') return condition('Missing', `${requirement}, ${reference}`);
+  if (approval === '') return buildCondition('Missing', `${requirement}, ${reference}`);
   if (approval.startsWith('unapproved'))
-    return condition('Unapproved', `not approved: ${JSON.stringify(approval)}`);
-  if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(approval)) return condition('Approved', `approved in ${approval}`);
-  return condition(
+    return buildCondition('Unapproved', `not approved: ${JSON.stringify(approval)}`);
+  if (/^[a-z][a-z\d+.-]*:\/\/[^/]+/i.test(approval)) return buildCondition('Approved', `approved in ${approval}`);
+  return buildCondition(
     'Invalid',
     `${requirement} with either a URL or a reason starting with "unapproved", ${reference}`,
   );
@@ -31,8 +31,8 @@ export function approvalCondition({ metadata, spec }: CustomResourceDefinition) 
 
 export function approvalErrors(definition: CustomResourceDefinition): FieldError[] {
   const { reason, message = '' } = approvalCondition(definition) ?? {};
-  const field = `metadata.annotations[${annotation}]`;
+  const field = `metadata.annotations[${approvalAnnotation}]`;
   if (reason === 'MissingAnnotation') return [fieldErrors.required(field, message)];
-  const approval = definition.metadata.annotations?.[annotation];
+  const approval = definition.metadata.annotations?.[approvalAnnotation];
   return reason === 'InvalidAnnotation' ? [fieldErrors.invalid(field, approval, message)] : [];
 }

@@ -117,7 +117,7 @@ function* extensionErrors(schema: Schema, path: string): Iterable<FieldError> {
       `${path}.items.nullable`,
       `cannot be nullable when x-kubernetes-list-type is ${listType}`,
     );
-  if (listType === 'map' && items !== undefined) yield* absentKeyErrors(items, `${path}.items`, mapKeys);
+  if (listType === 'map' && items !== undefined) yield* optionalKeyErrors(items, `${path}.items`, mapKeys);
 }
 
 /** Items of a set must be scalars or atomic. Kubernetes quotes the list type in both errors. */
@@ -152,7 +152,7 @@ function* mapListErrors(
   if (new Set(mapKeys).size < mapKeys.length) yield invalid(field, mapKeys, 'must not contain duplicate entries');
 }
 
-function* absentKeyErrors(items: Schema, path: string, mapKeys: readonly string[]): Iterable<FieldError> {
+function* optionalKeyErrors(items: Schema, path: string, mapKeys: readonly string[]): Iterable<FieldError> {
   const isKey = 'this property is in x-kubernetes-list-map-keys, so it';
   for (const key of mapKeys) {
     const [property, field] = [propertyOf(items, key), `${path}.properties[${key}]`];
@@ -166,21 +166,21 @@ function* absentKeyErrors(items: Schema, path: string, mapKeys: readonly string[
 function* ruleErrors(schema: Schema, path: string): Iterable<FieldError> {
   const isBlank = (text: string) => text !== '' && text.trim() === '';
   const hasLineBreaks = (text: string) => /[\n\r]/.test(text.trim());
-  const [blank, lineBreakMessage] = ['must be non-empty if specified', 'must not contain line breaks'];
+  const [blankMessage, lineBreakMessage] = ['must be non-empty if specified', 'must not contain line breaks'];
   for (const [at, validationRule] of (schema['x-kubernetes-validations'] ?? []).entries()) {
     const { rule = '', message = '', messageExpression = '', reason, fieldPath = '' } = validationRule;
     const field = `${path}.x-kubernetes-validations[${at}]`;
     if (rule.trim() === '') yield required(`${field}.rule`, 'rule is not specified');
     else if (isBlank(message) || hasLineBreaks(message))
-      yield invalid(`${field}.message`, message, isBlank(message) ? blank : lineBreakMessage);
+      yield invalid(`${field}.message`, message, isBlank(message) ? blankMessage : lineBreakMessage);
     else if (hasLineBreaks(rule) && message === '')
       yield required(`${field}.message`, 'message must be specified if rule contains line breaks');
     if (isBlank(messageExpression))
-      yield required(`${field}.messageExpression`, `messageExpression ${blank}`);
+      yield required(`${field}.messageExpression`, `messageExpression ${blankMessage}`);
     if (reason !== undefined && !reasons.includes(reason))
       yield notSupported(`${field}.reason`, reason, reasons);
     if (isBlank(fieldPath) || hasLineBreaks(fieldPath))
-      yield invalid(`${field}.fieldPath`, fieldPath, isBlank(fieldPath) ? blank : lineBreakMessage);
+      yield invalid(`${field}.fieldPath`, fieldPath, isBlank(fieldPath) ? blankMessage : lineBreakMessage);
     if ('fault' in resolveFieldPath(schema, fieldPath))
       yield invalid(`${field}.fieldPath`, fieldPath, 'must be a valid path');
   }

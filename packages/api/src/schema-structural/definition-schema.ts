@@ -28,7 +28,7 @@ export function definitionSchemaErrors(schema: Schema, path: string, hasStatus =
   return [fieldErrors.invalid(path, '', "OpenAPIV3Schema 'schema' is not supported")];
 }
 
-const allowedAtRoot =
+const allowedRootFields =
   'Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern ' +
   'MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example ' +
   'XPreserveUnknownFields XValidations';
@@ -44,12 +44,12 @@ function statusRootErrors(schema: Schema, path: string): FieldError[] {
       fieldErrors.invalid(`${path}.type`, schema.type, `only "object" is allowed as the type ${where}`),
     ];
   const fields = Object.entries(toCrdGoStruct('schema', { ...schema, properties: undefined }));
-  if (fields.every(([name, value]) => !value || allowedAtRoot.split(' ').includes(name))) return [];
+  if (fields.every(([name, value]) => !value || allowedRootFields.split(' ').includes(name))) return [];
   return [
     fieldErrors.invalid(
       path,
       toCrdGoStruct('schema', schema),
-      `only [${allowedAtRoot}] fields are allowed ${where}`,
+      `only [${allowedRootFields}] fields are allowed ${where}`,
     ),
   ];
 }

@@ -3,7 +3,7 @@ import { deepEqual } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { compilePattern } from '../values/regex.js';
 import {
-  additionalOf,
+  additionalPropertiesOf,
   isEmbedded,
   isIntOrString,
   itemsOf,
@@ -26,7 +26,7 @@ export function levelErrors(schema: Schema, level: Level, path: string): FieldEr
   const errors: FieldError[] = [];
   const { type = '' } = schema;
   const items = itemsOf(schema);
-  const additional = additionalOf(schema);
+  const mapValueSchema = additionalPropertiesOf(schema);
   if (type === 'array' && items === undefined)
     errors.push(fieldErrors.required(`${path}.items`, 'must be specified'));
   if (items !== undefined) errors.push(...levelErrors(items, 'item', `${path}.items`));
@@ -34,8 +34,8 @@ export function levelErrors(schema: Schema, level: Level, path: string): FieldEr
     errors.push(...levelErrors(property, 'field', `${path}.properties[${name}]`));
   if (schema.additionalProperties !== undefined && level === 'root')
     errors.push(fieldErrors.forbidden(`${path}.additionalProperties`, 'must not be used at the root'));
-  if (additional !== undefined)
-    errors.push(...levelErrors(additional, 'field', `${path}.additionalProperties`));
+  if (mapValueSchema !== undefined)
+    errors.push(...levelErrors(mapValueSchema, 'field', `${path}.additionalProperties`));
   errors.push(...extensionConflictErrors(schema, path));
   errors.push(...valueRuleErrors(schema, path));
   if (isEmbedded(schema) && type !== 'object') {

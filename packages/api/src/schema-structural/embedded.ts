@@ -5,7 +5,7 @@ import { fieldErrors } from '../status-errors.js';
 import { Cursor } from '../validate/cursor.js';
 import { dns1035Label, dnsLabel, pathSegment } from '../validate/formats.js';
 import { checkMetadata } from '../validate/metadata.js';
-import { additionalOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
+import { additionalPropertiesOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
 
 const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const typeFields = ['apiVersion', 'kind'];
@@ -15,12 +15,12 @@ type Check = (object: JsonObject, path: string) => Iterable<FieldError>;
 /** Validates the apiVersion, kind and metadata of embedded objects (x-kubernetes-embedded-resource). */
 export function embeddedErrors(schema: Schema, value: unknown, path: string): FieldError[] {
   const mistyped = mistypedEmbedded(schema, value, path);
-  return mistyped.length > 0 ? mistyped : checkEach(schema, value, path, objectErrors);
+  return mistyped.length > 0 ? mistyped : checkEmbeddedObjects(schema, value, path, objectErrors);
 }
 
 /** Finds values of a wrong JSON type in the apiVersion, kind and metadata of embedded objects. */
 export function mistypedEmbedded(schema: Schema, value: unknown, path: string): FieldError[] {
-  return checkEach(schema, value, path, typeErrors);
+  return checkEmbeddedObjects(schema, value, path, typeErrors);
 }
 
 export function kindErrors(field: string, kind: string): FieldError[] {
@@ -30,15 +30,15 @@ export function kindErrors(field: string, kind: string): FieldError[] {
     : [fieldErrors.invalid(field, kind, `may have mixed case, but should otherwise match: ${detail}`)];
 }
 
-function checkEach(schema: Schema | undefined, value: unknown, path: string, check: Check): FieldError[] {
+function checkEmbeddedObjects(schema: Schema | undefined, value: unknown, path: string, check: Check): FieldError[] {
   if (schema === undefined) return [];
   if (Array.isArray(value))
-    return value.flatMap((item, at) => checkEach(itemsOf(schema), item, `${path}[${at}]`, check));
+    return value.flatMap((item, at) => checkEmbeddedObjects(itemsOf(schema), item, `${path}[${at}]`, check));
   if (!isObject(value)) return [];
   const nestedErrors = Object.entries(value).flatMap(([name, item]) => {
     const property = propertyOf(schema, name);
     const here = property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`;
-    return checkEach(property ?? additionalOf(schema), item, here, check);
+    return checkEmbeddedObjects(property ?? additionalPropertiesOf(schema), item, here, check);
   });
   return isEmbedded(schema) ? [...check(value, path), ...nestedErrors] : nestedErrors;
 }

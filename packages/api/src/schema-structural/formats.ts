@@ -44,14 +44,14 @@ const formats: Readonly<Record<string, (text: string) => boolean>> = {
 };
 
 /** Dashes in a format's name are ignored, so `date-time` equals `datetime`. */
-const checkOf = (format: string) => getField(formats, format.replaceAll('-', ''));
+const validatorOf = (format: string) => getField(formats, format.replaceAll('-', ''));
 
 export function isKnownFormat(format: string): boolean {
-  return checkOf(format) !== undefined;
+  return validatorOf(format) !== undefined;
 }
 
 export function isOfFormat(format: string, text: string): boolean {
-  return checkOf(format)?.(text) ?? true;
+  return validatorOf(format)?.(text) ?? true;
 }
 
 function uuid(version: string, variant = '[0-9a-f]'): RegExp {

@@ -7,7 +7,7 @@ export { isOfFormat } from './formats.js';
 export { toCrdGoStruct } from './go-structs.js';
 export { listTypeErrors } from './list-types.js';
 export {
-  additionalOf,
+  additionalPropertiesOf,
   allSchemas,
   isEmbedded,
   isIntOrString,

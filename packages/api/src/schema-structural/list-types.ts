@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import { equalityText, isObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
-import { additionalOf, itemsOf, listKeyOf, propertyOf, type Schema } from './model.js';
+import { additionalPropertiesOf, itemsOf, listKeyOf, propertyOf, type Schema } from './model.js';
 
 /**
  * Enforces x-kubernetes-list-type in a custom resource: reports duplicate items in a `set` list, and
@@ -15,11 +15,11 @@ export function listTypeErrors(schema: Schema, value: unknown, path: string): Fi
     return [...duplicates(schema, value, path), ...nestedErrors];
   }
   if (!isObject(value)) return [];
-  const additional = additionalOf(schema);
+  const mapValueSchema = additionalPropertiesOf(schema);
   return Object.entries(value).flatMap(([name, item]) => {
     const property = propertyOf(schema, name);
     if (property !== undefined) return listTypeErrors(property, item, path === '' ? name : `${path}.${name}`);
-    return additional === undefined ? [] : listTypeErrors(additional, item, `${path}[${name}]`);
+    return mapValueSchema === undefined ? [] : listTypeErrors(mapValueSchema, item, `${path}[${name}]`);
   });
 }
 

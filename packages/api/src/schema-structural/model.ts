@@ -18,7 +18,7 @@ export function itemsOf(schema: Schema): Schema | undefined {
 }
 
 /** The schema of a map's values. Undefined if additionalProperties is a boolean. */
-export function additionalOf(schema: Schema): Schema | undefined {
+export function additionalPropertiesOf(schema: Schema): Schema | undefined {
   return isSchema(schema.additionalProperties) ? schema.additionalProperties : undefined;
 }
 
@@ -73,7 +73,7 @@ function keyText(schema: Schema, item: JsonObject): string {
 export function childSchemas(schema: Schema): [string, Schema][] {
   const schemas: [string, Schema][] = [];
   const addChild = (relativePath: string, subschema: Schema | undefined) => subschema && schemas.push([relativePath, subschema]);
-  addChild('additionalProperties', additionalOf(schema));
+  addChild('additionalProperties', additionalPropertiesOf(schema));
   for (const [name, property] of propertiesOf(schema)) addChild(`properties[${name}]`, property);
   addChild('not', schema.not);
   for (const name of ['allOf', 'oneOf', 'anyOf'] as const)
@@ -99,7 +99,7 @@ export function isUnchangedValue(schema: Schema, value: unknown, old: unknown): 
     return (
       Object.keys(value).length === Object.keys(old).length &&
       Object.entries(value).every(([name, fieldValue]) => {
-        const property = propertyOf(schema, name) ?? additionalOf(schema);
+        const property = propertyOf(schema, name) ?? additionalPropertiesOf(schema);
         return property !== undefined && isUnchangedValue(property, fieldValue, getField(old, name));
       })
     );

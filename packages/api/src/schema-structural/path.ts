@@ -1,4 +1,4 @@
-import { additionalOf, propertyOf, type Schema } from './model.js';
+import { additionalPropertiesOf, propertyOf, type Schema } from './model.js';
 
 /**
  * Parses a path of field names without lists: `.spec.replicas`, `.metadata.labels['a.b']`. Returns undefined
@@ -29,7 +29,7 @@ export function resolveFieldPath(
     if (name === undefined)
       return { fault: step === '.' ? 'unexpected end of JSON path' : `expected [ or . but got: ${step}` };
     const property = propertyOf(schema, name);
-    const fieldSchema = property ?? (schema.additionalProperties === true ? {} : additionalOf(schema));
+    const fieldSchema = property ?? (schema.additionalProperties === true ? {} : additionalPropertiesOf(schema));
     if (fieldSchema === undefined) return { fault: 'does not refer to a valid field' };
     [schema, path] = [fieldSchema, property === undefined ? `${path}[${name}]` : `${path}${path && '.'}${name}`];
   }

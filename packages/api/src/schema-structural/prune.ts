@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '../json/json.js';
 import { normalize } from '../normalize/normalize.js';
 import { type FieldType, objectType } from '../schema.js';
-import { additionalOf, isEmbedded, itemsOf, preservesUnknown, propertyOf, type Schema } from './model.js';
+import { additionalPropertiesOf, isEmbedded, itemsOf, preservesUnknown, propertyOf, type Schema } from './model.js';
 
 const resourceFields = new Set(['apiVersion', 'kind', 'metadata']);
 const metadataType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } as const;
@@ -44,7 +44,7 @@ function pruneObject(
   dropped: string[],
   keepsUnknown: boolean,
 ): void {
-  const additional = additionalOf(schema);
+  const mapValueSchema = additionalPropertiesOf(schema);
   for (const [name, value] of Object.entries(object)) {
     const fieldPath = path === '' ? name : `${path}.${name}`;
     if (isResource && resourceFields.has(name)) {
@@ -52,9 +52,9 @@ function pruneObject(
       if (name === 'metadata' && path !== '' && isObject(value)) normalize(metadataType.name, value);
       continue;
     }
-    const fieldSchema = propertyOf(schema, name) ?? additional;
+    const fieldSchema = propertyOf(schema, name) ?? mapValueSchema;
     if (fieldSchema !== undefined)
-      pruneValue(fieldSchema, value, fieldPath, isEmbedded(fieldSchema), dropped, fieldSchema === additional && keepsUnknown);
+      pruneValue(fieldSchema, value, fieldPath, isEmbedded(fieldSchema), dropped, fieldSchema === mapValueSchema && keepsUnknown);
     else if (!keepsUnknown && schema.additionalProperties === undefined) {
       delete object[name];
       dropped.push(fieldPath);

@@ -6,7 +6,7 @@ import { fieldErrors } from '../status-errors.js';
 import { compilePattern } from '../values/regex.js';
 import { isKnownFormat, isOfFormat } from './formats.js';
 import {
-  additionalOf,
+  additionalPropertiesOf,
   isIntOrString,
   isUnchangedValue,
   itemsOf,
@@ -32,10 +32,10 @@ interface Result {
  * values are ignored (ratcheting, KEP-4008).
  */
 export function schemaValueErrors(schema: Schema, value: unknown, old?: unknown): FieldError[] {
-  return check(schema, value, '', old).errors;
+  return checkValue(schema, value, '', old).errors;
 }
 
-function check(schema: Schema, value: unknown, path: string, old: unknown): Result {
+function checkValue(schema: Schema, value: unknown, path: string, old: unknown): Result {
   if (old !== undefined && isUnchangedValue(schema, value, old)) return { errors: [], matches: 1 };
   const result: Result = { errors: [], matches: 0 };
   checkType(schema, value, path, result);
@@ -122,13 +122,13 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   const oneOf = schema.oneOf ?? [];
   const anyOf = schema.anyOf ?? [];
   if (anyOf.length > 0) {
-    const results = anyOf.map((branch) => check(branch, value, path, undefined));
+    const results = anyOf.map((branch) => checkValue(branch, value, path, undefined));
     const firstValid = results.find((outcome) => outcome.errors.length === 0);
     if (firstValid === undefined) errors.push(compositeError(path, 'must validate at least one schema (anyOf)'));
     mergeResult(result, firstValid ?? bestMatch(results));
   }
   if (oneOf.length > 0) {
-    const results = oneOf.map((branch) => check(branch, value, path, undefined));
+    const results = oneOf.map((branch) => checkValue(branch, value, path, undefined));
     const valid = results.filter((outcome) => outcome.errors.length === 0);
     const [firstValid] = valid;
     if (valid.length !== 1) {
@@ -139,13 +139,13 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
     else if (valid.length === 1) mergeResult(result, firstValid);
   }
   if (allOf.length > 0) {
-    const results = allOf.map((branch) => check(branch, value, path, undefined));
+    const results = allOf.map((branch) => checkValue(branch, value, path, undefined));
     for (const outcome of results) mergeResult(result, outcome);
     const failureCount = results.filter((outcome) => outcome.errors.length > 0).length;
     const none = failureCount === results.length ? '. None validated' : '';
     if (failureCount > 0) errors.push(compositeError(path, `must validate all the schemas (allOf)${none}`));
   }
-  if (not !== undefined && check(not, value, path, undefined).errors.length === 0)
+  if (not !== undefined && checkValue(not, value, path, undefined).errors.length === 0)
     errors.push(compositeError(path, 'must not validate the schema (not)'));
 }
 
@@ -207,7 +207,7 @@ function checkList(
   const items = itemsOf(schema);
   if (items !== undefined)
     for (const [at, item] of list.entries())
-      mergeResult(result, check(items, item, `${path}[${at}]`, oldItem(schema, old, item)));
+      mergeResult(result, checkValue(items, item, `${path}[${at}]`, oldItem(schema, old, item)));
   const { minItems, maxItems } = schema;
   if (minItems !== undefined && list.length < minItems)
     result.errors.push(invalid(path, list.length, `should have at least ${minItems} items`));
@@ -231,7 +231,7 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
   if (maxProperties !== undefined && propertyCount > maxProperties)
     errors.push(fieldErrors.tooMany(displayPath(path), propertyCount, maxProperties));
   const fieldPath = (name: string) => (path === '' ? name : `${path}.${name}`);
-  const additional = additionalOf(schema);
+  const mapValueSchema = additionalPropertiesOf(schema);
   const oldObject = isObject(old) ? old : {};
   if (schema.additionalProperties === false && !preservesUnknown(schema))
     for (const name of Object.keys(object))
@@ -240,10 +240,10 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
           fieldErrors.invalid(displayPath(path), name, `${fieldPath(name)} in body is a forbidden property`),
         );
   for (const [name, property] of propertiesOf(schema))
-    if (Object.hasOwn(object, name)) mergeResult(result, check(property, object[name], fieldPath(name), oldObject[name]));
-  if (additional !== undefined)
+    if (Object.hasOwn(object, name)) mergeResult(result, checkValue(property, object[name], fieldPath(name), oldObject[name]));
+  if (mapValueSchema !== undefined)
     for (const [name, value] of Object.entries(object))
       if (propertyOf(schema, name) === undefined)
-        mergeResult(result, check(additional, value, fieldPath(name), oldObject[name]));
+        mergeResult(result, checkValue(mapValueSchema, value, fieldPath(name), oldObject[name]));
   for (const name of required) if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(fieldPath(name)));
 }

@@ -123,12 +123,12 @@ class Parser {
       throw parseError(`${foundText(firstToken)}, expected: ',', ')' or identifier`);
     const values = new Set<string>();
     // Empty strings between commas or next to a parenthesis count as values.
-    for (let commas = 0; ; commas += 1) {
+    for (let commaCount = 0; ; commaCount += 1) {
       const nextToken = this.peek();
       // Kubernetes' parser rejects `)` after an even number of consecutive commas: `(a,)` is valid, but
       // `(a,,)` is not.
-      const mayClose = commas === 0 || commas % 2 === 1;
-      if (nextToken.type === 'identifier') commas = 0;
+      const mayClose = commaCount === 0 || commaCount % 2 === 1;
+      if (nextToken.type === 'identifier') commaCount = 0;
       else if (nextToken.type !== ',' && !(nextToken.type === ')' && mayClose))
         throw parseError(`${foundText(nextToken)}, expected: ',', or identifier`);
       values.add(nextToken.type === 'identifier' ? this.take().text : '');

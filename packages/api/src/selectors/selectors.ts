@@ -49,10 +49,10 @@ export function labelSelectorText({ matchLabels = {}, matchExpressions = [] }: S
     if (operator === 'DoesNotExist') return `!${key}`;
     return `${key} ${operator === 'In' ? 'in' : 'notin'} (${[...values].sort().join(',')})`;
   });
-  return [...equal, ...setBasedTerms].sort(byKey).join(',');
+  return [...equal, ...setBasedTerms].sort(compareTermKeys).join(',');
 }
 
-function byKey(a: string, b: string): number {
+function compareTermKeys(a: string, b: string): number {
   const [keyA = '', keyB = ''] = [a, b].map((term) => /[^!= ]+/.exec(term)?.[0]);
   return Number(keyA > keyB) - Number(keyA < keyB);
 }
@@ -238,7 +238,7 @@ function valueAt(object: object, path: string): unknown {
 }
 
 /** Maps a field selector name to the object's field path, where the two differ. */
-const aliases: Readonly<Record<string, string>> = {
+const fieldAliases: Readonly<Record<string, string>> = {
   'spec.host': 'spec.nodeName',
   source: 'source.component',
   'status.successful': 'status.succeeded',
@@ -246,7 +246,7 @@ const aliases: Readonly<Record<string, string>> = {
 };
 
 function fieldText(object: object, field: string): string {
-  const path = getField(aliases, field) ?? field;
+  const path = getField(fieldAliases, field) ?? field;
   const value = valueAt(object, path);
   if (field === 'spec.unschedulable' || field === 'spec.hostNetwork') return String(value === true);
   if (field === 'source' && value === undefined) return fieldText(object, 'reportingComponent');

@@ -36,12 +36,12 @@ export function subtractResources(a: Resources, b: Resources): Resources {
 }
 
 /** The resource that counts objects of a kind: `count/deployments.apps`. */
-function countName(kind: KindInfo): string {
+function countResourceName(kind: KindInfo): string {
   return `count/${qualifiedResource(kind)}`;
 }
 
 /** Quotas also count these resources under their plain name, without the `count/` prefix. */
-const countedByPlural = new Set(['configmaps', 'secrets', 'replicationcontrollers', 'resourcequotas']);
+const legacyCountResources = new Set(['configmaps', 'secrets', 'replicationcontrollers', 'resourcequotas']);
 const storageClassSuffix = '.storageclass.storage.k8s.io/';
 const deviceClassSuffix = '.deviceclass.resource.k8s.io/devices';
 /** A request for all devices is charged as the maximum number of devices per claim. */
@@ -50,9 +50,9 @@ const claimDevicesMax = 32;
 const isResourceClaim = (kind: KindInfo) => qualifiedResource(kind) === 'resourceclaims.resource.k8s.io';
 
 /** Whether a resource of a quota applies to a kind. */
-export function countedBy(resource: string, kind: KindInfo): boolean {
+export function quotaAppliesToKind(resource: string, kind: KindInfo): boolean {
   // Quotas ignore Events.
-  if (resource === countName(kind)) return !/^count\/events(\.events\.k8s\.io)?$/.test(resource);
+  if (resource === countResourceName(kind)) return !/^count\/events(\.events\.k8s\.io)?$/.test(resource);
   if (kind.group !== '') return isResourceClaim(kind) && resource.endsWith(deviceClassSuffix);
   switch (kind.resource) {
     case 'pods':
@@ -66,7 +66,7 @@ export function countedBy(resource: string, kind: KindInfo): boolean {
         resource.includes(storageClassSuffix)
       );
     default:
-      return countedByPlural.has(kind.resource) && resource === kind.resource;
+      return legacyCountResources.has(kind.resource) && resource === kind.resource;
   }
 }
 
@@ -78,7 +78,7 @@ function isPodResource(resource: string): boolean {
 
 /** The usage of an object, for all resources that a quota may limit. */
 export function quotaUsage(kind: KindInfo, object: KubeObject, nowMs = 0): Resources {
-  const objectCount = { [countName(kind)]: '1' };
+  const objectCount = { [countResourceName(kind)]: '1' };
   if (isResourceClaim(kind)) return { ...objectCount, ...deviceUsage(object as ResourceClaim) };
   if (kind.group !== '') return objectCount;
   switch (kind.resource) {
@@ -89,7 +89,7 @@ export function quotaUsage(kind: KindInfo, object: KubeObject, nowMs = 0): Resou
     case 'persistentvolumeclaims':
       return { ...objectCount, ...pvcUsage(object as PersistentVolumeClaim) };
     default:
-      return countedByPlural.has(kind.resource) ? { ...objectCount, [kind.resource]: '1' } : objectCount;
+      return legacyCountResources.has(kind.resource) ? { ...objectCount, [kind.resource]: '1' } : objectCount;
   }
 }
 
@@ -194,9 +194,9 @@ function serviceUsage({ spec }: Service): Resources {
 
 function pvcUsage({ metadata, spec, status }: PersistentVolumeClaim): Resources {
   const requested = spec?.resources?.requests?.storage ?? '0';
-  const allocated = status?.allocatedResources?.storage ?? '0';
+  const allocatedSize = status?.allocatedResources?.storage ?? '0';
   // If a PVC's request was lowered, the quota still charges the larger allocated size (KEP-1790).
-  const storage = roundUp(compareQuantities(allocated, requested) > 0 ? allocated : requested, '1');
+  const storage = roundUp(compareQuantities(allocatedSize, requested) > 0 ? allocatedSize : requested, '1');
   const className =
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName;
   const plain = { persistentvolumeclaims: '1', 'requests.storage': storage };

@@ -34,7 +34,7 @@ export class Cursor<T> {
   readonly #parent: Cursor<unknown> | undefined;
   /** The name of a field, an index or a key. At the root, it is the name of the type. */
   readonly #pathSegment: string | number;
-  #alias: { readonly base: Cursor<unknown> | undefined; readonly suffix: string } | undefined;
+  #pathOverride: { readonly base: Cursor<unknown> | undefined; readonly suffix: string } | undefined;
   #cluster: Versioned | undefined;
 
   constructor(
@@ -80,7 +80,7 @@ export class Cursor<T> {
   }
 
   get path(): string {
-    if (this.#alias !== undefined) return `${this.#alias.base?.path ?? ''}${this.#alias.suffix}`;
+    if (this.#pathOverride !== undefined) return `${this.#pathOverride.base?.path ?? ''}${this.#pathOverride.suffix}`;
     if (this.#parent === undefined) return '';
     const outer = this.#parent.path;
     if (typeof this.#pathSegment === 'number' || this.#parent.#type()?.is === 'map')
@@ -148,7 +148,7 @@ export class Cursor<T> {
   /** Returns a cursor with the same path and another value. */
   holding<V>(value: V | undefined): Cursor<V> {
     const copy = new Cursor(value, this.#pathSegment, this.#parent, this.errors);
-    copy.#alias = this.#alias;
+    copy.#pathOverride = this.#pathOverride;
     copy.#cluster = this.#cluster;
     return copy;
   }
@@ -156,7 +156,7 @@ export class Cursor<T> {
   /** Returns a cursor for the same value that reports its errors at the path of `base`, plus a suffix. */
   reportedAt(base: Cursor<unknown> | string, suffix = ''): Cursor<T> {
     const copy = this.holding(this.value);
-    copy.#alias = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
+    copy.#pathOverride = typeof base === 'string' ? { base: undefined, suffix: base } : { base, suffix };
     return copy;
   }
 
@@ -184,10 +184,10 @@ export class Cursor<T> {
    * Reports "Invalid value". The message prints the field's value, or the second argument if there is one.
    */
   invalid(detail: string, printedValue?: unknown): void {
-    const characters = reportedCharacters.get(this.errors) ?? 0;
-    if (characters > errorCharactersMax) return;
+    const characterCount = reportedCharacters.get(this.errors) ?? 0;
+    if (characterCount > errorCharactersMax) return;
     const error = fieldErrors.invalid(this.path, printedValue === undefined ? this.printedValue : printedValue, detail);
-    reportedCharacters.set(this.errors, characters + error.message.length);
+    reportedCharacters.set(this.errors, characterCount + error.message.length);
     this.errors.push(error);
   }
 

@@ -43,7 +43,7 @@ export function bytesOfEntries(texts: StringMap = {}): number {
 }
 
 function checkOwners(owners: Cursor<OwnerReference[]>): void {
-  let controller: string | undefined;
+  let firstController: string | undefined;
   for (const item of owners.items()) {
     const owner = item.reportedAt(owners);
     const { apiVersion = '', kind, name } = owner.fields;
@@ -53,11 +53,11 @@ function checkOwners(owners: Cursor<OwnerReference[]>): void {
     if (apiVersion === 'v1' && kind === 'Event')
       owner.invalid('/v1, Kind=Event is disallowed from being an owner');
     if (owner.fields.controller !== true) continue;
-    if (controller !== undefined) {
-      const conflictText = `Found "true" in references for ${controller} and ${kind}/${name}`;
+    if (firstController !== undefined) {
+      const conflictText = `Found "true" in references for ${firstController} and ${kind}/${name}`;
       owners.invalid(`Only one reference can have Controller set to true. ${conflictText}`);
     }
-    controller ??= `${kind}/${name}`;
+    firstController ??= `${kind}/${name}`;
   }
 }
 
@@ -73,7 +73,7 @@ export const qualifiedFinalizer: Format = (name) =>
     ? []
     : ['name is neither a standard finalizer name nor is it fully qualified'];
 
-const conditionReason = regexFormat(
+const reasonFormat = regexFormat(
   '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?',
   'a condition reason must start with alphabetic character, optionally followed by a string of ' +
     "alphanumeric characters or '_,:', and must end with an alphanumeric character or '_'",
@@ -90,7 +90,7 @@ export function checkConditions(conditions: Cursor<Condition[]>): void {
     condition.at('status').oneOf(conditionStatuses);
     condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');
     condition.need('lastTransitionTime');
-    condition.need('reason')?.format(conditionReason);
+    condition.need('reason')?.format(reasonFormat);
     condition.at('reason').maxBytes(1024);
     condition.at('message').maxBytes(32 * 1024);
   }

@@ -64,7 +64,7 @@ export const resourceName: Format = (name) => {
   return ['must be a standard resource type or fully qualified'];
 };
 
-export const containerResource: Format = (name) => {
+export const containerResourceFormat: Format = (name) => {
   if (containerResourceNames.includes(name)) return [];
   const details = resourceName(name);
   if (!name.includes('/') && !isHugePage(name)) details.push('must be a standard resource for containers');
@@ -85,7 +85,7 @@ export function checkAmount(name: string, amount: Cursor<string>): void {
 
 export function checkRequirements(
   resources: Cursor<ResourceRequirements>,
-  checkName: (name: Cursor<string>) => void = (name) => name.format(containerResource),
+  checkName: (name: Cursor<string>) => void = (name) => name.format(containerResourceFormat),
 ): void {
   let [hasHugePages, hasCompute] = [false, false];
   for (const list of ['limits', 'requests'] as const)

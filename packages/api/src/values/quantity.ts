@@ -24,7 +24,7 @@ const decimal: Readonly<Record<string, number>> = {
   P: 15,
   E: 18,
 };
-const binary = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
+const binarySuffixes = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 
 /** Cache of parsed quantities. Most pods use the same few values. */
 const cache = new Map<string, Quantity>();
@@ -51,9 +51,9 @@ function parseUncached(input: string): Quantity | undefined {
   if (whole + fraction === '' && (input === '' || /^[PE]i$/.test(suffix) || Number(exponent) < -9))
     return undefined;
   const unscaled = BigInt(`${whole === '' ? '0' : whole}${fraction}`);
-  const isBinary = binary.includes(suffix);
+  const isBinary = binarySuffixes.includes(suffix);
   const power = (exponent === undefined ? (decimal[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
-  const multiplier = isBinary ? 1024n ** BigInt(binary.indexOf(suffix) + 1) : 1n;
+  const multiplier = isBinary ? 1024n ** BigInt(binarySuffixes.indexOf(suffix) + 1) : 1n;
   const scaled = unscaled * multiplier;
   // Like in Kubernetes, amounts are rounded up to a billionth.
   const divisor = power < 0 ? 10n ** BigInt(-power) : 1n;
@@ -85,11 +85,11 @@ function binaryQuantity(exact: bigint): Quantity {
   if (isSmall || exact % nano !== 0n) return { nanos: exact, text: decimalText(exact) };
   let value = exact / nano;
   let suffixIndex = -1;
-  while (value % 1024n === 0n && suffixIndex < binary.length - 1) {
+  while (value % 1024n === 0n && suffixIndex < binarySuffixes.length - 1) {
     value /= 1024n;
     suffixIndex += 1;
   }
-  return { nanos: exact, text: `${value}${suffixIndex < 0 ? '' : binary[suffixIndex]}` };
+  return { nanos: exact, text: `${value}${suffixIndex < 0 ? '' : binarySuffixes[suffixIndex]}` };
 }
 
 /** Formats with an exponent that is a multiple of three: `12e6`. */

@@ -33,7 +33,7 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
       `expression too large: repetitions make about ${size} instructions of it; ${programSizeMax} are allowed`,
     );
   const pattern = compileRe2(source, prefersLongest ? RE2JS.LONGEST_MATCH : 0);
-  const compiled: Pattern = {
+  const compiledPattern: Pattern = {
     test: (text) => pattern.matcher(text).find(),
     findAll: (text, max) => {
       const matcher = pattern.matcher(text);
@@ -54,14 +54,14 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
       return result + text.slice(previousEnd);
     },
   };
-  cache.set(key, { pattern: compiled, size });
+  cache.set(key, { pattern: compiledPattern, size });
   cachedSize += size;
   for (const [oldest, { size: freed }] of cache) {
     if (cachedSize <= cachedSizeMax) break;
     cache.delete(oldest);
     cachedSize -= freed;
   }
-  return compiled;
+  return compiledPattern;
 }
 
 /** Splits a pattern into the tokens that `programSize` counts. */

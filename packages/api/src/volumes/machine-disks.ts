@@ -28,7 +28,7 @@ export function diskPaths(root: string, id: string) {
     data: `${root}/${id}`,
     state,
     recordFile: `${state}/disk.json`,
-    attached: `${state}/attached`,
+    attachmentsFolder: `${state}/attached`,
     attachment: (node: string) => `${state}/attached/${node}`,
     device: (node: string) => `${state}/attached/${node}/device`,
   };

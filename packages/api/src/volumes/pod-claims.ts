@@ -30,7 +30,7 @@ export interface ClaimChain {
   readonly attachments: readonly VolumeAttachment[];
 }
 
-export function chainsOf(
+export function claimChainsOf(
   pod: Pod,
   objects: {
     /** The PVCs in the pod's namespace. */

@@ -24,11 +24,11 @@ export function warningsFor(
 
 function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined): string[] {
   const oldFinalizers = new Set(old?.metadata.finalizers);
-  const advice = (name: string) =>
+  const adviceFor = (name: string) =>
     `prefer a domain-qualified finalizer name ${name.includes('.') ? 'including a path (/) ' : ''}` +
     'to avoid accidental conflicts with other finalizer writers';
   return (metadata.finalizers ?? [])
     .filter((name) => !oldFinalizers.has(name) && qualifiedFinalizer(name).length > 0)
     .sort()
-    .map((name) => `metadata.finalizers: "${name}": ${advice(name)}`);
+    .map((name) => `metadata.finalizers: "${name}": ${adviceFor(name)}`);
 }

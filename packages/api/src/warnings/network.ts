@@ -35,7 +35,7 @@ export function cidrWarnings(range: Cursor<string>): string[] {
   return messages.map((text) => `${range.path}: ${text}`);
 }
 
-function balancerWarnings(object: Cursor<Pick<Ingress, 'status'>>): string[] {
+function loadBalancerWarnings(object: Cursor<Pick<Ingress, 'status'>>): string[] {
   return object
     .at('status')
     .at('loadBalancer')
@@ -67,7 +67,7 @@ export const serviceWarner: Warner<Service> = {
     if (spec.fields.trafficDistribution === 'PreferClose' && hasFeature(spec, 'PreferCloseWarning'))
       yield 'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"';
   },
-  status: balancerWarnings,
+  status: loadBalancerWarnings,
 };
 
 export const ingressWarner: Warner<Ingress> = {
@@ -79,7 +79,7 @@ export const ingressWarner: Warner<Ingress> = {
     )
       yield `annotation "${ingressClassKey}" is deprecated, please use 'spec.ingressClassName' instead`;
   },
-  status: balancerWarnings,
+  status: loadBalancerWarnings,
 };
 
 export const endpointsWarner: Warner<Endpoints> = {

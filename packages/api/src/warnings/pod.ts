@@ -2,7 +2,7 @@ import type { Affinity, Container, ContainerPort, PodSpec, PodTemplateSpec } fro
 import { deepEqual } from '../json/json.js';
 import { type Cursor, repeats } from '../validate/cursor.js';
 import {
-  annotatedProfile,
+  profileFromAnnotation,
   appArmorPrefix,
   podSeccompKey,
   seccompPrefix,
@@ -78,9 +78,9 @@ function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
 }
 
 function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
-  const [addresses, seenNames] = [new Set(), new Set()];
+  const [seenIps, seenNames] = [new Set(), new Set()];
   for (const ip of spec.each('hostAliases').map((alias) => alias.at('ip')))
-    if (repeats(addresses, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
+    if (repeats(seenIps, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
   const secrets = spec.each('imagePullSecrets').map((secret) => secret.at('name'));
   for (const name of secrets)
     if (repeats(seenNames, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
@@ -92,7 +92,7 @@ function* profileWarnings(
   { name, securityContext }: Partial<Container>,
 ): Iterable<string> {
   const annotations = pod.at('metadata').at('annotations');
-  const [seccomp, appArmor] = [
+  const [seccomp, appArmorAnnotation] = [
     annotations.ifSet(seccompPrefix + name),
     annotations.ifSet(appArmorPrefix + name),
   ];
@@ -102,8 +102,8 @@ function* profileWarnings(
   const profile =
     (pod.path === '' ? undefined : securityContext?.appArmorProfile) ??
     pod.fields.spec?.securityContext?.appArmorProfile;
-  if (appArmor && !deepEqual(profile, annotatedProfile(appArmor.text)))
-    yield `${appArmor.path}: deprecated since v1.30; use the "appArmorProfile" field instead`;
+  if (appArmorAnnotation && !deepEqual(profile, profileFromAnnotation(appArmorAnnotation.text)))
+    yield `${appArmorAnnotation.path}: deprecated since v1.30; use the "appArmorProfile" field instead`;
 }
 
 function* variableWarnings(container: Cursor<Container>): Iterable<string> {
@@ -121,22 +121,22 @@ function* variableWarnings(container: Cursor<Container>): Iterable<string> {
 const comparedPortsMax = 16;
 
 function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string> {
-  const byNumber = new Map<string, Cursor<ContainerPort>[]>();
-  const byName = new Map<string, Cursor<ContainerPort>>();
+  const portsByNumber = new Map<string, Cursor<ContainerPort>[]>();
+  const portByName = new Map<string, Cursor<ContainerPort>>();
   for (const port of ports) {
     const { name = '', containerPort, protocol, hostIP, hostPort } = port.fields;
     if (hostIP && !hostPort)
       yield `${port.path}: hostIP set without hostPort: {Name:${name} HostPort:0 ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
-    const earlier = byNumber.get(`${containerPort}/${protocol}`) ?? [];
+    const earlier = portsByNumber.get(`${containerPort}/${protocol}`) ?? [];
     for (const otherPort of earlier) {
       const conflict = conflictOf(port.fields, otherPort.fields);
       if (conflict !== undefined) yield `${port.path}: ${conflict} port definition with ${otherPort.path}`;
     }
-    if (earlier.length < comparedPortsMax) byNumber.set(`${containerPort}/${protocol}`, [...earlier, port]);
-    const firstPortPath = byName.get(name)?.path;
+    if (earlier.length < comparedPortsMax) portsByNumber.set(`${containerPort}/${protocol}`, [...earlier, port]);
+    const firstPortPath = portByName.get(name)?.path;
     if (firstPortPath !== undefined)
       yield `${port.path}: duplicate port name "${name}" with ${firstPortPath}, services and probes that select ports by name will use ${firstPortPath}`;
-    else if (name !== '') byName.set(name, port);
+    else if (name !== '') portByName.set(name, port);
   }
 }
 

@@ -53,7 +53,7 @@ export function claimWarnings(spec: Cursor<PersistentVolumeClaimSpec>): string[]
   );
 }
 
-function classWarnings({ fields }: Cursor<KubeObject>): string[] {
+function classAnnotationWarnings({ fields }: Cursor<KubeObject>): string[] {
   if (fields.metadata?.annotations?.[classAnnotation] === undefined) return [];
   return [
     `metadata.annotations[${classAnnotation}]: deprecated since v1.8; use "storageClassName" attribute instead`,
@@ -61,13 +61,13 @@ function classWarnings({ fields }: Cursor<KubeObject>): string[] {
 }
 
 export const pvcWarner: Warner<PersistentVolumeClaim> = {
-  warnings: (pvc) => [...classWarnings(pvc), ...claimWarnings(pvc.at('spec'))],
+  warnings: (pvc) => [...classAnnotationWarnings(pvc), ...claimWarnings(pvc.at('spec'))],
 };
 
 export const volumeWarner: Warner<PersistentVolume> = {
   *warnings(volume) {
     const spec = volume.at('spec');
-    yield* classWarnings(volume);
+    yield* classAnnotationWarnings(volume);
     if (spec.fields.persistentVolumeReclaimPolicy === 'Recycle')
       yield 'spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. ' +
         'Instead, the recommended approach is to use dynamic provisioning.';

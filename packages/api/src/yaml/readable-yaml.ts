@@ -65,10 +65,10 @@ function avoidEscapes(layout: ScalarLayout): void {
   const { value } = layout.node;
   // Only double quotes can escape control characters and invisible ones.
   if (/[^\P{Cc}\t\n]|[\u2028\u2029\ufeff]/u.test(value)) return;
-  const allows = (style: number) => (layout.allowedStylesMask & (1 << style)) !== 0;
+  const allowsStyle = (style: number) => (layout.allowedStylesMask & (1 << style)) !== 0;
   if (value.includes('\n')) {
     if (!layout.isKey && value.trim() !== '') layout.style = SCALAR_STYLE.LITERAL_BLOCK;
-  } else if (value.includes('"') && !value.includes("'") && !allows(SCALAR_STYLE.PLAIN))
+  } else if (value.includes('"') && !value.includes("'") && !allowsStyle(SCALAR_STYLE.PLAIN))
     layout.style = SCALAR_STYLE.SINGLE_QUOTED;
 }
 

@@ -17,7 +17,7 @@ export class YamlEditor {
 
   /** Returns undefined unless the first document is a map or empty. Throws UserFileError for invalid YAML. */
   static open(text: string): YamlEditor | undefined {
-    const fields = contentOf(text);
+    const fields = parseContent(text);
     return isObject(fields) ? new YamlEditor(text, fields) : undefined;
   }
 
@@ -71,7 +71,7 @@ export class YamlEditor {
     const span = this.#outline.valueSpan(key);
     const isList =
       span !== undefined && /^(-|\[[^\]])/.test(this.#outline.syntax.slice(span.start, span.end));
-    return isList ? this.#outline.collection(span) : undefined;
+    return isList ? this.#outline.collectionAt(span) : undefined;
   }
 
   #commit(key: string, value: unknown, text: string): void {
@@ -86,13 +86,13 @@ export class YamlEditor {
   }
 }
 
-function contentOf(text: string): unknown {
+function parseContent(text: string): unknown {
   return parseDocuments(firstDocument(text))[0] ?? {};
 }
 
 function hasContent(text: string, expected: unknown): boolean {
   try {
-    return yamlText(contentOf(text)) === yamlText(expected);
+    return yamlText(parseContent(text)) === yamlText(expected);
   } catch (error) {
     if (error instanceof UserFileError) return false;
     throw error;
@@ -135,8 +135,8 @@ function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span):
   const text = source.slice(0, start) + source.slice(end);
   const previous = syntax.slice(0, start).trimEnd().length - 1;
   const nextPosition = start + syntax.slice(end).search(/\S/);
-  const comma = [previous, nextPosition].find((position) => text[position] === ',');
-  return comma === undefined ? text : text.slice(0, comma) + text.slice(comma + 1);
+  const commaPosition = [previous, nextPosition].find((position) => text[position] === ',');
+  return commaPosition === undefined ? text : text.slice(0, commaPosition) + text.slice(commaPosition + 1);
 }
 
 /**

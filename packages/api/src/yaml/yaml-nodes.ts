@@ -11,7 +11,7 @@ import {
   SCALAR_STYLE_PLAIN,
   type ScalarEvent,
 } from 'js-yaml';
-import { checkedEvents, firstDocument } from './yaml-parser.js';
+import { parseValidatedEvents, firstDocument } from './yaml-parser.js';
 
 /**
  * A node of a parsed YAML document, with its line number for error messages. Aliases and merge keys (`<<`)
@@ -67,7 +67,7 @@ export function lineOfField(root: YamlNode, path: string): number {
 
 class NodeReader {
   readonly #text: string;
-  readonly #parsed: ReturnType<typeof checkedEvents>;
+  readonly #parsed: ReturnType<typeof parseValidatedEvents>;
   readonly #anchors = new Map<string, YamlNode>();
   readonly #lineEnds: readonly number[];
   #eventIndex = 0;
@@ -75,14 +75,14 @@ class NodeReader {
   #line = 1;
 
   constructor(text: string) {
-    this.#parsed = checkedEvents(text);
+    this.#parsed = parseValidatedEvents(text);
     this.#text = this.#parsed.source;
     this.#lineEnds = Array.from(this.#text.matchAll(/\r(?!\n)|\n/g), ({ index }) => index);
   }
 
   documents(): YamlNode[] {
     const documents: YamlNode[] = [];
-    while (this.#take() !== undefined) documents.push(...this.#children());
+    while (this.#take() !== undefined) documents.push(...this.#readChildren());
     return documents;
   }
 
@@ -92,7 +92,7 @@ class NodeReader {
   }
 
   /** Reads nodes up to the end of the open document, list or map. */
-  #children(): YamlNode[] {
+  #readChildren(): YamlNode[] {
     const nodes: YamlNode[] = [];
     for (let event = this.#take(); event !== undefined && event.type !== EVENT_POP; event = this.#take()) {
       if (event.type === EVENT_DOCUMENT) throw new Error('a YAML document begins within another');
@@ -108,7 +108,7 @@ class NodeReader {
   #readNode(event: Extract<Event, { tagStart: number }>): YamlNode {
     if (event.type === EVENT_SCALAR) return this.#scalar(event);
     const line = this.#advanceTo(event.start);
-    const items = this.#children();
+    const items = this.#readChildren();
     return event.type === EVENT_SEQUENCE
       ? { is: 'list', line, items }
       : { is: 'map', line, fields: fieldsOf(items) };

@@ -3,7 +3,7 @@
  * enough, because they do not say where a list or map ends.
  */
 import { EVENT_MAPPING, EVENT_SCALAR } from 'js-yaml';
-import { checkedEvents, firstDocument } from './yaml-parser.js';
+import { parseValidatedEvents, firstDocument } from './yaml-parser.js';
 
 /** A range of the source, without the spaces and comments around it. */
 export interface Span {
@@ -32,7 +32,7 @@ export class YamlOutline {
   /** The first document must be a map or empty. */
   constructor(text: string) {
     const documentText = firstDocument(text);
-    const { source, events } = checkedEvents(documentText);
+    const { source, events } = parseValidatedEvents(documentText);
     let masked = '';
     for (const event of events) {
       if (event.type !== EVENT_SCALAR || event.valueStart < 0) continue;
@@ -45,7 +45,7 @@ export class YamlOutline {
     this.syntax = masked.replace(/#[^\r\n]*/g, (comment) => ' '.repeat(comment.length));
     const [, root] = events;
     this.root =
-      root?.type === EVENT_MAPPING ? this.collection({ start: root.start, end: source.length }) : undefined;
+      root?.type === EVENT_MAPPING ? this.collectionAt({ start: root.start, end: source.length }) : undefined;
   }
 
   /** Returns the value of a field of the root, without its anchor. A missing value is an empty span. */
@@ -59,7 +59,7 @@ export class YamlOutline {
   }
 
   /** Returns the entries of the list or map at this place. */
-  collection(span: Span): Collection {
+  collectionAt(span: Span): Collection {
     const isFlow = /[[{]/.test(this.syntax.charAt(span.start));
     const entries = isFlow ? this.#flowEntries(span) : this.#blockEntries(span);
     return { start: span.start, isFlow, entries: entries.filter(({ start, end }) => start < end) };
@@ -95,8 +95,8 @@ export class YamlOutline {
   #blockEntries({ start, end }: Span): Span[] {
     const firstSign = this.syntax[start] === '-' ? '-' : '[^\\s-]';
     const entryStartPattern = new RegExp(`\\n {${start - this.lineStart(start)}}${firstSign}`, 'g');
-    const breaks = [...this.syntax.slice(start, end).matchAll(entryStartPattern)].map(({ index }) => start + index);
-    return [start, ...breaks].map((from, index) => this.#trimmed(from, breaks[index] ?? end));
+    const entryBoundaries = [...this.syntax.slice(start, end).matchAll(entryStartPattern)].map(({ index }) => start + index);
+    return [start, ...entryBoundaries].map((from, index) => this.#trimmed(from, entryBoundaries[index] ?? end));
   }
 
   #trimmed(from: number, to: number): Span {

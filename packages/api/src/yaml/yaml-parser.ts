@@ -67,17 +67,17 @@ const scalarTags = [strTag, nullCoreTag, boolYaml11Tag, integerTag, floatCoreTag
 
 /** Returns the values of all documents. For `duplicates`, see parseYaml. */
 export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
-  return construct(eventsOf(text), scalarTags, duplicates);
+  return constructValues(eventsOf(text), scalarTags, duplicates);
 }
 
 /**
  * Validates the text, and returns the parser's events and the values of its scalars in their order. The keys
  * `y` and `on` do not count as repeated here, although both mean true.
  */
-export function checkedEvents(text: string) {
-  const { source, events } = parsePasted(text, (clean) => {
-    const parsed = eventsOf(clean);
-    construct(
+export function parseValidatedEvents(text: string) {
+  const { source, events } = parsePasted(text, (cleanText) => {
+    const parsed = eventsOf(cleanText);
+    constructValues(
       parsed,
       scalarTags.filter((tag) => tag !== boolYaml11Tag),
     );
@@ -165,7 +165,7 @@ function deepestIndentation(text: string): string {
   return ' '.repeat(width + 1);
 }
 
-function construct({ source, events }: Parsed, scalars: typeof scalarTags, duplicates?: string[]): unknown[] {
+function constructValues({ source, events }: Parsed, scalars: typeof scalarTags, duplicates?: string[]): unknown[] {
   // The library's duplicate key error does not name the key, so this variable records the last key that was
   // looked up.
   let lastKey = '';
@@ -186,7 +186,7 @@ function construct({ source, events }: Parsed, scalars: typeof scalarTags, dupli
     if (!(error instanceof YAMLException)) throw error;
     if (duplicates?.length === 0 && error.reason === 'duplicated mapping key') {
       duplicates.push(`line ${lineOf(error)}: key ${JSON.stringify(lastKey)} already set in map`);
-      return construct({ source, events }, scalars, duplicates);
+      return constructValues({ source, events }, scalars, duplicates);
     }
     throw toUserFileError(error, lastKey);
   }
@@ -250,10 +250,10 @@ function withoutAliases(document: unknown): unknown {
 export function firstDocument(text: string): string {
   const marker = /^(---|\.\.\.)(?=\s|$)/gm;
   // The pattern excludes line breaks, because `\s*` would take quadratic time on a run of empty lines.
-  const content = /^[^\S\r\n\u2028\u2029]*[^\s#%]/m;
+  const contentPattern = /^[^\S\r\n\u2028\u2029]*[^\s#%]/m;
   let markerEnd = 0;
   for (let match = marker.exec(text); match !== null; match = marker.exec(text)) {
-    const hasDocumentStarted = markerEnd > 0 || content.test(text.slice(0, match.index));
+    const hasDocumentStarted = markerEnd > 0 || contentPattern.test(text.slice(0, match.index));
     if (hasDocumentStarted) return text.slice(0, match.index);
     markerEnd = marker.lastIndex;
   }

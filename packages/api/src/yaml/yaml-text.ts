@@ -12,7 +12,7 @@ const plainScalar = /^[A-Za-z_/][\w./@%+=()-]*(?:[:,][\w./@%+=()-]+|[ ]+[\w./@%+
  * Multi-line strings that can be written as a block scalar: all characters are printable, and the first line
  * is not indented. Other strings, such as those with tabs, are quoted.
  */
-const blockScalar = /^[^\s][\x20-\x7e\xa0-\ud7ff]*(?:\n+[\x20-\x7e\xa0-\ud7ff]+)+\n?$/;
+const blockScalarPattern = /^[^\s][\x20-\x7e\xa0-\ud7ff]*(?:\n+[\x20-\x7e\xa0-\ud7ff]+)+\n?$/;
 const trailingSpace = / (\n|$)/;
 /** Line breaks of YAML 1.1 and invisible characters. */
 const invisibleCharacters = /[\u007f-\u009f\u2028\u2029\ufeff]/g;
@@ -81,15 +81,15 @@ function fieldsOf(value: Record<string, unknown>): (readonly [string, unknown])[
 
 function scalar(value: unknown, indent: string): string {
   if (typeof value === 'string')
-    return blockScalar.test(value) && !trailingSpace.test(value)
-      ? blockOf(value, indent)
+    return blockScalarPattern.test(value) && !trailingSpace.test(value)
+      ? formatBlockScalar(value, indent)
       : quoteIfNeeded(value);
   if (Array.isArray(value)) return '[]';
   if (isObject(value)) return '{}';
   return jsonText(value);
 }
 
-function blockOf(text: string, indent: string): string {
+function formatBlockScalar(text: string, indent: string): string {
   const endsWithNewline = text.endsWith('\n');
   const lines = (endsWithNewline ? text.slice(0, -1) : text).split('\n');
   const blockIndent = indent === '' ? '  ' : indent;

@@ -9,7 +9,7 @@ export const leafRows: readonly ApplyCase[] = [
   {
     name: 'the first apply creates the object and owns the fields that it sets',
     steps: [apply('a', withData({ x: '1', y: '2' }))],
-    becomes: withData({ x: '1', y: '2' }),
+    expected: withData({ x: '1', y: '2' }),
     owners: { 'a Apply': '.data.x .data.y' },
   },
   {
@@ -25,13 +25,13 @@ export const leafRows: readonly ApplyCase[] = [
   {
     name: "applying a different value to another manager's field is a conflict",
     steps: [apply('a', withData({ x: '1' })), apply('b', withData({ x: '2' }), { conflicts: ['a .data.x'] })],
-    becomes: withData({ x: '1' }),
+    expected: withData({ x: '1' }),
     owners: { 'a Apply': '.data.x' },
   },
   {
     name: 'a forced apply takes over the field',
     steps: [apply('a', withData({ x: '1' })), force('b', withData({ x: '2' }))],
-    becomes: withData({ x: '2' }),
+    expected: withData({ x: '2' }),
     owners: { 'b Apply': '.data.x' },
   },
   {
@@ -46,7 +46,7 @@ export const leafRows: readonly ApplyCase[] = [
       apply('b', withData({ x: '1' })),
       apply('a', withData({ x: '2' }), { conflicts: ['b .data.x'] }),
     ],
-    becomes: withData({ x: '1' }),
+    expected: withData({ x: '1' }),
   },
   {
     name: 'a conflict is reported for each other owner',
@@ -68,7 +68,7 @@ export const leafRows: readonly ApplyCase[] = [
       update('b', withData({ x: '2' })),
       apply('a', withData({ x: '1' }), { conflicts: ['b .data.x'] }),
     ],
-    becomes: withData({ x: '2' }),
+    expected: withData({ x: '2' }),
   },
   {
     name: 'applying the value that an update set shares the field',
@@ -88,7 +88,7 @@ export const leafRows: readonly ApplyCase[] = [
   {
     name: 'a field that an update removes has no owner',
     steps: [apply('a', withData({ x: '1', y: '1' })), update('b', withData({ x: '1' }))],
-    becomes: withData({ x: '1' }),
+    expected: withData({ x: '1' }),
     owners: { 'a Apply': '.data.x' },
   },
   {
@@ -98,7 +98,7 @@ export const leafRows: readonly ApplyCase[] = [
       update('b', withData({ x: '1' })),
       apply('a', withData({ x: '1', y: '1' })),
     ],
-    becomes: withData({ x: '1', y: '1' }),
+    expected: withData({ x: '1', y: '1' }),
   },
   {
     name: 'a manager that updates a field twice still owns it',
@@ -121,13 +121,13 @@ export const leafRows: readonly ApplyCase[] = [
   {
     name: 'a field that its only owner omits is removed',
     steps: [apply('a', withData({ x: '1', y: '1' })), apply('a', withData({ x: '1' }))],
-    becomes: withData({ x: '1' }),
+    expected: withData({ x: '1' }),
     owners: { 'a Apply': '.data.x' },
   },
   {
     name: 'an omitted field stays if another manager also applied it',
     steps: [apply('a', withData({ x: '1', y: '1' })), apply('b', withData({ y: '1' })), apply('a', withData({ x: '1' }))],
-    becomes: withData({ x: '1', y: '1' }),
+    expected: withData({ x: '1', y: '1' }),
     owners: { 'a Apply': '.data.x', 'b Apply': '.data.y' },
   },
   {
@@ -137,29 +137,29 @@ export const leafRows: readonly ApplyCase[] = [
       apply('a', withData({ y: '1' })),
       apply('a', labels({ l: '1' })),
     ],
-    becomes: { data: { x: '1', y: '1' } },
+    expected: { data: { x: '1', y: '1' } },
   },
   {
     name: 'a field that nobody applied is left alone',
     steps: [update('u', withData({ x: '1' })), apply('a', withData({ y: '1' })), apply('a', {})],
-    becomes: withData({ x: '1' }),
+    expected: withData({ x: '1' }),
     owners: { 'u Update': '.data .data.x' },
   },
   {
     name: 'a manager that applies no fields loses its entry',
     steps: [apply('a', withData({ x: '1' })), apply('b', withData({ y: '1' })), apply('a', {})],
-    becomes: withData({ y: '1' }),
+    expected: withData({ y: '1' }),
     owners: { 'b Apply': '.data.y' },
   },
   {
     name: 'a map is removed with its last key',
     steps: [apply('a', { ...withData({ x: '1' }), ...labels({ l: '1' }) }), apply('a', labels({ l: '1' }))],
-    becomes: { data: undefined },
+    expected: { data: undefined },
   },
   {
     name: 'a map in metadata is removed with its last key',
     steps: [apply('a', { ...withData({ x: '1' }), ...labels({ l: '1' }) }), apply('a', withData({ x: '1' }))],
-    becomes: { metadata: { name: 'x', labels: undefined } },
+    expected: { metadata: { name: 'x', labels: undefined } },
   },
   {
     name: 'a field is handed over when both managers apply it and then the first omits it',
@@ -169,7 +169,7 @@ export const leafRows: readonly ApplyCase[] = [
       apply('a', withData({ x: '1' })),
       apply('b', withData({ y: '2' })),
     ],
-    becomes: withData({ x: '1', y: '2' }),
+    expected: withData({ x: '1', y: '2' }),
     owners: { 'a Apply': '.data.x', 'b Apply': '.data.y' },
   },
   {
@@ -180,7 +180,7 @@ export const leafRows: readonly ApplyCase[] = [
       update('hpa', deployment({ replicas: 5, paused: true })),
       apply('a', deployment({ paused: true })),
     ],
-    becomes: { spec: { paused: true, replicas: 5 } },
+    expected: { spec: { paused: true, replicas: 5 } },
     owners: { 'a Apply': '.spec.paused', 'hpa Update': '.spec.replicas' },
   },
   {
@@ -190,7 +190,7 @@ export const leafRows: readonly ApplyCase[] = [
       apply('a', deployment({ replicas: 0, paused: false })),
       apply('b', deployment({ replicas: 1 }), { conflicts: ['a .spec.replicas'] }),
     ],
-    becomes: { spec: { replicas: 0, paused: false } },
+    expected: { spec: { replicas: 0, paused: false } },
   },
   {
     name: 'conflicts of several fields are reported together',
@@ -206,7 +206,7 @@ export const leafRows: readonly ApplyCase[] = [
     name: 'a nested object is removed with its last field',
     kind: podKind,
     steps: [apply('a', pod({ name: 'c', securityContext: { runAsUser: 1 } })), apply('a', withContainerNames('c'))],
-    becomes: withContainerNames('c'),
+    expected: withContainerNames('c'),
     owners: { 'a Apply': '.spec.containers[name="c"] .spec.containers[name="c"].name' },
   },
   {
@@ -217,7 +217,7 @@ export const leafRows: readonly ApplyCase[] = [
       apply('b', pod({ name: 'c', securityContext: { runAsGroup: 2 } })),
       apply('a', withContainerNames('c')),
     ],
-    becomes: pod({ name: 'c', securityContext: { runAsGroup: 2 } }),
+    expected: pod({ name: 'c', securityContext: { runAsGroup: 2 } }),
   },
   {
     name: 'an object that is applied as {} stays, empty',
@@ -226,12 +226,12 @@ export const leafRows: readonly ApplyCase[] = [
       apply('a', { spec: { volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] } }),
       apply('a', { spec: { volumes: [{ name: 'v', emptyDir: {} }] } }),
     ],
-    becomes: { spec: { volumes: [{ name: 'v', emptyDir: {} }] } },
+    expected: { spec: { volumes: [{ name: 'v', emptyDir: {} }] } },
   },
   {
     name: 'two managers can apply different labels',
     steps: [apply('a', labels({ a: '1' })), apply('b', labels({ b: '1' }))],
-    becomes: { metadata: { name: 'x', labels: { a: '1', b: '1' } } },
+    expected: { metadata: { name: 'x', labels: { a: '1', b: '1' } } },
     owners: { 'a Apply': '.metadata.labels.a', 'b Apply': '.metadata.labels.b' },
   },
   {
@@ -242,7 +242,7 @@ export const leafRows: readonly ApplyCase[] = [
       apply('b', { spec: { nodeSelector: { zone: 'z' } } }, { conflicts: ['a .spec.nodeSelector'] }),
       force('b', { spec: { nodeSelector: { zone: 'z' } } }),
     ],
-    becomes: { spec: { nodeSelector: { zone: 'z' } } },
+    expected: { spec: { nodeSelector: { zone: 'z' } } },
     owners: { 'b Apply': '.spec.nodeSelector' },
   },
   {

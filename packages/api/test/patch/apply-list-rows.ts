@@ -13,26 +13,26 @@ export const listRows: readonly ApplyCase[] = [
     name: 'an item belongs to whoever applied it',
     kind: podKind,
     steps: [apply('one', withContainerNames('a')), apply('two', withContainerNames('b'))],
-    becomes: withContainerNames('a', 'b'),
+    expected: withContainerNames('a', 'b'),
     owners: { 'one Apply': `${pathA} ${pathA}.name`, 'two Apply': `${pathB} ${pathB}.name` },
   },
   {
     name: 'a manager removes only its own items',
     kind: podKind,
     steps: [apply('one', withContainerNames('a', 'b')), apply('two', withContainerNames('c')), apply('one', withContainerNames('a'))],
-    becomes: withContainerNames('a', 'c'),
+    expected: withContainerNames('a', 'c'),
   },
   {
     name: 'an item that two managers applied stays when one of them omits it',
     kind: podKind,
     steps: [apply('one', withContainerNames('a', 'b', 'c')), apply('two', withContainerNames('c', 'd')), apply('one', withContainerNames('a'))],
-    becomes: withContainerNames('a', 'c', 'd'),
+    expected: withContainerNames('a', 'c', 'd'),
   },
   {
     name: 'two managers can own different fields of one item',
     kind: podKind,
     steps: [apply('one', pod({ name: 'a', image: 'i' })), apply('two', pod({ name: 'a', tty: true }))],
-    becomes: pod({ name: 'a', image: 'i', tty: true }),
+    expected: pod({ name: 'a', image: 'i', tty: true }),
     owners: {
       'one Apply': `${pathA} ${pathA}.image ${pathA}.name`,
       'two Apply': `${pathA} ${pathA}.name ${pathA}.tty`,
@@ -54,20 +54,20 @@ export const listRows: readonly ApplyCase[] = [
       update('u', pod({ name: 'a', image: 'i', tty: true }, { name: 'b' })),
       apply('one', withContainerNames('b')),
     ],
-    becomes: withContainerNames('b'),
+    expected: withContainerNames('b'),
   },
   {
     name: 'an item that an update added stays',
     kind: podKind,
     steps: [apply('one', withContainerNames('a')), update('u', withContainerNames('a', 'b')), apply('one', withContainerNames('a'))],
-    becomes: withContainerNames('a', 'b'),
+    expected: withContainerNames('a', 'b'),
     owners: { 'one Apply': `${pathA} ${pathA}.name`, 'u Update': `${pathB} ${pathB}.name` },
   },
   {
     name: 'the next apply restores an item that an update removed',
     kind: podKind,
     steps: [apply('one', withContainerNames('a', 'b')), update('u', withContainerNames('a')), apply('one', withContainerNames('a', 'b'))],
-    becomes: withContainerNames('a', 'b'),
+    expected: withContainerNames('a', 'b'),
   },
   {
     name: 'a list is removed with its last item',
@@ -76,7 +76,7 @@ export const listRows: readonly ApplyCase[] = [
       apply('one', pod({ name: 'a', volumeMounts: [{ mountPath: '/x', name: 'v' }] })),
       apply('one', withContainerNames('a')),
     ],
-    becomes: withContainerNames('a'),
+    expected: withContainerNames('a'),
   },
   {
     name: 'items of nested lists have their own owners',
@@ -86,7 +86,7 @@ export const listRows: readonly ApplyCase[] = [
       apply('two', pod({ name: 'a', env: [{ name: 'Y', value: '2' }] })),
       apply('one', withContainerNames('a')),
     ],
-    becomes: pod({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
+    expected: pod({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
   },
   {
     name: 'a key of two fields, one with a default',
@@ -96,7 +96,7 @@ export const listRows: readonly ApplyCase[] = [
       apply('two', ports({ port: 80, protocol: 'UDP', targetPort: 2 })),
       apply('three', ports({ port: 80, nodePort: 30000 })),
     ],
-    becomes: ports(
+    expected: ports(
       { port: 80, protocol: 'TCP', targetPort: 1, nodePort: 30000 },
       { port: 80, protocol: 'UDP', targetPort: 2 },
     ),
@@ -105,12 +105,12 @@ export const listRows: readonly ApplyCase[] = [
     name: 'changing the key of an item replaces the item',
     kind: serviceKind,
     steps: [apply('one', ports({ port: 80, name: 'web' })), apply('one', ports({ port: 81, name: 'web' }))],
-    becomes: ports({ port: 81, name: 'web' }),
+    expected: ports({ port: 81, name: 'web' }),
   },
   {
     name: 'each value of a set has its own owners',
     steps: [apply('one', finalizers('x/a')), apply('two', finalizers('x/a', 'x/b'))],
-    becomes: { metadata: { name: 'x', finalizers: ['x/a', 'x/b'] } },
+    expected: { metadata: { name: 'x', finalizers: ['x/a', 'x/b'] } },
     owners: {
       'one Apply': '.metadata.finalizers[="x/a"]',
       'two Apply': '.metadata.finalizers[="x/a"] .metadata.finalizers[="x/b"]',
@@ -124,7 +124,7 @@ export const listRows: readonly ApplyCase[] = [
       apply('one', finalizers('x/a')),
       apply('two', withData({ x: '1' })),
     ],
-    becomes: { metadata: { name: 'x', finalizers: ['x/a'] } },
+    expected: { metadata: { name: 'x', finalizers: ['x/a'] } },
   },
   {
     name: 'an atomic list is replaced by its owner',
@@ -133,7 +133,7 @@ export const listRows: readonly ApplyCase[] = [
       apply('one', pod({ name: 'a', args: ['1', '2'] })),
       apply('one', pod({ name: 'a', args: ['2'] })),
     ],
-    becomes: pod({ name: 'a', args: ['2'] }),
+    expected: pod({ name: 'a', args: ['2'] }),
   },
   {
     name: 'another manager cannot change an atomic list',
@@ -158,7 +158,7 @@ export const listRows: readonly ApplyCase[] = [
       update('gc', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'K', name: 'n', uid: '1' }] } }),
       apply('one', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'K', name: 'm', uid: '2' }] } }),
     ],
-    becomes: {
+    expected: {
       metadata: {
         name: 'x',
         ownerReferences: [
@@ -182,7 +182,7 @@ export const listRows: readonly ApplyCase[] = [
       ),
       apply('two', { spec: { hostAliases: [{ ip: '2.2.2.2', hostnames: ['b'] }] } }),
     ],
-    becomes: {
+    expected: {
       spec: {
         hostAliases: [
           { ip: '1.1.1.1', hostnames: ['a'] },
@@ -198,7 +198,7 @@ export const listRows: readonly ApplyCase[] = [
       apply('one', template({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/1' }] }] })),
       apply('two', template({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/2' }] }] })),
     ],
-    becomes: template({
+    expected: template({
       containers: [
         {
           name: 'a',

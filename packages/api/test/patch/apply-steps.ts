@@ -5,7 +5,7 @@ import type { KindInfo } from '../../src/index.js';
 /** One apply or update. If `conflicts` is set, the write must fail with exactly those conflicts. */
 export interface Step {
   /** The name of the field manager. */
-  readonly by: string;
+  readonly manager: string;
   readonly apply?: object;
   readonly update?: object;
   readonly force?: boolean;
@@ -23,19 +23,19 @@ export interface ApplyCase {
   readonly kind?: KindInfo;
   readonly steps: readonly Step[];
   /** The expected top-level fields. */
-  readonly becomes?: object;
+  readonly expected?: object;
   /** The expected managedFields at the end, such as `{ 'a Apply': '.data.x .data.y' }`. */
   readonly owners?: Readonly<Record<string, string>>;
 }
 
-export const apply = (by: string, body: object, options: Partial<Step> = {}): Step => ({
-  by,
+export const apply = (manager: string, body: object, options: Partial<Step> = {}): Step => ({
+  manager,
   apply: body,
   ...options,
 });
-export const force = (by: string, body: object): Step => ({ by, apply: body, force: true });
-export const update = (by: string, body: object, options: Partial<Step> = {}): Step => ({
-  by,
+export const force = (manager: string, body: object): Step => ({ manager, apply: body, force: true });
+export const update = (manager: string, body: object, options: Partial<Step> = {}): Step => ({
+  manager,
   update: body,
   ...options,
 });

@@ -13,7 +13,7 @@ import {
 export const minuteMs = 60_000;
 export const noon = Date.parse('2026-01-01T12:00:00Z');
 
-export function contextOf(kind: KindInfo, manager: string, minutes = 0, subresource = '') {
+export function writeContext(kind: KindInfo, manager: string, minutes = 0, subresource = '') {
   return { kind, manager, subresource, nowMs: noon + minutes * minuteMs };
 }
 
@@ -31,7 +31,7 @@ export function apply(
   { minutes = 0, force = false }: ApplyOptions = {},
 ): KubeObject {
   const { object } = decodeObject(kind, body);
-  return applyIntent({ ...contextOf(kind, manager, minutes), force }, live, object);
+  return applyIntent({ ...writeContext(kind, manager, minutes), force }, live, object);
 }
 
 /** Simulates a create or update, and returns the object with its new managedFields. */
@@ -45,7 +45,7 @@ export function update(
   const { object } = decodeObject(kind, body);
   if (live !== undefined && object.metadata.managedFields === undefined)
     object.metadata.managedFields = structuredClone(live.metadata.managedFields ?? []);
-  trackUpdate(contextOf(kind, manager, minutes), live, object);
+  trackUpdate(writeContext(kind, manager, minutes), live, object);
   return object;
 }
 
@@ -57,9 +57,9 @@ export function managers(object: KubeObject): string[] {
   return (object.metadata.managedFields ?? []).map((entry) => `${entry.manager} ${entry.operation}`);
 }
 
-export function catchConflict(body: () => unknown): { message: string; causes: StatusCause[] } {
+export function catchConflict(action: () => unknown): { message: string; causes: StatusCause[] } {
   try {
-    body();
+    action();
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 409) throw error;
     return { message: error.message, causes: error.status.details?.causes ?? [] };
@@ -67,7 +67,7 @@ export function catchConflict(body: () => unknown): { message: string; causes: S
   return { message: 'no conflict', causes: [] };
 }
 
-export const config = (data: Record<string, string>, metadata: object = {}) => ({
+export const configMapWith = (data: Record<string, string>, metadata: object = {}) => ({
   metadata: { name: 'c', ...metadata },
   data,
 });

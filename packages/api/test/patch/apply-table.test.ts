@@ -44,7 +44,7 @@ const orderRows: readonly ApplyCase[] = orders.flatMap(([live, intent, result]):
       name: `items [${live}] with [${intent}] stand as [${result}]`,
       kind: podKind,
       steps: [update('u', withContainerNames(...splitNames(live))), apply('m', withContainerNames(...splitNames(intent)))],
-      becomes: withContainerNames(...splitNames(result)),
+      expected: withContainerNames(...splitNames(result)),
     },
     {
       name: `values [${live}] with [${intent}] stand as [${result}]`,
@@ -52,7 +52,7 @@ const orderRows: readonly ApplyCase[] = orders.flatMap(([live, intent, result]):
         update('u', finalizers(...qualified(...splitNames(live)))),
         apply('m', finalizers(...qualified(...splitNames(intent)))),
       ],
-      becomes: { metadata: { name: 'x', finalizers: qualified(...splitNames(result)) } },
+      expected: { metadata: { name: 'x', finalizers: qualified(...splitNames(result)) } },
     },
   ];
 });
@@ -60,17 +60,17 @@ const orderRows: readonly ApplyCase[] = orders.flatMap(([live, intent, result]):
 for (const row of [...leafRows, ...listRows, ...orderRows]) t.test(row.name, async (t) => runCase(t, row));
 
 function runCase(t: Test, row: ApplyCase): void {
-  const { kind = configMapKind, steps, becomes, owners } = row;
+  const { kind = configMapKind, steps, expected, owners } = row;
   let live: KubeObject | undefined;
   for (const [stepIndex, step] of steps.entries()) {
-    const conflicts = conflictsOf(() => {
+    const conflicts = catchConflicts(() => {
       live = performStep(kind, live, step, stepIndex);
     });
     t.strictSame(conflicts, [...(step.conflicts ?? [])].sort(), `conflicts of step ${stepIndex + 1}`);
   }
   if (live === undefined) throw new Error('nothing was written');
   const { managedFields = [], ...metadata } = live.metadata;
-  for (const [field, value] of Object.entries(becomes ?? {})) {
+  for (const [field, value] of Object.entries(expected ?? {})) {
     const actualValue: unknown = field === 'metadata' ? metadata : live[field];
     t.strictSame(JSON.parse(JSON.stringify(actualValue ?? null)), JSON.parse(JSON.stringify(value ?? null)), field);
   }
@@ -94,14 +94,14 @@ function performStep(kind: KindInfo, live: KubeObject | undefined, step: Step, s
   const metadata = { name: 'x', ...(typeof bodyMetadata === 'object' ? bodyMetadata : {}) };
   const { object } = decodeObject(kind, { ...body, metadata });
   const nowMs = Date.parse('2026-01-01T00:00:00Z') + stepIndex * 1_000;
-  const context = { kind, manager: step.by, subresource: step.subresource ?? '', nowMs };
+  const context = { kind, manager: step.manager, subresource: step.subresource ?? '', nowMs };
   if (step.apply !== undefined) return applyIntent({ ...context, force: step.force === true }, live, object);
   if (live !== undefined) object.metadata.managedFields = structuredClone(live.metadata.managedFields ?? []);
   trackUpdate(context, live, object);
   return object;
 }
 
-function conflictsOf(write: () => void): string[] {
+function catchConflicts(write: () => void): string[] {
   try {
     write();
     return [];

@@ -4,7 +4,7 @@ import { apiErrorOf } from '../support.js';
 import {
   apply,
   catchConflict,
-  config,
+  configMapWith,
   templateWith,
   deployment,
   fieldsOf,
@@ -55,18 +55,18 @@ t.test('a managedFields entry lists the applied fields in the FieldsV1 format', 
 });
 
 t.test('two managers that apply the same value share the field without a conflict', async (t) => {
-  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
-  const afterSecond = apply(configMapKind, 'two', afterFirst, config({ a: '1' }));
+  const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2' }));
+  const afterSecond = apply(configMapKind, 'two', afterFirst, configMapWith({ a: '1' }));
   t.strictSame(afterSecond.data, { a: '1', b: '2' });
   t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
   t.strictSame(fieldsOf(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
-  const third = apply(configMapKind, 'one', afterSecond, config({ b: '2' }));
+  const third = apply(configMapKind, 'one', afterSecond, configMapWith({ b: '2' }));
   t.strictSame(third.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
 });
 
 t.test('a field that its only manager leaves out is removed', async (t) => {
-  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }, { labels: { x: 'y' } }));
-  const afterSecond = apply(configMapKind, 'one', afterFirst, config({ a: '1' }));
+  const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2' }, { labels: { x: 'y' } }));
+  const afterSecond = apply(configMapKind, 'one', afterFirst, configMapWith({ a: '1' }));
   t.strictSame(afterSecond.data, { a: '1' });
   t.notOk('x' in (afterSecond.metadata.labels ?? {}));
 });
@@ -79,9 +79,9 @@ t.test('a struct that its only manager omits is removed with its defaults', asyn
     spec: { containers: [{ name: 'c', image: 'i', ...container }] },
   });
   const port = { path: '/', port: 80 };
-  const applied = apply(podKind, 'a', undefined, podOf({ readinessProbe: { httpGet: port } }));
+  const appliedObject = apply(podKind, 'a', undefined, podOf({ readinessProbe: { httpGet: port } }));
   const probe = { httpGet: { ...port, scheme: 'HTTP' }, periodSeconds: 10 };
-  const { metadata } = applied;
+  const { metadata } = appliedObject;
   const live = { ...podOf({ readinessProbe: probe }), metadata };
   t.strictSame(apply(podKind, 'a', live, podOf({})).spec, podOf({}).spec);
   const shared = update(podKind, 'b', live, podOf({ readinessProbe: { ...probe, periodSeconds: 5 } }));
@@ -113,51 +113,51 @@ t.test('a conflict with an update shows its API version, and paths show the keys
   t.equal(causes.length, 2);
 });
 
-const annotation = 'kubectl.kubernetes.io/last-applied-configuration';
-const clientSide = (data: Record<string, string>) =>
+const lastAppliedKey = 'kubectl.kubernetes.io/last-applied-configuration';
+const clientSideApply = (data: Record<string, string>) =>
   update(
     configMapKind,
     'kubectl-client-side-apply',
     undefined,
-    config(data, { annotations: { [annotation]: JSON.stringify(config(data)) } }),
+    configMapWith(data, { annotations: { [lastAppliedKey]: JSON.stringify(configMapWith(data)) } }),
   );
 
 t.test('kubectl can switch from client-side to server-side apply without conflicts', async (t) => {
-  const applied = apply(configMapKind, 'kubectl', clientSide({ a: '1', b: '1' }), config({ a: '2', b: '1' }));
-  t.strictSame(applied.data, { a: '2', b: '1' });
-  const written: unknown = JSON.parse(applied.metadata.annotations?.[annotation] ?? '');
+  const appliedObject = apply(configMapKind, 'kubectl', clientSideApply({ a: '1', b: '1' }), configMapWith({ a: '2', b: '1' }));
+  t.strictSame(appliedObject.data, { a: '2', b: '1' });
+  const written: unknown = JSON.parse(appliedObject.metadata.annotations?.[lastAppliedKey] ?? '');
   t.match(written, { data: { a: '2', b: '1' } }, 'the last-applied annotation is updated');
   t.throws(
-    () => apply(configMapKind, 'other', clientSide({ a: '1' }), config({ a: '2' })),
+    () => apply(configMapKind, 'other', clientSideApply({ a: '1' }), configMapWith({ a: '2' })),
     /conflict with "kubectl-client-side-apply" using v1: .data.a/,
     'managers other than kubectl get a conflict',
   );
 });
 
 t.test('a change by another manager since the last client-side apply is a conflict', async (t) => {
-  const changed = update(
+  const changedObject = update(
     configMapKind,
     'kubectl-edit',
-    clientSide({ a: '1', b: '1' }),
-    config({ a: '9', b: '1' }, { annotations: { [annotation]: JSON.stringify(config({ a: '1', b: '1' })) } }),
+    clientSideApply({ a: '1', b: '1' }),
+    configMapWith({ a: '9', b: '1' }, { annotations: { [lastAppliedKey]: JSON.stringify(configMapWith({ a: '1', b: '1' })) } }),
   );
   const { message } = catchConflict(() =>
-    apply(configMapKind, 'kubectl', changed, config({ a: '2', b: '2' })),
+    apply(configMapKind, 'kubectl', changedObject, configMapWith({ a: '2', b: '2' })),
   );
   t.equal(message, 'Apply failed with 1 conflict: conflict with "kubectl-edit" using v1: .data.a');
 });
 
 t.test('force takes over fields, and other managers lose them', async (t) => {
-  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
-  const afterSecond = apply(configMapKind, 'two', afterFirst, config({ a: '9' }), { force: true });
+  const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2' }));
+  const afterSecond = apply(configMapKind, 'two', afterFirst, configMapWith({ a: '9' }), { force: true });
   t.strictSame(afterSecond.data, { a: '9', b: '2' });
   t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
   t.strictSame(fieldsOf(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
 });
 
 t.test('an update owns the fields that it changes, and removed fields lose their owner', async (t) => {
-  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2', c: '3' }));
-  const afterSecond = update(configMapKind, 'kubectl-edit', afterFirst, config({ a: '9', b: '2' }), 1);
+  const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1', b: '2', c: '3' }));
+  const afterSecond = update(configMapKind, 'kubectl-edit', afterFirst, configMapWith({ a: '9', b: '2' }), 1);
   t.strictSame(fieldsOf(afterSecond, 'one'), { 'f:data': { 'f:b': {} } });
   t.strictSame(fieldsOf(afterSecond, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
   t.strictSame(managers(afterSecond), ['one Apply', 'kubectl-edit Update']);
@@ -165,10 +165,10 @@ t.test('an update owns the fields that it changes, and removed fields lose their
 
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {
   const afterFirst = apply(deploymentKind, 'one', undefined, deployment(templateWith({ name: 'a', image: 'a' })));
-  const both = apply(deploymentKind, 'two', afterFirst, deployment(templateWith({ name: 'b', image: 'b' })));
+  const withBothContainers = apply(deploymentKind, 'two', afterFirst, deployment(templateWith({ name: 'b', image: 'b' })));
   const containerNamesOf = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
-  t.strictSame(containerNamesOf(both), ['"name":"a"', '"name":"b"']);
-  const afterRemoval = apply(deploymentKind, 'one', both, deployment({ template: { spec: {} } }));
+  t.strictSame(containerNamesOf(withBothContainers), ['"name":"a"', '"name":"b"']);
+  const afterRemoval = apply(deploymentKind, 'one', withBothContainers, deployment({ template: { spec: {} } }));
   t.strictSame(containerNamesOf(afterRemoval), ['"name":"b"']);
 });
 
@@ -194,23 +194,23 @@ t.test('a port without a protocol matches the live port with the default protoco
 });
 
 t.test('an atomic list has one owner and is replaced whole', async (t) => {
-  const body = (args: string[]) => deployment(templateWith({ name: 'a', args }));
-  const afterFirst = apply(deploymentKind, 'one', undefined, body(['1', '2']));
+  const bodyWithArgs = (args: string[]) => deployment(templateWith({ name: 'a', args }));
+  const afterFirst = apply(deploymentKind, 'one', undefined, bodyWithArgs(['1', '2']));
   t.match(
-    catchConflict(() => apply(deploymentKind, 'two', afterFirst, body(['1']))).message,
+    catchConflict(() => apply(deploymentKind, 'two', afterFirst, bodyWithArgs(['1']))).message,
     /containers\[name="a"\]\.args$/,
   );
-  t.match(apply(deploymentKind, 'one', afterFirst, body(['3'])).spec, {
+  t.match(apply(deploymentKind, 'one', afterFirst, bodyWithArgs(['3'])).spec, {
     template: { spec: { containers: [{ args: ['3'] }] } },
   });
 });
 
 t.test('each value of a set belongs to the manager that applied it', async (t) => {
-  const body = (...finalizers: string[]) => config({}, { finalizers });
-  const afterFirst = apply(configMapKind, 'one', undefined, body('a/a'));
-  const afterSecond = apply(configMapKind, 'two', afterFirst, body('b/b'));
+  const bodyWithFinalizers = (...finalizers: string[]) => configMapWith({}, { finalizers });
+  const afterFirst = apply(configMapKind, 'one', undefined, bodyWithFinalizers('a/a'));
+  const afterSecond = apply(configMapKind, 'two', afterFirst, bodyWithFinalizers('b/b'));
   t.strictSame(afterSecond.metadata.finalizers, ['a/a', 'b/b']);
-  t.strictSame(apply(configMapKind, 'one', afterSecond, body()).metadata.finalizers, ['b/b']);
+  t.strictSame(apply(configMapKind, 'one', afterSecond, bodyWithFinalizers()).metadata.finalizers, ['b/b']);
 });
 
 t.test('a duplicate key in an applied list is refused', async (t) => {
@@ -229,15 +229,15 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
     'on creation too',
   );
   t.match(
-    apiErrorOf(() => apply(configMapKind, 'one', undefined, config({}, { finalizers: ['a/a', 'a/a'] }))),
+    apiErrorOf(() => apply(configMapKind, 'one', undefined, configMapWith({}, { finalizers: ['a/a', 'a/a'] }))),
     /\.metadata\.finalizers: duplicate entries for key \[="a\/a"\]$/,
   );
 });
 
 t.test('applying the same object again changes nothing, not even the managedFields timestamp', async (t) => {
-  const body = config({ a: '1' });
+  const body = configMapWith({ a: '1' });
   const afterFirst = apply(configMapKind, 'one', undefined, body);
   t.strictSame(apply(configMapKind, 'one', afterFirst, body, { minutes: 5 }), afterFirst);
-  const changed = apply(configMapKind, 'one', afterFirst, config({ a: '2' }), { minutes: 5 });
-  t.equal(changed.metadata.managedFields?.[0]?.time, '2026-01-01T12:05:00Z');
+  const changedObject = apply(configMapKind, 'one', afterFirst, configMapWith({ a: '2' }), { minutes: 5 });
+  t.equal(changedObject.metadata.managedFields?.[0]?.time, '2026-01-01T12:05:00Z');
 });

@@ -12,8 +12,8 @@ import {
 import {
   apply,
   catchConflict,
-  config,
-  contextOf,
+  configMapWith,
+  writeContext,
   deployment,
   fieldsOf,
   managers,
@@ -21,18 +21,18 @@ import {
 } from './apply-support.js';
 
 t.test('fields without a manager belong to before-first-apply', async (t) => {
-  const { object: live } = decodeObject(configMapKind, config({ a: '1' }));
+  const { object: live } = decodeObject(configMapKind, configMapWith({ a: '1' }));
   t.match(
-    catchConflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message,
+    catchConflict(() => apply(configMapKind, 'one', live, configMapWith({ a: '2' }))).message,
     /conflict with "before-first-apply" using v1: \.data\.a$/,
   );
-  const same = apply(configMapKind, 'one', live, config({ a: '1' }));
+  const same = apply(configMapKind, 'one', live, configMapWith({ a: '1' }));
   t.strictSame(managers(same), ['one Apply', 'before-first-apply Update']);
 });
 
 t.test('the name, the namespace and server-set metadata have no manager', async (t) => {
   const metadata = { namespace: 'n', uid: 'u', resourceVersion: '1', generation: 1 };
-  t.strictSame(fieldsOf(update(configMapKind, 'm', undefined, config({ a: '1' }, metadata)), 'm'), {
+  t.strictSame(fieldsOf(update(configMapKind, 'm', undefined, configMapWith({ a: '1' }, metadata)), 'm'), {
     'f:data': { '.': {}, 'f:a': {} },
   });
 });
@@ -41,7 +41,7 @@ t.test('each subresource has a separate managedFields entry', async (t) => {
   const afterFirst = update(deploymentKind, 'm', undefined, deployment({ replicas: 1 }));
   const updatedObject = structuredClone(afterFirst);
   updatedObject.status = { replicas: 1 };
-  trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...afterFirst, status: {} }, updatedObject);
+  trackUpdate(writeContext(deploymentKind, 'm', 1, 'status'), { ...afterFirst, status: {} }, updatedObject);
   t.strictSame(
     updatedObject.metadata.managedFields?.map((entry) => [entry.subresource, entry.fieldsV1]),
     [
@@ -52,12 +52,12 @@ t.test('each subresource has a separate managedFields entry', async (t) => {
 });
 
 t.test('managedFields have at most ten updates: the oldest become ancient-changes', async (t) => {
-  let live = update(configMapKind, 'm00', undefined, config({ k00: '' }));
+  let live = update(configMapKind, 'm00', undefined, configMapWith({ k00: '' }));
   const data: Record<string, string> = { k00: '' };
   for (let at = 1; at < 15; at += 1) {
     const name = String(at).padStart(2, '0');
     data[`k${name}`] = '';
-    live = update(configMapKind, `m${name}`, live, config({ ...data }), at);
+    live = update(configMapKind, `m${name}`, live, configMapWith({ ...data }), at);
   }
   const entries = live.metadata.managedFields ?? [];
   t.equal(entries.length, 10);
@@ -67,10 +67,10 @@ t.test('managedFields have at most ten updates: the oldest become ancient-change
 });
 
 t.test('empty managedFields remove all owners', async (t) => {
-  const afterFirst = apply(configMapKind, 'one', undefined, config({ a: '1' }));
+  const afterFirst = apply(configMapKind, 'one', undefined, configMapWith({ a: '1' }));
   for (const managedFields of [[{}], []]) {
-    const cleared = update(configMapKind, 'two', afterFirst, config({ a: '1' }, { managedFields }));
-    t.equal(cleared.metadata.managedFields, undefined);
+    const clearedObject = update(configMapKind, 'two', afterFirst, configMapWith({ a: '1' }, { managedFields }));
+    t.equal(clearedObject.metadata.managedFields, undefined);
   }
 });
 
@@ -79,18 +79,18 @@ t.test('invalid managedFields from a client do not break the next apply', async 
     { manager: 'x', operation: 'Update', fieldsV1: { 'k:{broken': {}, 'f:data': { 'f:a': {} } } },
     { manager: 'y', operation: 'Apply', fieldsV1: { 'f:data': 'text', 'v:': {} } },
   ];
-  const { object: live } = decodeObject(configMapKind, config({ a: '1' }, { managedFields: invalidEntries }));
-  t.match(catchConflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message, /\.data\.a$/);
-  t.strictSame(apply(configMapKind, 'one', live, config({ a: '2' }), { force: true }).data, { a: '2' });
+  const { object: live } = decodeObject(configMapKind, configMapWith({ a: '1' }, { managedFields: invalidEntries }));
+  t.match(catchConflict(() => apply(configMapKind, 'one', live, configMapWith({ a: '2' }))).message, /\.data\.a$/);
+  t.strictSame(apply(configMapKind, 'one', live, configMapWith({ a: '2' }), { force: true }).data, { a: '2' });
 });
 
 t.test('a client may overwrite managedFields, but only with valid entries', async (t) => {
-  const live = update(configMapKind, 'kubectl-client-side-apply', undefined, config({ a: '1' }));
+  const live = update(configMapKind, 'kubectl-client-side-apply', undefined, configMapWith({ a: '1' }));
   const entry = { ...live.metadata.managedFields?.[0], manager: 'kubectl', operation: 'Apply' as const };
   const rewrite = (managedFields: object[]) => {
     const updatedObject = structuredClone(live);
     updatedObject.metadata.managedFields = managedFields;
-    trackUpdate(contextOf(configMapKind, 'kubectl', 1), live, updatedObject);
+    trackUpdate(writeContext(configMapKind, 'kubectl', 1), live, updatedObject);
     return managers(updatedObject);
   };
   t.strictSame(rewrite([entry]), ['kubectl Apply']);
@@ -129,11 +129,11 @@ t.test('long lists with several managers take linear time', async (t) => {
     return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [container] } };
   };
   const cpuAtStart = process.cpuUsage();
-  const afterFirst = applyIntent({ ...contextOf(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
-  const afterSecond = applyIntent({ ...contextOf(podKind, 'b'), force: true }, afterFirst, podWith('y', 4_000, true));
-  const changed = podWith('z', 4_000);
-  trackUpdate(contextOf(podKind, 'c'), afterSecond, { ...changed, metadata: structuredClone(afterSecond.metadata) });
-  const finalPod = applyIntent({ ...contextOf(podKind, 'b'), force: true }, afterSecond, podWith('y', 1));
+  const afterFirst = applyIntent({ ...writeContext(podKind, 'a'), force: false }, undefined, podWith('x', 4_000));
+  const afterSecond = applyIntent({ ...writeContext(podKind, 'b'), force: true }, afterFirst, podWith('y', 4_000, true));
+  const changedObject = podWith('z', 4_000);
+  trackUpdate(writeContext(podKind, 'c'), afterSecond, { ...changedObject, metadata: structuredClone(afterSecond.metadata) });
+  const finalPod = applyIntent({ ...writeContext(podKind, 'b'), force: true }, afterSecond, podWith('y', 1));
   const { user, system } = process.cpuUsage(cpuAtStart);
   t.equal(JSON.stringify(finalPod.spec).match(/"value":"y"/g)?.length, 1);
   t.ok(user + system < 4_000_000, `${user + system} µs`);
@@ -153,14 +153,14 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
     data: Object.fromEntries(Array.from({ length: items }, (_, at) => [`k${at}`, ''])),
   });
   const force = false;
-  const pod = applyIntent({ ...contextOf(podKind, 'a'), force }, undefined, podWith(count, 'x'));
-  const map = applyIntent({ ...contextOf(configMapKind, 'a'), force }, undefined, mapWith(2 * count));
+  const pod = applyIntent({ ...writeContext(podKind, 'a'), force }, undefined, podWith(count, 'x'));
+  const map = applyIntent({ ...writeContext(configMapKind, 'a'), force }, undefined, mapWith(2 * count));
   const cpuAtStart = process.cpuUsage();
-  const shrunk = applyIntent({ ...contextOf(podKind, 'a'), force }, pod, podWith(1, 'x'));
+  const shrunk = applyIntent({ ...writeContext(podKind, 'a'), force }, pod, podWith(1, 'x'));
   t.strictSame(shrunk.spec, podWith(1, 'x').spec);
-  t.strictSame(applyIntent({ ...contextOf(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
+  t.strictSame(applyIntent({ ...writeContext(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
   const { causes } = catchConflict(() =>
-    applyIntent({ ...contextOf(podKind, 'b'), force }, pod, podWith(count, 'y')),
+    applyIntent({ ...writeContext(podKind, 'b'), force }, pod, podWith(count, 'y')),
   );
   t.equal(causes.length, count);
   const { user, system } = process.cpuUsage(cpuAtStart);
@@ -195,12 +195,12 @@ t.test('conflicts and ownership transfers work across API versions', async (t) =
     },
   ]);
   const fullSpec = { scaleTargetRef, maxReplicas: 3, targetCPUUtilizationPercentage: 60 };
-  for (const changed of [
+  for (const changedObject of [
     apply(v1, 'older', live, spec(60), { force: true }),
     update(v1, 'older', live, { metadata, spec: fullSpec }),
   ]) {
-    t.notMatch(fieldsOf(changed, 'newer'), { 'f:spec': { 'f:metrics': {} } });
-    t.match(fieldsOf(changed, 'newer'), { 'f:spec': { 'f:maxReplicas': {} } });
-    t.match(fieldsOf(changed, 'older'), { 'f:spec': { 'f:targetCPUUtilizationPercentage': {} } });
+    t.notMatch(fieldsOf(changedObject, 'newer'), { 'f:spec': { 'f:metrics': {} } });
+    t.match(fieldsOf(changedObject, 'newer'), { 'f:spec': { 'f:maxReplicas': {} } });
+    t.match(fieldsOf(changedObject, 'older'), { 'f:spec': { 'f:targetCPUUtilizationPercentage': {} } });
   }
 });

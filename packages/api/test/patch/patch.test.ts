@@ -244,22 +244,22 @@ t.test('repeated copies of a document into itself are refused', async (t) => {
 });
 
 t.test('a patch cannot nest a document too deeply', async (t) => {
-  const chain = (levels: number): object => (levels === 0 ? {} : { a: chain(levels - 1) });
+  const buildNestedObject = (levels: number): object => (levels === 0 ? {} : { a: buildNestedObject(levels - 1) });
   const deepestPath = '/a'.repeat(90);
   const nestingMoves = Array.from({ length: 90 }, (_, at) => ({
     op: 'move',
     from: `/${at}`,
     path: `/${at + 1}${deepestPath}`,
   }));
-  const chains = Object.fromEntries(Array.from({ length: 91 }, (_, at) => [String(at), chain(90)]));
+  const nestedObjects = Object.fromEntries(Array.from({ length: 91 }, (_, at) => [String(at), buildNestedObject(90)]));
   const expectedError = /^422 .*nested deeper than 100 levels$/;
   t.match(
-    apiErrorOf(() => jsonPatch(chains, nestingMoves)),
+    apiErrorOf(() => jsonPatch(nestedObjects, nestingMoves)),
     expectedError,
   );
-  const copied = [...nestingMoves, { op: 'copy', from: '/90', path: '/b' }];
+  const movesThenCopy = [...nestingMoves, { op: 'copy', from: '/90', path: '/b' }];
   t.match(
-    apiErrorOf(() => jsonPatch(chains, copied)),
+    apiErrorOf(() => jsonPatch(nestedObjects, movesThenCopy)),
     expectedError,
   );
 });

@@ -63,7 +63,7 @@ for (const [kind, path, mergeKey] of mergedLists) {
     const numeric = ['containerPort', 'port'].includes(mergeKey);
     const [one, two, three] = numeric ? [1, 2, 3] : ['a', 'b', 'c'];
     const item = (value: unknown, fields: object = {}) => ({ [mergeKey]: value, ...fields });
-    const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
+    const patch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
     const target = nestAt(path, [item(one, { x: 1, y: 1 }), item(two)]);
     t.strictSame(
       patch(target, nestAt(path, [item(one, { y: 2 })])),
@@ -119,7 +119,7 @@ const replacedLists: readonly (readonly [kind: string, path: string])[] = [
 
 for (const [kind, path] of replacedLists) {
   t.test(`${kind} ${path} is replaced`, async (t) => {
-    const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
+    const patch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
     const target = nestAt(path, [{ name: 'a', x: 1 }]);
     t.strictSame(patch(target, nestAt(path, [{ name: 'b' }])), nestAt(path, [{ name: 'b' }]));
     t.strictSame(patch(target, nestAt(path, [])), nestAt(path, []));

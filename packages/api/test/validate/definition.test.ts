@@ -176,8 +176,8 @@ t.test('an established CRD cannot change its scope or kind, or drop a stored ver
     ...crdWith(),
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },
   };
-  const changed = { ...crdWith({ scope: 'Cluster', names: { ...validNames, kind: 'Y' } }), status: oldCrd.status };
-  t.strictSame(validationErrors(changed, oldCrd), [
+  const changedCrd = { ...crdWith({ scope: 'Cluster', names: { ...validNames, kind: 'Y' } }), status: oldCrd.status };
+  t.strictSame(validationErrors(changedCrd, oldCrd), [
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);

@@ -15,7 +15,7 @@ import {
 const stringType = { type: 'string' };
 const integer = { type: 'integer' };
 const numberType = { type: 'number' };
-const bool = { type: 'boolean' };
+const booleanType = { type: 'boolean' };
 const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
   properties,
@@ -50,8 +50,8 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [integer, '1', [wrongType('integer', 'string')]],
   [numberType, 1, []],
   [numberType, 1.5, []],
-  [bool, false, []],
-  [bool, 'true', [wrongType('boolean', 'string')]],
+  [booleanType, false, []],
+  [booleanType, 'true', [wrongType('boolean', 'string')]],
   [objectSchema({}), [], [wrongType('object', 'array')]],
   [listSchema(stringType), {}, [wrongType('array', 'object')]],
   [intOrString, 5, []],
@@ -311,7 +311,7 @@ const defaults: readonly (readonly [schema: Schema, value: unknown, filled: unkn
   [objectSchema({ a: { ...stringType, default: 'd', nullable: true } }), { a: null }, { a: null }],
   [objectSchema({ a: stringType }), { a: null }, {}],
   [objectSchema({ a: { ...stringType, nullable: true } }), { a: null }, { a: null }],
-  [objectSchema({ a: { ...bool, default: false } }), {}, { a: false }],
+  [objectSchema({ a: { ...booleanType, default: false } }), {}, { a: false }],
   [objectSchema({ a: { ...integer, default: 0 } }), {}, { a: 0 }],
   [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), {}, {}],
   [objectSchema({ a: objectSchema({ b: { ...stringType, default: 'd' } }) }), { a: {} }, { a: { b: 'd' } }],
@@ -345,8 +345,8 @@ t.test('defaults are set', async (t) => {
 });
 
 const namedItem = (name: string, overrides: object = {}) => ({ name, ...overrides });
-const byName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
-const byPort: Schema = {
+const keyedByName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
+const keyedByPort: Schema = {
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': ['port', 'protocol'],
 };
@@ -358,15 +358,15 @@ t.test('items of sets and map lists are unique', async (t) => {
     [listSchema(stringType, { 'x-kubernetes-list-type': 'set' }), ['a', 'b', 'a'], ['x[2]: Duplicate value: "a"']],
     [listSchema(stringType, { 'x-kubernetes-list-type': 'atomic' }), ['a', 'a'], []],
     [listSchema(stringType), ['a', 'a'], []],
-    [listSchema(objectSchema({ name: stringType }), byName), [namedItem('a'), namedItem('b')], []],
+    [listSchema(objectSchema({ name: stringType }), keyedByName), [namedItem('a'), namedItem('b')], []],
     [
-      listSchema(objectSchema({ name: stringType }), byName),
+      listSchema(objectSchema({ name: stringType }), keyedByName),
       [namedItem('a'), namedItem('a', { v: 1 })],
       ['x[1]: Duplicate value: {"name":"a"}'],
     ],
-    [listSchema(port, byPort), [{ port: 1, protocol: 'UDP' }, { port: 1 }], []],
+    [listSchema(port, keyedByPort), [{ port: 1, protocol: 'UDP' }, { port: 1 }], []],
     [
-      listSchema(port, byPort),
+      listSchema(port, keyedByPort),
       [{ port: 1, protocol: 'TCP' }, { port: 1 }],
       ['x[1]: Duplicate value: {"port":1,"protocol":"TCP"}'],
     ],
@@ -387,8 +387,8 @@ t.test('items of sets and map lists are unique', async (t) => {
 
 t.test('embedded objects must have a kind and an apiVersion', async (t) => {
   const schema = objectSchema({ one: embedded, many: listSchema(embedded) });
-  const complete = { apiVersion: 'v1', kind: 'Pod' };
-  t.strictSame(embeddedErrors(schema, { one: complete, many: [complete] }, ''), []);
+  const validObject = { apiVersion: 'v1', kind: 'Pod' };
+  t.strictSame(embeddedErrors(schema, { one: validObject, many: [validObject] }, ''), []);
   t.strictSame(
     embeddedErrors(schema, { one: { kind: 'Pod' }, many: [{}] }, '').map(
       ({ field, message }) => `${field}: ${message}`,

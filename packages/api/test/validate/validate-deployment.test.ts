@@ -34,9 +34,9 @@ t.test('the selector of a workload must match its template, and is immutable', a
   t.strictSame(deploymentErrors({ selector: { matchLabels: { app: 'y' } } }), [
     'spec.template.metadata.labels: Invalid value: {"app":"x"}: `selector` does not match template `labels`',
   ]);
-  const changed = workload({ selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } });
+  const withNewSelector = workload({ selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } });
   for (const kind of [deploymentKind, replicaSetKind])
-    t.match(findings(kind, changed, workload({})), [
+    t.match(findings(kind, withNewSelector, workload({})), [
       /^spec.selector: Invalid value: .*: field is immutable$/,
     ]);
 });

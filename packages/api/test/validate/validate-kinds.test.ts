@@ -140,11 +140,11 @@ t.test("a node's podCIDRs and providerID can be set only once", async (t) => {
     'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid',
     'spec.providerID: Forbidden: node updates may not change providerID except from "" to valid',
   ]);
-  const changed = 'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid';
-  t.strictSame(errorsOf(nodeKind, { spec: { ...spec, podCIDR: '10.0.2.0/24' } }, { spec }), [changed]);
+  const podCidrError = 'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid';
+  t.strictSame(errorsOf(nodeKind, { spec: { ...spec, podCIDR: '10.0.2.0/24' } }, { spec }), [podCidrError]);
   t.strictSame(
     errorsOf(nodeKind, { spec: { podCIDR: '10.0.2.0/24' } }, { spec: { podCIDR: '10.0.1.0/24' } }),
-    [changed],
+    [podCidrError],
   );
   t.strictSame(errorsOf(nodeKind, { spec: { podCIDR: '10.0.1.0' } }), [
     'spec.podCIDRs[0]: Invalid value: "10.0.1.0": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
@@ -319,30 +319,30 @@ t.test('role rules must name verbs and resources', async (t) => {
 
 t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot change its roleRef', async (t) => {
   const roleRef = { kind: 'ClusterRole', name: 'r' };
-  const binding = (kind: KindInfo, subjects: object[], overrides: object = {}) =>
+  const bindingErrors = (kind: KindInfo, subjects: object[], overrides: object = {}) =>
     errorsOf(kind, { roleRef, subjects, ...overrides }).map(shorten);
-  const account = { kind: 'ServiceAccount', name: 's' };
+  const serviceAccount = { kind: 'ServiceAccount', name: 's' };
   t.strictSame(
-    binding(roleBindingKind, [account, { kind: 'User', name: 'any@one' }, { kind: 'Group', name: 'g' }]),
+    bindingErrors(roleBindingKind, [serviceAccount, { kind: 'User', name: 'any@one' }, { kind: 'Group', name: 'g' }]),
     [],
   );
-  t.strictSame(binding(clusterRoleBindingKind, [account]), ['subjects[0].namespace: Required value']);
-  t.strictSame(binding(clusterRoleBindingKind, [{ ...account, namespace: 'n' }]), []);
-  t.strictSame(binding(roleBindingKind, [{ kind: 'Robot' }, { ...account, name: 'S', apiGroup: 'x' }]), [
+  t.strictSame(bindingErrors(clusterRoleBindingKind, [serviceAccount]), ['subjects[0].namespace: Required value']);
+  t.strictSame(bindingErrors(clusterRoleBindingKind, [{ ...serviceAccount, namespace: 'n' }]), []);
+  t.strictSame(bindingErrors(roleBindingKind, [{ kind: 'Robot' }, { ...serviceAccount, name: 'S', apiGroup: 'x' }]), [
     'subjects[0].name: Required value',
     'subjects[0].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"',
     'subjects[1].name: Invalid value: "S": a lowercase RFC 1123 subdomain',
     'subjects[1].apiGroup: Unsupported value: "x": supported values: ""',
   ]);
-  t.strictSame(binding(roleBindingKind, [{ kind: 'User', name: 'u', apiGroup: 'x' }]), [
+  t.strictSame(bindingErrors(roleBindingKind, [{ kind: 'User', name: 'u', apiGroup: 'x' }]), [
     'subjects[0].apiGroup: Unsupported value: "x": supported values: "rbac.authorization.k8s.io"',
   ]);
-  t.strictSame(binding(roleBindingKind, [], { roleRef: { kind: 'Pod', apiGroup: 'x' } }), [
+  t.strictSame(bindingErrors(roleBindingKind, [], { roleRef: { kind: 'Pod', apiGroup: 'x' } }), [
     'roleRef.apiGroup: Unsupported value: "x": supported values: "rbac.authorization.k8s.io"',
     'roleRef.kind: Unsupported value: "Pod": supported values: "Role", "ClusterRole"',
     'roleRef.name: Required value',
   ]);
-  t.strictSame(binding(clusterRoleBindingKind, [], { roleRef: { kind: 'Role', name: 'a/b' } }), [
+  t.strictSame(bindingErrors(clusterRoleBindingKind, [], { roleRef: { kind: 'Role', name: 'a/b' } }), [
     'roleRef.kind: Unsupported value: "Role": supported values: "ClusterRole"',
     'roleRef.name: Invalid value: "a/b": may not contain \'/\'',
   ]);

@@ -325,16 +325,16 @@ const updateErrors = (oldSpec: object, newSpec: object) =>
 const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
 t.test('a pod update may add tolerations or change tolerationSeconds, but not remove any', async (t) => {
-  const a = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
-  const b = { key: 'b', operator: 'Exists' };
+  const tolerationA = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
+  const tolerationB = { key: 'b', operator: 'Exists' };
   const tolerationError =
     'spec.tolerations: Forbidden: existing toleration can not be modified except its tolerationSeconds';
-  t.strictSame(updateErrors({ tolerations: [a] }, { tolerations: [b, { ...a, tolerationSeconds: 9 }] }), []);
-  t.strictSame(updateErrors({ tolerations: [{ ...a, tolerationSeconds: 9 }] }, { tolerations: [a] }), []);
-  t.strictSame(updateErrors({}, { tolerations: [a] }), []);
-  t.strictSame(updateErrors({ tolerations: [a, b] }, { tolerations: [a] }), [tolerationError]);
-  t.strictSame(updateErrors({ tolerations: [a] }, {}), [tolerationError]);
-  t.strictSame(updateErrors({ tolerations: [a] }, { tolerations: [{ ...a, effect: 'NoSchedule' }] }), [
+  t.strictSame(updateErrors({ tolerations: [tolerationA] }, { tolerations: [tolerationB, { ...tolerationA, tolerationSeconds: 9 }] }), []);
+  t.strictSame(updateErrors({ tolerations: [{ ...tolerationA, tolerationSeconds: 9 }] }, { tolerations: [tolerationA] }), []);
+  t.strictSame(updateErrors({}, { tolerations: [tolerationA] }), []);
+  t.strictSame(updateErrors({ tolerations: [tolerationA, tolerationB] }, { tolerations: [tolerationA] }), [tolerationError]);
+  t.strictSame(updateErrors({ tolerations: [tolerationA] }, {}), [tolerationError]);
+  t.strictSame(updateErrors({ tolerations: [tolerationA] }, { tolerations: [{ ...tolerationA, effect: 'NoSchedule' }] }), [
     tolerationError,
   ]);
 });
@@ -346,10 +346,10 @@ t.test('a pod update may change images, shorten the deadline and remove scheduli
     [immutableError],
     'the new tag changes the default imagePullPolicy, which is immutable',
   );
-  const alwaysPulling = (image: string) => ({
+  const specWithPullAlways = (image: string) => ({
     containers: [{ name: 'a', image, imagePullPolicy: 'Always' }],
   });
-  t.strictSame(updateErrors(alwaysPulling('i'), alwaysPulling('j')), []);
+  t.strictSame(updateErrors(specWithPullAlways('i'), specWithPullAlways('j')), []);
   t.strictSame(updateErrors({}, { nodeName: 'n' }), [immutableError]);
   t.strictSame(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableError]);
   const deadline = (seconds?: number) => (seconds === undefined ? {} : { activeDeadlineSeconds: seconds });

@@ -25,7 +25,7 @@ const crdSpec = {
   names: { plural: 'xs', kind: 'X' },
   versions: [version],
 };
-const csr = Buffer.from(
+const encodedCsr = Buffer.from(
   '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
 ).toString('base64');
 const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
@@ -376,7 +376,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
   ['runtimeclasses', { handler: 'a.b' }, ['handler: Invalid value: "a.b": must not contain dots']],
   ['quota', { spec: { scopes: ['X'] } }, ['spec.scopes: Invalid value: ["X"]: unsupported scope']],
-  ['csr', { spec: { request: csr, signerName: 'e.com/s', usages: ['client auth'] } }, []],
+  ['csr', { spec: { request: encodedCsr, signerName: 'e.com/s', usages: ['client auth'] } }, []],
   [
     'csr',
     { spec: { request: 'AAAA', signerName: 'x', usages: ['x'] } },

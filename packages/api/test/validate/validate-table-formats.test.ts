@@ -6,7 +6,7 @@ import { podWith } from '../support.js';
 import { type Row, type Table, testTables } from '../table-support.js';
 
 const namedObject = (fields: object) => ({ metadata: { name: 'x' }, ...fields });
-const withSpec = (base: object) => (fields: object) => namedObject({ spec: { ...base, ...fields } });
+const withSpec = (baseSpec: object) => (fields: object) => namedObject({ spec: { ...baseSpec, ...fields } });
 const containerPath = 'spec.containers[0]';
 const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
 const fromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
@@ -64,12 +64,12 @@ const workload = (fields: { metadata?: object; spec?: object }) =>
       template: { metadata: { labels: { a: 'b' }, ...fields.metadata }, spec: { ...podSpec, ...fields.spec } },
     },
   });
-const badAnnotation: Row = [
+const badAnnotationRow: Row = [
   { metadata: { annotations: { 'a b': '' } } },
   'spec.template.annotations: Invalid value',
 ];
 const templates: readonly Row[] = [
-  badAnnotation,
+  badAnnotationRow,
   [{ spec: { terminationGracePeriodSeconds: -1 } }],
   [{ spec: { hostNetwork: true, containers: [{ name: 'c', image: 'i', ports: [{ containerPort: 80 }] }] } }],
   [{ spec: { activeDeadlineSeconds: 1 } }, 'spec.template.spec.activeDeadlineSeconds: Forbidden'],
@@ -125,7 +125,7 @@ const tables: readonly Table[] = [
   ],
   ['deployments', templates, workload],
   ['daemonsets', templates, workload],
-  ['statefulsets', [badAnnotation], workload],
+  ['statefulsets', [badAnnotationRow], workload],
   [
     'statefulsets',
     [[{ revisionHistoryLimit: -1 }]],

@@ -4,8 +4,8 @@
 import { podWith } from '../support.js';
 import { ipText as ip, type Row, testTables } from '../table-support.js';
 
-const between = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
-const idRangeText = between(0, 2_147_483_647);
+const rangeText = (min: number, max: number) => `must be between ${min} and ${max}, inclusive`;
+const idRangeText = rangeText(0, 2_147_483_647);
 const modeRangeText = 'must be a number between 0 and 0777 (octal), both inclusive';
 const required = 'requiredDuringSchedulingIgnoredDuringExecution';
 const preferred = 'preferredDuringSchedulingIgnoredDuringExecution';
@@ -368,7 +368,7 @@ const containerRows: readonly Row[] = [
   ],
   [
     { livenessProbe: { tcpSocket: { port: 0 } } },
-    `${containerPath}.livenessProbe.tcpSocket.port: Invalid value: 0: ${between(1, 65_535)}`,
+    `${containerPath}.livenessProbe.tcpSocket.port: Invalid value: 0: ${rangeText(1, 65_535)}`,
   ],
   [
     { livenessProbe: { httpGet: { port: 'a_b', path: '/' } } },

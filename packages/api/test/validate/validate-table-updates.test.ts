@@ -25,8 +25,8 @@ const workload = (status: object) => ({
   spec: { selector: { matchLabels: { a: 'b' } }, template },
   status,
 });
-const configMap = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
-const badHeader = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
+const configMapWith = (finalizers: string[], data = {}) => ({ metadata: { name: 'x', finalizers }, data });
+const badHeaderProbe = { livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a b', value: '' }] } } };
 const serviceWith = (spec: object) => ({ metadata: { name: 's' }, spec: { ports: [{ port: 80 }], ...spec } });
 const event = (overrides: object) => ({
   metadata: { name: 'e', namespace: 'default' },
@@ -82,19 +82,19 @@ const rows: readonly Row[] = [
     `${terms}: Invalid`,
   ],
   ['a gated pod may not get a pod affinity', 'pods', gated(), gated(podAffinity), immutableError],
-  ['a stored invalid finalizer may stay', 'cm', configMap(['mine']), configMap(['mine'], { a: '' })],
+  ['a stored invalid finalizer may stay', 'cm', configMapWith(['mine']), configMapWith(['mine'], { a: '' })],
   [
     'another invalid finalizer may not be added',
     'cm',
-    configMap(['mine']),
-    configMap(['mine', 'new']),
+    configMapWith(['mine']),
+    configMapWith(['mine', 'new']),
     'metadata.finalizers[1]: Invalid',
   ],
   [
     'a pod with a stored validation error may get a new image',
     'pods',
-    podWith({}, badHeader),
-    podWith({}, { ...badHeader, image: 'i:2' }),
+    podWith({}, badHeaderProbe),
+    podWith({}, { ...badHeaderProbe, image: 'i:2' }),
   ],
   [
     'a ClusterIP Service may not get a node port',

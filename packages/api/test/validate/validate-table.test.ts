@@ -193,22 +193,22 @@ const hpaSpec = (overrides: object) => ({
   maxReplicas: 3,
   ...overrides,
 });
-const cpu = (target: object) =>
+const withCpuTarget = (target: object) =>
   hpaSpec({ metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }] });
 const scaleUp = (rules: object) => hpaSpec({ behavior: { scaleUp: rules } });
 const metricPath = 'spec.metrics[0]';
-const autoscalers: readonly Row[] = [
-  [cpu({ type: 'Utilization', averageUtilization: 50 })],
+const hpaRows: readonly Row[] = [
+  [withCpuTarget({ type: 'Utilization', averageUtilization: 50 })],
   [
-    cpu({ type: 'Utilization' }),
+    withCpuTarget({ type: 'Utilization' }),
     `${metricPath}.resource.target.averageUtilization: Required value: must set either a target raw value or a target utilization`,
   ],
   [
-    cpu({ type: 'Utilization', averageUtilization: 50, averageValue: '1' }),
+    withCpuTarget({ type: 'Utilization', averageUtilization: 50, averageValue: '1' }),
     `${metricPath}.resource.target.averageValue: Forbidden: may not set both a target raw value and a target utilization`,
   ],
   [
-    cpu({ type: 'AverageValue', averageValue: '0' }),
+    withCpuTarget({ type: 'AverageValue', averageValue: '0' }),
     `${metricPath}.resource.target.averageValue: Invalid value: "0": must be positive`,
   ],
   [
@@ -393,7 +393,7 @@ const spec = (fields: object) => ({ metadata: { name: 'x' }, spec: fields });
 const tables: readonly Table[] = [
   ['services', serviceRows, spec],
   ['jobs', jobs, spec],
-  ['hpa', autoscalers, spec],
+  ['hpa', hpaRows, spec],
   ['ingresses', ingresses, spec],
   ['netpol', policies, spec],
   ['pvc', pvcRows, spec],

@@ -16,21 +16,21 @@ import {
 fc.configureGlobal({ seed: 1 });
 
 const ipv6Group = fc.constantFrom('0', '0', '1', 'ff', 'FFFF', '0a0', '1.2.3.4', '1.2.3.256', 'g', '');
-const almostIpv6 = fc.array(ipv6Group, { maxLength: 9 }).map((groups) => groups.join(':'));
-const almostIpv4 = fc.array(fc.constantFrom('0', '10', '255', '256', '01', ''), { maxLength: 5 });
+const ipv6LikeText = fc.array(ipv6Group, { maxLength: 9 }).map((groups) => groups.join(':'));
+const ipv4LikeParts = fc.array(fc.constantFrom('0', '10', '255', '256', '01', ''), { maxLength: 5 });
 
 t.test('isIP accepts the same strings as isIP of node:net', async () => {
   const candidateStrings = fc.oneof(
     fc.ipV4(),
     fc.ipV6(),
-    almostIpv6,
-    almostIpv4.map((parts) => parts.join('.')),
+    ipv6LikeText,
+    ipv4LikeParts.map((parts) => parts.join('.')),
   );
   fc.assert(fc.property(candidateStrings, (text) => isIP(text) === nodeIsIP(text)));
 });
 
 t.test('an address is formatted like the host of a URL', async () => {
-  const addresses = fc.oneof(fc.ipV6(), almostIpv6).filter((text) => nodeIsIP(text) === 6);
+  const addresses = fc.oneof(fc.ipV6(), ipv6LikeText).filter((text) => nodeIsIP(text) === 6);
   fc.assert(
     fc.property(addresses, (text) => {
       const address = parseIp(text);

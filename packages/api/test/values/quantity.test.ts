@@ -11,7 +11,7 @@ import {
 } from '../../src/index.js';
 import { decodeWithDefaults, podWith } from '../support.js';
 
-const canonical = (input: string) => parseQuantity(input)?.text;
+const canonicalize = (input: string) => parseQuantity(input)?.text;
 
 t.test('a quantity is converted to its canonical form with a decimal or binary suffix', async (t) => {
   const rows: [string, string][] = [
@@ -34,33 +34,33 @@ t.test('a quantity is converted to its canonical form with a decimal or binary s
     ['1u', '1u'],
     ['100Ki', '100Ki'],
   ];
-  for (const [input, expected] of rows) t.equal(canonical(input), expected, input);
+  for (const [input, expected] of rows) t.equal(canonicalize(input), expected, input);
 });
 
 t.test('exponent notation is preserved, with the exponent normalized to a multiple of three', async (t) => {
-  t.equal(canonical('12e6'), '12e6');
-  t.equal(canonical('100e2'), '10e3');
-  t.equal(canonical('1e0'), '1');
-  t.equal(canonical('1E3'), '1e3');
-  t.equal(canonical('1.5e-3'), '1500e-6');
+  t.equal(canonicalize('12e6'), '12e6');
+  t.equal(canonicalize('100e2'), '10e3');
+  t.equal(canonicalize('1e0'), '1');
+  t.equal(canonicalize('1E3'), '1e3');
+  t.equal(canonicalize('1.5e-3'), '1500e-6');
 });
 
 t.test('binary quantities below 1024 and fractions are written in decimal form', async (t) => {
-  t.equal(canonical('0.5Ki'), '512');
-  t.equal(canonical('0.1Mi'), '104857600m');
-  t.equal(canonical('-0.1Mi'), '-104857600m');
-  t.equal(canonical('1.1Gi'), '1181116006400m');
-  t.equal(canonical('1.5Ki'), '1536');
+  t.equal(canonicalize('0.5Ki'), '512');
+  t.equal(canonicalize('0.1Mi'), '104857600m');
+  t.equal(canonicalize('-0.1Mi'), '-104857600m');
+  t.equal(canonicalize('1.1Gi'), '1181116006400m');
+  t.equal(canonicalize('1.5Ki'), '1536');
 });
 
 t.test('fractions of a billionth are rounded up', async (t) => {
-  t.equal(canonical('0.1n'), '1n');
-  t.equal(canonical('1.0000000001'), '1000000001n');
+  t.equal(canonicalize('0.1n'), '1n');
+  t.equal(canonicalize('1.0000000001'), '1000000001n');
 });
 
 t.test('only binary quantities are limited to 2^63 - 1', async (t) => {
-  t.equal(canonical('10Ei'), '9223372036854775807');
-  t.equal(canonical('10E'), '10E');
+  t.equal(canonicalize('10Ei'), '9223372036854775807');
+  t.equal(canonicalize('10E'), '10E');
 });
 
 t.test('malformed and extremely long quantities are rejected', async (t) => {

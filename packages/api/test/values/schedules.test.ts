@@ -20,7 +20,7 @@ t.test('validation of CronJob schedules', async (t) => {
     '@every 1h30m',
   ])
     t.strictSame(scheduleErrors(schedule), [], schedule);
-  const cases = [
+  const invalidCases = [
     ['x * * * *', 'failed to parse int from x: strconv.Atoi: parsing "x": invalid syntax'],
     ['* 24 * * *', 'end of range (24) above maximum (23): 24'],
     ['* * 0 * *', 'beginning of range (0) below minimum (1): 0'],
@@ -31,5 +31,5 @@ t.test('validation of CronJob schedules', async (t) => {
     ['1-2-3 * * * *', 'too many hyphens: 1-2-3'],
     ['@never', 'unrecognized descriptor: @never'],
   ] as const;
-  for (const [schedule, message] of cases) t.strictSame(scheduleErrors(schedule), [message]);
+  for (const [schedule, message] of invalidCases) t.strictSame(scheduleErrors(schedule), [message]);
 });

@@ -123,8 +123,8 @@ t.test('an object must match both the labels and the expressions of a selector',
 t.test('a field selector compares fields as strings, and treats an absent field as empty', async (t) => {
   const pod = { metadata: { name: 'x' }, spec: { nodeName: 'n' }, status: {} };
   t.equal(matchesFields(parseFieldSelector('metadata.name=x,spec.nodeName!=m'), pod), true);
-  const custom = { status: { successful: true } };
-  t.equal(matchesFields(parseFieldSelector('status.successful=true,status.replicas='), custom, true), true);
+  const customResource = { status: { successful: true } };
+  t.equal(matchesFields(parseFieldSelector('status.successful=true,status.replicas='), customResource, true), true);
   t.equal(matchesFields(parseFieldSelector('status.phase='), pod), true);
   t.equal(matchesFields(parseFieldSelector('spec.hostNetwork=false'), pod), true);
   t.equal(matchesFields(parseFieldSelector('spec.nodeName==m'), pod), false);

@@ -25,7 +25,7 @@ const resourcePattern = /^[a-z][-a-z0-9]*(\.[-a-z0-9]+)*(\/([a-z]+|\*))?$/;
  * The `api` fault type: the apiservers fail or delay matching requests, lose their responses, or serve stale
  * data.
  */
-export const api: FaultType<ApiFault> = {
+export const apiFaultType: FaultType<ApiFault> = {
   kind: 'api',
   parse: parseApiFault,
   describe: describeApiFault,
@@ -93,7 +93,7 @@ export const api: FaultType<ApiFault> = {
   },
   form: {
     title: 'API',
-    about:
+    description:
       'Disrupts matching API requests. An empty field matches all requests, including those from the control plane.',
     fields: [
       input.text('serviceAccount', 'Service account', 'shop/operator'),
@@ -164,10 +164,10 @@ function parseApiFault(fields: FieldReader): ApiFault {
 }
 
 function parseEffect(fields: FieldReader): EffectSettings {
-  const effect = fields.choice('effect', apiEffects);
+  const effect = fields.readChoice('effect', apiEffects);
   const parsed: EffectSettings = {
     effect,
-    ...(effect === 'fail' ? { code: fields.choice('code', apiFaultCodes) } : {}),
+    ...(effect === 'fail' ? { code: fields.readChoice('code', apiFaultCodes) } : {}),
     ...fields.whole('retryAfterSeconds', { least: 1, most: faultLimits.delayMsMax / 1_000 }),
     ...fields.duration('delay', { least: 1, most: faultLimits.delayMsMax }),
     ...fields.whole('revision', { least: 1, most: Number.MAX_SAFE_INTEGER }),

@@ -11,7 +11,7 @@ export interface CertificateFault extends WithDuration {
   readonly target: string;
 }
 
-export const certificate: FaultType<CertificateFault> = {
+export const certificateFaultType: FaultType<CertificateFault> = {
   kind: 'certificate',
   parse: (fields) => ({ kind: 'certificate', target: fields.readTarget('target') }),
   describe: ({ target }) => `certificate of ${target}: expired`,
@@ -24,7 +24,7 @@ export const certificate: FaultType<CertificateFault> = {
   },
   form: {
     title: 'Certificate',
-    about: 'The certificate has expired, so other components reject this component’s connections.',
+    description: 'The certificate has expired, so other components reject this component’s connections.',
     fields: [input.target('apiserver-0')],
     submitText: ({ target }) => `Expire the certificate of ${target}`,
   },

@@ -15,7 +15,7 @@ export interface ClockFault extends WithDuration {
   readonly skewMs: number;
 }
 
-export const clock: FaultType<ClockFault> = {
+export const clockFaultType: FaultType<ClockFault> = {
   kind: 'clock',
   parse(fields) {
     const target = fields.readTarget('target');
@@ -50,7 +50,7 @@ export const clock: FaultType<ClockFault> = {
   },
   form: {
     title: 'Clock',
-    about: 'The component’s clock is skewed.',
+    description: 'The component’s clock is skewed.',
     fields: [input.target('etcd-raft-1'), input.number('skewMs', 'Ahead by', 'ms', '10000')],
     submitText: ({ target }) => `Break the clock of ${target}`,
   },

@@ -50,7 +50,7 @@ export const disk: FaultType<DiskFault> = {
   },
   form: {
     title: 'Disk',
-    about: 'Each fsync takes longer, or the disk is full.',
+    description: 'Each fsync takes longer, or the disk is full.',
     fields: [
       input.target('etcd-raft-1'),
       input.number('fsyncDelayMs', 'fsync takes longer by', 'ms', '200'),

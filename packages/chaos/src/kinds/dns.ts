@@ -1,4 +1,4 @@
-import { commaList } from '../arguments.js';
+import { parseCommaList } from '../arguments.js';
 import { kindOf } from '../components.js';
 import { type DnsDisturbance, dnsAnswers } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
@@ -82,7 +82,7 @@ export const dns: FaultType<DnsFault> = {
   },
   form: {
     title: 'DNS',
-    about: 'DNS responses are delayed, dropped or wrong.',
+    description: 'DNS responses are delayed, dropped or wrong.',
     fields: [
       input.target('dns'),
       input.number('delayMs', 'Later by', 'ms'),
@@ -92,7 +92,7 @@ export const dns: FaultType<DnsFault> = {
       },
       {
         ...input.text('names', 'Only for these names', 'db, api.example.com'),
-        toFaultFields: (typed) => ({ names: commaList(typed) }),
+        toFaultFields: (typed) => ({ names: parseCommaList(typed) }),
       },
     ],
     submitText: () => 'Break DNS',

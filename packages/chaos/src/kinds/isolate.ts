@@ -32,7 +32,7 @@ export const isolate: FaultType<IsolateFault> = {
   parse: (fields) => ({
     kind: 'isolate',
     target: requireTargetOf(fields.take('target'), fields.pathOf('target'), ['nodes', 'pods']),
-    ...(fields.take('from') === undefined ? {} : { from: fields.choice('from', ['api'] as const) }),
+    ...(fields.take('from') === undefined ? {} : { from: fields.readChoice('from', ['api'] as const) }),
     ...(fields.flag('oneWay') ? { oneWay: true } : {}),
   }),
   describe: ({ target, from, oneWay }) =>
@@ -59,7 +59,7 @@ export const isolate: FaultType<IsolateFault> = {
   },
   form: {
     title: 'Isolate',
-    about: 'The node or pod keeps running, but no traffic enters or leaves it.',
+    description: 'The node or pod keeps running, but no traffic enters or leaves it.',
     fields: [
       input.text('target', 'Node or pods', 'node-1, zone=a, pod/db-0 or role=primary', 'node-1'),
       { ...input.flag('fromApi', 'Only from the API'), toFaultFields: () => ({ from: 'api' }) },
@@ -75,10 +75,10 @@ function podEffects(
   cluster: Resolver,
 ): Effect[] {
   const selected = requireLookupResults(cluster).pods(target);
-  const byNode = podsByNode(cluster, selected, 'cut');
+  const podUidsByNode = podsByNode(cluster, selected, 'cut');
   const sides = { from: { uids: selected.map(({ uid }) => uid) }, to: allAddresses };
   return [
-    ...byNode.map(([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } })),
+    ...podUidsByNode.map(([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } })),
     ...(from === undefined ? proxyCuts(cluster, sides, oneWay) : []),
   ];
 }
@@ -94,11 +94,11 @@ function nodeEffects(
   // faults therefore block the messages of those components.
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
   const peers = cluster.instanceNames.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
-  const block = (instance: string, to: string): Effect => ({ kind: 'link', at: instance, to, fault: { blocked: true } });
+  const blockLink = (instance: string, to: string): Effect => ({ kind: 'link', at: instance, to, fault: { blocked: true } });
   const links = nodes
     .flatMap((node) => componentsOnNodeNetwork(cluster, node))
     .flatMap((member) =>
-      peers.flatMap((peer) => [block(member, peer), ...(oneWay ? [] : [block(peer, member)])]),
+      peers.flatMap((peer) => [blockLink(member, peer), ...(oneWay ? [] : [blockLink(peer, member)])]),
     );
   return [
     ...nodes.map((instance): Effect => ({ kind: 'node', at: instance, fault: cut })),

@@ -1,4 +1,4 @@
-import { commaList, splitTargets } from '../arguments.js';
+import { parseCommaList, splitTargets } from '../arguments.js';
 import type { LinkDisturbance } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
@@ -33,7 +33,7 @@ export const link: FaultType<LinkFault> = {
       ...fields.rate('lossRate'),
       ...fields.rate('duplicateRate'),
       ...fields.rate('reorderRate'),
-      ...fields.bandwidth(),
+      ...fields.readBandwidth(),
       ...(blocked ? { blocked } : {}),
     };
     const from = fields.readLinkEndpoint('from');
@@ -112,7 +112,7 @@ export const link: FaultType<LinkFault> = {
   },
   form: {
     title: 'Link',
-    about: 'Messages from one component to another are dropped, delayed or throttled.',
+    description: 'Messages from one component to another are dropped, delayed or throttled.',
     fields: [
       { name: 'from', label: 'From', type: 'link-end', initial: 'etcd-raft-0' },
       { name: 'to', label: 'To', type: 'link-end', initial: '*' },
@@ -125,7 +125,7 @@ export const link: FaultType<LinkFault> = {
       },
       {
         ...input.text('messages', 'Only these messages', 'AppendEntries, watch pods'),
-        toFaultFields: (typed) => ({ messages: commaList(typed) }),
+        toFaultFields: (typed) => ({ messages: parseCommaList(typed) }),
       },
       input.flag('blocked', 'Block'),
     ],

@@ -1,4 +1,4 @@
-import { commaList, splitTargets } from '../arguments.js';
+import { parseCommaList, splitTargets } from '../arguments.js';
 import { isObserver, kindOf } from '../components.js';
 import type { Effect, Resolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
@@ -6,7 +6,7 @@ import { FaultError, faultLimits } from '../fields.js';
 import { input } from '../form.js';
 import { parsePlacementTarget, requireTargetOf } from '../place.js';
 import { flag, arraySchema } from '../schema.js';
-import { componentsOn, componentsOnNodeNetwork, requireAbility, resolveInstances } from '../site.js';
+import { componentsOnNode, componentsOnNodeNetwork, requireAbility, resolveInstances } from '../site.js';
 import { nodesAmong, podCuts, podCutWarnings } from './partition-pods.js';
 
 /** Blocks all messages between members of different groups. */
@@ -71,14 +71,14 @@ export const partition: FaultType<PartitionFault> = {
         .flatMap((otherGroup, otherIndex) => (otherIndex === index || (oneWay && index !== 0) ? [] : otherGroup))
         .flatMap((to) => group.map((from) => ({ from, to }))),
     );
-    const cuts = wholeNode ? podCuts(resolved, oneWay, cluster) : [];
-    const cutsPods = cuts.some(
+    const cutEffects = wholeNode ? podCuts(resolved, oneWay, cluster) : [];
+    const cutsPods = cutEffects.some(
       (cut) => cut.kind === 'node' && cut.fault.action === 'cut' && cut.fault.peers?.length,
     );
     const links = cluster
       .links(pairs, 'groups', { mayBeEmpty: cutsPods })
       .map(({ from, to }): Effect => ({ kind: 'link', at: from, to, fault: { blocked: true } }));
-    return [...links, ...cuts];
+    return [...links, ...cutEffects];
   },
   warnings(fault, cluster) {
     const resolved = resolveGroups(fault, cluster);
@@ -110,7 +110,7 @@ export const partition: FaultType<PartitionFault> = {
   },
   form: {
     title: 'Partition',
-    about: 'No messages pass between the groups.',
+    description: 'No messages pass between the groups.',
     fields: [
       {
         ...input.text(
@@ -147,7 +147,7 @@ function splitAtSlashes(line: string): string[] {
 function parseGroup(text: string): string[] {
   return text
     .split(/(node-of\/\S*[^\s,])/)
-    .flatMap((part) => (part.startsWith('node-of/') ? part : commaList(part)));
+    .flatMap((part) => (part.startsWith('node-of/') ? part : parseCommaList(part)));
 }
 
 /**
@@ -168,7 +168,7 @@ function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: R
     const nodes = wholeNode ? nodesAmong(members) : [];
     const nodeComponents = takeUnassigned(nodes.flatMap((node) => componentsOnNodeNetwork(cluster, node)));
     // A kube-proxy on a shared network stays outside the partition.
-    takeUnassigned(nodes.flatMap((node) => componentsOn(cluster, node)));
+    takeUnassigned(nodes.flatMap((node) => componentsOnNode(cluster, node)));
     return [...members, ...nodeComponents];
   });
   const unassignedInstances = takeUnassigned(cluster.instanceNames.filter((name) => !isObserver(name)));

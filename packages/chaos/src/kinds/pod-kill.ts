@@ -62,7 +62,7 @@ export const podKill: FaultType<PodFault> = {
   },
   form: {
     title: 'Pods',
-    about: 'Deletes pods without a grace period.',
+    description: 'Deletes pods without a grace period.',
     fields: [
       input.text('namespace', 'Namespace', '', 'default'),
       input.text('selector', 'Selector', 'app=web'),

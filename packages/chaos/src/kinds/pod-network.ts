@@ -24,14 +24,14 @@ const podScope: NonNullable<FaultType<PodNetworkFault>['scope']> = {
   needs: ({ kind }) => [trafficCarriers[kind].component],
 };
 
-const betweenPods: Pick<FaultType<PodNetworkFault>, 'describe' | 'effects' | 'scope'> = {
+const sharedDefinition: Pick<FaultType<PodNetworkFault>, 'describe' | 'effects' | 'scope'> = {
   describe,
   effects: (fault, { instanceNames }) => trafficEffects(fault, instanceNames),
   scope: podScope,
 };
 
 export const podPartition: FaultType<PodNetworkFault> = {
-  ...betweenPods,
+  ...sharedDefinition,
   kind: 'podPartition',
   parse: (fields) => ({ kind: 'podPartition', ...parseSides(fields) }),
   rules: [
@@ -42,18 +42,18 @@ export const podPartition: FaultType<PodNetworkFault> = {
   ],
   command: {
     examples: ['pod-partition db-0 app=db --duration 30s'],
-    toFields: (positionals, options) => argumentFields('pod-partition', positionals, options),
+    toFields: (positionals, options) => argumentsToFields('pod-partition', positionals, options),
   },
   form: {
     title: 'Pod partition',
-    about: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
+    description: 'Nothing passes between two sets of pods. Name a pod, or select pods by their labels.',
     fields: [...podSetInputs, input.flag('oneWay', 'Only connections from the first')],
     submitText: () => 'Separate the pods',
   },
 };
 
 export const podDelay: FaultType<PodNetworkFault> = {
-  ...betweenPods,
+  ...sharedDefinition,
   kind: 'podDelay',
   parse(fields) {
     const sides = parseSides(fields);
@@ -69,12 +69,12 @@ export const podDelay: FaultType<PodNetworkFault> = {
     toFields(positionals, options) {
       // With an option that only podLink supports, the command injects a podLink fault instead.
       const isLink = ['loss', 'jitter', 'bandwidth', 'reset'].some((name) => options[name] !== undefined);
-      return { ...argumentFields('pod-delay', positionals, options), ...(isLink ? { kind: 'podLink' } : {}) };
+      return { ...argumentsToFields('pod-delay', positionals, options), ...(isLink ? { kind: 'podLink' } : {}) };
     },
   },
   form: {
     title: 'Pod delay',
-    about: 'Data between two sets of pods arrives late, in each direction.',
+    description: 'Data between two sets of pods arrives late, in each direction.',
     fields: [
       ...podSetInputs,
       input.number('delayMs', 'Delay', 'ms', '200'),
@@ -85,7 +85,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
 };
 
 export const podLink: FaultType<PodNetworkFault> = {
-  ...betweenPods,
+  ...sharedDefinition,
   kind: 'podLink',
   parse(fields) {
     const sides = parseSides(fields);
@@ -93,7 +93,7 @@ export const podLink: FaultType<PodNetworkFault> = {
       ...fields.duration('delay', { most: faultLimits.delayMsMax }),
       ...fields.duration('jitter', { most: faultLimits.delayMsMax }),
       ...fields.rate('lossRate'),
-      ...fields.bandwidth(),
+      ...fields.readBandwidth(),
       ...(fields.flag('reset') ? { reset: true } : {}),
     };
     if (Object.values(disturbance).some(Boolean)) return { kind: 'podLink', ...sides, ...disturbance };
@@ -119,7 +119,7 @@ export const podLink: FaultType<PodNetworkFault> = {
     options: [['--reset', 'pod-link: reset TCP connections when they send data']],
     examples: ['pod-link role=primary app=db --loss 10% --jitter 50ms'],
     toFields: (positionals, options) =>
-      argumentFields(
+      argumentsToFields(
         'pod-link',
         positionals.map((argument) => argument.replace(/^pod\//, '')),
         options,
@@ -127,7 +127,7 @@ export const podLink: FaultType<PodNetworkFault> = {
   },
   form: {
     title: 'Pod link',
-    about:
+    description:
       'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',
     fields: [
       ...podSetInputs,
@@ -142,7 +142,7 @@ export const podLink: FaultType<PodNetworkFault> = {
   },
 };
 
-function argumentFields(command: string, positionals: readonly string[], options: FaultOptions): object {
+function argumentsToFields(command: string, positionals: readonly string[], options: FaultOptions): object {
   const [from, to, ...extraArguments] = positionals.filter((argument) => argument !== '/');
   if (to === undefined || extraArguments.length > 0)
     throw new ArgumentError(`${command} needs two sets of pods, such as: db-0 shop/app=db`);

@@ -54,7 +54,7 @@ export const powerOff: FaultType<PowerOffFault> = {
   },
   form: {
     title: 'Power off',
-    about:
+    description:
       'The node stops responding without closing its connections, and its pods die. Healing the fault boots it again.',
     fields: [input.text('target', 'Node', 'node-1, node-of/role=primary or zone=a', 'node-1')],
     submitText: ({ target }) => `Power off ${target}`,

@@ -5,7 +5,7 @@ import { input } from '../form.js';
 import { parsePlacementTarget, requireTargetOf, selectsNodes, selectsPods } from '../place.js';
 import { flag } from '../schema.js';
 import {
-  componentsOn,
+  componentsOnNode,
   componentsOnNodeNetwork,
   podsByNode,
   requireAbility,
@@ -33,22 +33,22 @@ const wholeNodeInput = input.flag('wholeNode', 'The whole node, with its pods');
 const forms = {
   kill: {
     title: 'Kill',
-    about: 'Kills the process with SIGKILL. The supervisor restarts it.',
+    description: 'Kills the process with SIGKILL. The supervisor restarts it.',
     fields: [input.target('leader'), wholeNodeInput],
   },
   stop: {
     title: 'Stop',
-    about: 'The component shuts down gracefully and stays down until you heal the fault.',
+    description: 'The component shuts down gracefully and stays down until you heal the fault.',
     fields: [input.target('node-1'), wholeNodeInput],
   },
   pause: {
     title: 'Pause',
-    about: 'The process is frozen and does not respond until you heal the fault.',
+    description: 'The process is frozen and does not respond until you heal the fault.',
     fields: [input.target('active scheduler'), wholeNodeInput],
   },
   restart: {
     title: 'Restart',
-    about: 'The component shuts down gracefully and restarts.',
+    description: 'The component shuts down gracefully and restarts.',
     fields: [input.target('apiserver-0')],
   },
 };
@@ -132,7 +132,7 @@ function podEffects({ kind, target, durationMs }: ProcessFault, cluster: Resolve
 function pauseWarnings(node: string, cluster: Resolver): string[] {
   const problem = unsupportedReason(cluster, node, 'freeze');
   const exclusive = componentsOnNodeNetwork(cluster, node);
-  const shared = componentsOn(cluster, node).filter((name) => !exclusive.includes(name));
+  const shared = componentsOnNode(cluster, node).filter((name) => !exclusive.includes(name));
   return [
     ...(problem === undefined ? [] : [`the pods may keep running: ${problem}`]),
     ...shared.map((name) => `${name} is paused too, and Service addresses that it holds hang for all nodes`),
@@ -146,7 +146,7 @@ function effectsAt(
   cluster: Resolver,
 ): Effect[] {
   if (kind === 'pause' && parsePlacementTarget(target) !== undefined) requireAbility(cluster, name, 'freeze');
-  const instances = wholeNode ? [...new Set([name, ...componentsOn(cluster, name)])] : [name];
+  const instances = wholeNode ? [...new Set([name, ...componentsOnNode(cluster, name)])] : [name];
   if (kind === 'restart' || (kind === 'kill' && !wholeNode)) return instances.map((at) => ({ kind, at }));
   return instances.map((at) => ({
     kind: kind === 'pause' ? 'asleep' : 'down',

@@ -18,7 +18,7 @@ export interface LeaseRecord {
   /** When a revoke was called. From then on the lease may be gone. */
   revokedAtMs: number | undefined;
   /** Call times of the linearizable reads that found the lease or its key. */
-  readonly alive: number[];
+  readonly seenAliveAtMs: number[];
   /** When the first response arrived that showed the lease or its key to be gone. */
   goneAtMs: number | undefined;
 }
@@ -62,7 +62,7 @@ function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | un
 }
 
 function expiredLate(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
-  for (const aliveAtMs of lease.alive) {
+  for (const aliveAtMs of lease.seenAliveAtMs) {
     const renewals = lease.renewals.filter((renewal) => renewal.calledAtMs <= aliveAtMs);
     // A renewal that had no response at the time of the read may have taken effect at any later time.
     if (renewals.some((renewal) => renewal.returnedAtMs > aliveAtMs)) continue;

@@ -127,7 +127,7 @@ class Search<State, Operation> {
   readonly #configurationsMax: number;
   /** Completed operations in order of their calls, then those of unknown outcome. */
   readonly #entries: readonly HistoryEntry<Operation>[];
-  readonly #completed: number;
+  readonly #completedCount: number;
   /**
    * The linked list. Node 0 is its head, node 1 + i the call of entry i, and node 1 + n + i its return. The
    * returns of entries of unknown outcome are not linked. -1 marks the end.
@@ -142,7 +142,7 @@ class Search<State, Operation> {
   readonly #visitedConfigurations = new Set<string>();
   readonly #frames: Frame<State>[] = [];
   #state: State;
-  #best: { readonly placed: readonly number[]; readonly stuck: number } | undefined;
+  #longestOrder: { readonly placed: readonly number[]; readonly stuck: number } | undefined;
   #failsAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -153,17 +153,17 @@ class Search<State, Operation> {
     this.#model = model;
     this.#configurationsMax = configurationsMax;
     this.#state = model.initial;
-    const byCall = [...history].sort((a, b) => a.calledAtMs - b.calledAtMs);
-    const completed = byCall.filter(hasResponse);
-    const unknown = byCall.filter(
+    const entriesByCallTime = [...history].sort((a, b) => a.calledAtMs - b.calledAtMs);
+    const completedEntries = entriesByCallTime.filter(hasResponse);
+    const unknown = entriesByCallTime.filter(
       (entry) =>
         !hasResponse(entry) &&
         model.isWrite(entry.operation) &&
         history.some((other) => other !== entry && model.observes(other.operation, entry.operation)),
     );
-    this.#entries = [...completed, ...unknown];
-    this.#completed = completed.length;
-    this.#remaining = completed.length;
+    this.#entries = [...completedEntries, ...unknown];
+    this.#completedCount = completedEntries.length;
+    this.#remaining = completedEntries.length;
     this.#placedBits = new Uint32Array(Math.ceil(this.#entries.length / 32) + 1);
     const entryCount = this.#entries.length;
     this.#nextNode = new Int32Array(1 + 2 * entryCount).fill(-1);
@@ -196,18 +196,18 @@ class Search<State, Operation> {
       // The cursor has reached the return of an operation that is not placed yet, so this order fails.
       if (cursor > this.#entries.length) {
         this.#recordFailure(cursor - 1 - this.#entries.length);
-        const back = this.#backtrack();
-        if (back === undefined) return this.#result('violation');
-        cursor = back;
+        const resumeNode = this.#backtrack();
+        if (resumeNode === undefined) return this.#result('violation');
+        cursor = resumeNode;
         continue;
       }
       const placed = this.#tryPlace(cursor - 1);
       if (placed === 'yes') cursor = this.#firstNode();
       else if (placed === 'no') cursor = this.#nextNode[cursor] ?? -1;
       else {
-        const back = this.#backtrack();
-        if (back === undefined) return this.#result('violation');
-        cursor = back;
+        const resumeNode = this.#backtrack();
+        if (resumeNode === undefined) return this.#result('violation');
+        cursor = resumeNode;
       }
     }
     return this.#result('linearizable');
@@ -228,7 +228,7 @@ class Search<State, Operation> {
     if (nextState === undefined) return 'no';
     const key = this.#model.stateKey(nextState);
     const unchanged = key === this.#model.stateKey(this.#state);
-    const isCompleted = entryIndex < this.#completed;
+    const isCompleted = entryIndex < this.#completedCount;
     if (unchanged && !isCompleted) return 'no';
     // A read that fits now can be placed now. A write that changes nothing here may still have to come later.
     const forced = unchanged && !this.#model.isWrite(entry.operation);
@@ -260,21 +260,21 @@ class Search<State, Operation> {
 
   #recordFailure(index: number): void {
     const { returnedAtMs = 0 } = this.#entries[index] ?? {};
-    if (this.#best !== undefined && returnedAtMs < this.#failsAtMs) return;
-    if (returnedAtMs === this.#failsAtMs && this.#frames.length <= (this.#best?.placed.length ?? -1)) return;
+    if (this.#longestOrder !== undefined && returnedAtMs < this.#failsAtMs) return;
+    if (returnedAtMs === this.#failsAtMs && this.#frames.length <= (this.#longestOrder?.placed.length ?? -1)) return;
     this.#failsAtMs = returnedAtMs;
-    this.#best = { placed: this.#frames.map((frame) => frame.entryIndex), stuck: index };
+    this.#longestOrder = { placed: this.#frames.map((frame) => frame.entryIndex), stuck: index };
   }
 
   #lift(index: number): void {
     this.#unlink(1 + index);
     const wordIndex = index >>> 5;
     this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) | (1 << (index & 31));
-    if (index >= this.#completed) return;
+    if (index >= this.#completedCount) return;
     this.#unlink(1 + this.#entries.length + index);
     this.#remaining -= 1;
     this.#highest = Math.max(this.#highest, index);
-    while (this.#lowest < this.#completed && this.#isPlaced(this.#lowest)) this.#lowest += 1;
+    while (this.#lowest < this.#completedCount && this.#isPlaced(this.#lowest)) this.#lowest += 1;
   }
 
   /**
@@ -284,7 +284,7 @@ class Search<State, Operation> {
   #unlift({ entryIndex, highest }: Frame<State>): void {
     const wordIndex = entryIndex >>> 5;
     this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) & ~(1 << (entryIndex & 31));
-    if (entryIndex < this.#completed) {
+    if (entryIndex < this.#completedCount) {
       this.#relink(1 + this.#entries.length + entryIndex);
       this.#remaining += 1;
       this.#highest = highest;
@@ -323,14 +323,14 @@ class Search<State, Operation> {
       wordIndex += 1
     )
       key += `.${(this.#placedBits[wordIndex] ?? 0).toString(36)}`;
-    for (let wordIndex = this.#completed >>> 5; wordIndex < this.#placedBits.length; wordIndex += 1)
+    for (let wordIndex = this.#completedCount >>> 5; wordIndex < this.#placedBits.length; wordIndex += 1)
       key += `,${(this.#placedBits[wordIndex] ?? 0).toString(36)}`;
     return key;
   }
 
   #result(verdict: Verdict): Order<State, Operation> {
     const order =
-      verdict === 'violation' ? (this.#best?.placed ?? []) : this.#frames.map((frame) => frame.entryIndex);
+      verdict === 'violation' ? (this.#longestOrder?.placed ?? []) : this.#frames.map((frame) => frame.entryIndex);
     let state = this.#model.initial;
     const placed = order.flatMap((index) => {
       const entry = this.#entries[index];
@@ -343,7 +343,7 @@ class Search<State, Operation> {
       configurations: this.#visitedConfigurations.size,
       placed,
       stuck:
-        verdict === 'violation' && this.#best !== undefined ? this.#entries[this.#best.stuck] : undefined,
+        verdict === 'violation' && this.#longestOrder !== undefined ? this.#entries[this.#longestOrder.stuck] : undefined,
       failsAtMs: this.#failsAtMs,
     };
   }

@@ -7,7 +7,7 @@ import type { HistoryEntry, Model } from './model.js';
  */
 const rowHeight = 64;
 const barHeight = 22;
-const columnMin = 34;
+const columnWidthMin = 34;
 const characterWidth = 7.3;
 const topMargin = 58;
 
@@ -134,14 +134,14 @@ function describeEntry<State, Operation>(model: Model<State, Operation>, entry: 
 /** The x position of each column. Columns are wide enough for the labels of each bar. */
 function columnEdges(bars: readonly Bar[], leftMargin: number): number[] {
   const columnCount = Math.max(...bars.map((bar) => bar.to)) + 1;
-  const widths = Array.from({ length: columnCount - 1 }, () => columnMin);
+  const widths = Array.from({ length: columnCount - 1 }, () => columnWidthMin);
   for (const bar of [...bars].sort((a, b) => a.to - a.startColumn - (b.to - b.startColumn))) {
     const neededWidth = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
     const currentWidth = widths.slice(bar.startColumn, bar.to).reduce((sum, width) => sum + width, 0);
     const columns = bar.to - bar.startColumn;
     if (columns === 0 || currentWidth >= neededWidth) continue;
     for (let column = bar.startColumn; column < bar.to; column += 1)
-      widths[column] = (widths[column] ?? columnMin) + (neededWidth - currentWidth) / columns;
+      widths[column] = (widths[column] ?? columnWidthMin) + (neededWidth - currentWidth) / columns;
   }
   const edges = [leftMargin + 10];
   for (const width of widths) edges.push((edges.at(-1) ?? leftMargin) + width);

@@ -71,6 +71,6 @@ export function historyOf(
   const fullWatches = watches.filter((watch) => watch.options.ofEverything);
   return {
     events: [...events.values()].sort((a, b) => a.revision - b.revision),
-    completeTo: Math.max(0, ...fullWatches.map((watch) => watch.complete)),
+    completeTo: Math.max(0, ...fullWatches.map((watch) => watch.completeRevision)),
   };
 }

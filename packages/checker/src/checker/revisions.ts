@@ -24,15 +24,15 @@ export function checkRevisions(entries: readonly RevisionEntry[]): string | unde
       return `revision ${entry.revision} was given twice: ${describeEntry(otherWrite)}; ${describeEntry(entry)}`;
     writesByRevision.set(entry.revision, entry);
   }
-  const byCall = [...entries].sort((a, b) => a.calledAtMs - b.calledAtMs);
-  const byReturn = [...entries].sort((a, b) => a.returnedAtMs - b.returnedAtMs);
+  const entriesByCallTime = [...entries].sort((a, b) => a.calledAtMs - b.calledAtMs);
+  const entriesByReturnTime = [...entries].sort((a, b) => a.returnedAtMs - b.returnedAtMs);
   let returned = 0;
   let highest: RevisionEntry | undefined;
-  for (const entry of byCall) {
+  for (const entry of entriesByCallTime) {
     for (
-      let nextCompleted = byReturn[returned];
+      let nextCompleted = entriesByReturnTime[returned];
       nextCompleted !== undefined && nextCompleted.returnedAtMs < entry.calledAtMs;
-      nextCompleted = byReturn[returned]
+      nextCompleted = entriesByReturnTime[returned]
     ) {
       if (highest === undefined || nextCompleted.revision > highest.revision) highest = nextCompleted;
       returned += 1;

@@ -24,7 +24,7 @@ export class WatchRecord {
   readonly options: WatchOptions;
   readonly events: WatchedEvent[] = [];
   /** The watch reported that it has delivered every event up to this revision. */
-  complete: number;
+  completeRevision: number;
   /** The store reported that all history before this revision is compacted. */
   compactRevision: number | undefined;
   violation: string | undefined;
@@ -33,12 +33,12 @@ export class WatchRecord {
 
   constructor(options: WatchOptions) {
     this.options = options;
-    this.complete = options.startRevision - 1;
+    this.completeRevision = options.startRevision - 1;
   }
 
   response(headerRevision: number, events: readonly WatchedEvent[]): void {
     for (const event of events) this.#recordEvent(event, headerRevision);
-    if (headerRevision > this.complete) this.complete = headerRevision;
+    if (headerRevision > this.completeRevision) this.completeRevision = headerRevision;
   }
 
   #recordEvent(event: WatchedEvent, headerRevision: number): void {
@@ -52,8 +52,8 @@ export class WatchRecord {
     if (revision < this.#lastRevision) reportViolation(`came after revision ${this.#lastRevision}`);
     else if (revision === this.#lastRevision && this.#lastRevisionKeys.has(key))
       reportViolation('came twice');
-    else if (revision <= this.complete && revision !== this.#lastRevision)
-      reportViolation(`came after ${this.complete} was complete`);
+    else if (revision <= this.completeRevision && revision !== this.#lastRevision)
+      reportViolation(`came after ${this.completeRevision} was complete`);
     if (revision > headerRevision) reportViolation(`came in a response of revision ${headerRevision}`);
     if (revision !== this.#lastRevision) {
       this.#lastRevision = Math.max(revision, this.#lastRevision);
@@ -111,15 +111,15 @@ export function checkWatches(
 }
 
 function findMissingEvent(
-  { options, events, complete }: WatchRecord,
+  { options, events, completeRevision }: WatchRecord,
   history: readonly { readonly event: WatchedEvent; readonly source: string }[],
 ): string | undefined {
   const deliveredIds = new Set(events.map((event) => `${event.revision} ${event.key}`));
   for (const { event, source } of history) {
-    if (event.revision < options.startRevision || event.revision > complete || !options.matches(event.key))
+    if (event.revision < options.startRevision || event.revision > completeRevision || !options.matches(event.key))
       continue;
     if (!deliveredIds.has(`${event.revision} ${event.key}`))
-      return `${options.name} says it is complete up to ${complete} and has not seen ${describeEvent(event)}, which ${source} knows`;
+      return `${options.name} says it is complete up to ${completeRevision} and has not seen ${describeEvent(event)}, which ${source} knows`;
   }
   return undefined;
 }

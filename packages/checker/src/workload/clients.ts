@@ -64,16 +64,16 @@ export interface ClientDependencies {
  */
 export async function runClient(dependencies: ClientDependencies): Promise<void> {
   const { world, workload, stop } = dependencies;
-  const client = new Client(dependencies);
+  const client = new WorkloadClient(dependencies);
   while (!stop()) {
     await client.operate();
     await world.timers.sleep(world.random.next() * workload.thinkMsMax);
   }
 }
 
-type Attempt<T> = { readonly response: T } | 'refused' | 'unknown';
+type CallOutcome<T> = { readonly response: T } | 'refused' | 'unknown';
 
-class Client {
+class WorkloadClient {
   readonly #dependencies: ClientDependencies;
   #operationCount = 0;
 
@@ -209,10 +209,10 @@ class Client {
     const read = await this.#commit(`read ${group}`, [], keys.map(get), [], readAtMs);
     if (typeof read === 'string') return;
     const valuesBefore = keys.map((key): [string, Value] => [key, valuesOf(read.response).get(key)]);
-    const base = { type: 'txn' as const, group };
+    const baseOperation = { type: 'txn' as const, group };
     recorder.txns.push({
       client: name,
-      operation: { ...base, compare: [], puts: [], succeeded: true, found: valuesBefore },
+      operation: { ...baseOperation, compare: [], puts: [], succeeded: true, found: valuesBefore },
       calledAtMs: readAtMs,
       returnedAtMs: world.clock.monotonicMs(),
     });
@@ -233,7 +233,7 @@ class Client {
     recorder.txns.push({
       client: name,
       operation: {
-        ...base,
+        ...baseOperation,
         compare: valuesBefore,
         puts,
         succeeded,
@@ -279,7 +279,7 @@ class Client {
     success: readonly Operation[],
     failure: readonly Operation[],
     calledAtMs: number,
-  ): Promise<Attempt<TxnResponse>> {
+  ): Promise<CallOutcome<TxnResponse>> {
     const { name, world, store, recorder, workload } = this.#dependencies;
     const outcome = await this.#attempt(
       store.txn({ compare, success, failure }, { deadlineMs: workload.deadlineMs }),
@@ -303,7 +303,7 @@ class Client {
    * Records acknowledged writes, which watches must deliver exactly once. Deleting
    * an absent key causes no event.
    */
-  #recordWrites(outcome: Attempt<TxnResponse>, writes: readonly (readonly [string, Value])[]): void {
+  #recordWrites(outcome: CallOutcome<TxnResponse>, writes: readonly (readonly [string, Value])[]): void {
     if (typeof outcome === 'string' || !outcome.response.succeeded) return;
     const { header, responses } = outcome.response;
     writes.forEach(([key, value], index) => {
@@ -313,8 +313,8 @@ class Client {
     });
   }
 
-  async #attempt<T>(call: Promise<T>): Promise<Attempt<T>> {
-    return attempt(this.#dependencies.recorder, call);
+  async #attempt<T>(call: Promise<T>): Promise<CallOutcome<T>> {
+    return attemptCall(this.#dependencies.recorder, call);
   }
 }
 
@@ -322,10 +322,10 @@ class Client {
  * Returns the response, `refused` if the operation was certainly not executed, or
  * `unknown` if it may have been.
  */
-export async function attempt<T>(recorder: Recorder, call: Promise<T>): Promise<Attempt<T>> {
+export async function attemptCall<T>(recorder: Recorder, call: Promise<T>): Promise<CallOutcome<T>> {
   try {
     const response = await call;
-    recorder.answered += 1;
+    recorder.completedCount += 1;
     return { response };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
@@ -335,7 +335,7 @@ export async function attempt<T>(recorder: Recorder, call: Promise<T>): Promise<
   }
 }
 
-function returnTimeMs(world: World, outcome: Attempt<unknown>): number {
+function returnTimeMs(world: World, outcome: CallOutcome<unknown>): number {
   return outcome === 'unknown' ? Number.POSITIVE_INFINITY : world.clock.monotonicMs();
 }
 

@@ -1,7 +1,7 @@
 import { type Store, StoreError } from '@kubelab/store';
 import type { World } from '@kubelab/world';
 import type { LeaseRecord } from '../checker/index.js';
-import { attempt } from './clients.js';
+import { attemptCall } from './clients.js';
 import type { Recorder } from './recorder.js';
 
 const encoder = new TextEncoder();
@@ -39,13 +39,13 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   const id = BigInt(1 + world.random.int(2 ** 40));
   const options = { deadlineMs };
   const grantedAtMs = now();
-  const granted = await attempt(recorder, store.leaseGrant({ id, ttl: ttlSeconds }, options));
+  const granted = await attemptCall(recorder, store.leaseGrant({ id, ttl: ttlSeconds }, options));
   if (typeof granted === 'string') return;
   const lease: LeaseRecord = {
     name: `lease ${leaseNumber} of ${name}`,
     renewals: [{ calledAtMs: grantedAtMs, returnedAtMs: now(), ttlMs: granted.response.ttl * 1000 }],
     revokedAtMs: undefined,
-    alive: [],
+    seenAliveAtMs: [],
     goneAtMs: undefined,
   };
   recorder.leases.push(lease);
@@ -53,7 +53,7 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   const put = { type: 'put' as const, key, value: encoder.encode(`${name}.${leaseNumber}`), lease: id };
   try {
     await store.txn({ compare: [], success: [put], failure: [] }, options);
-    recorder.answered += 1;
+    recorder.completedCount += 1;
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     // `leaseNotFound`: the lease has already expired. After any other error there may be no key to read.
@@ -65,9 +65,9 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   while (!stop() && lease.goneAtMs === undefined) {
     await world.timers.sleep(pollMs);
     const calledAtMs = now();
-    const readResult = await attempt(recorder, store.range({ key }, options));
+    const readResult = await attemptCall(recorder, store.range({ key }, options));
     if (typeof readResult !== 'string') {
-      if (readResult.response.kvs.length > 0) lease.alive.push(calledAtMs);
+      if (readResult.response.kvs.length > 0) lease.seenAliveAtMs.push(calledAtMs);
       else lease.goneAtMs = now();
     }
     if (lease.goneAtMs !== undefined) break;
@@ -76,7 +76,7 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
       await renew(dependencies, id, lease);
     } else if (revokes && lease.revokedAtMs === undefined) {
       lease.revokedAtMs = now();
-      await attempt(recorder, store.leaseRevoke(id, options));
+      await attemptCall(recorder, store.leaseRevoke(id, options));
     }
   }
 }
@@ -89,7 +89,7 @@ async function renew(
   const calledAtMs = world.clock.monotonicMs();
   try {
     const { ttl } = await store.leaseKeepAlive(id, { deadlineMs });
-    recorder.answered += 1;
+    recorder.completedCount += 1;
     const returnedAtMs = world.clock.monotonicMs();
     if (ttl <= 0) lease.goneAtMs = returnedAtMs;
     else lease.renewals.push({ calledAtMs, returnedAtMs, ttlMs: ttl * 1000 });

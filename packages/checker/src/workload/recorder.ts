@@ -35,7 +35,7 @@ export class Recorder {
    * How many calls completed, may have been executed without a response (`unknown`), or were certainly
    * not executed (`refusedCount`).
    */
-  answered = 0;
+  completedCount = 0;
   unknown = 0;
   refusedCount = 0;
   readonly #monotonic = new MonotonicReads();

@@ -43,7 +43,7 @@ export async function runWatcher(dependencies: WatcherDependencies): Promise<voi
     if (outcome === 'stopped') return;
     // The history that the watch needs was compacted. That is only correct if
     // a client requested that compaction.
-    const nextRevision = record.complete + 1;
+    const nextRevision = record.completeRevision + 1;
     if (outcome.compactRevision > recorder.compactedTo || outcome.compactRevision <= nextRevision - 1) {
       recorder.fail(
         'watch',
@@ -86,7 +86,7 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
       : world.timers.setTimeout(() => disconnect.abort(), world.random.next() * leaveAfterMsMax);
   try {
     const watch = store.watch(
-      { key, rangeEnd: prefixEnd(key), startRevision: record.complete + 1 },
+      { key, rangeEnd: prefixEnd(key), startRevision: record.completeRevision + 1 },
       { signal: disconnect.signal },
     );
     for await (const { events, header, fragment } of watch) {

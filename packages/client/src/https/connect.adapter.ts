@@ -53,7 +53,7 @@ export async function connectKubeconfig(
     userAgent,
     tls: { ...tls, ...serverIdentity(context.serverName), rejectUnauthorized: !context.skipsVerification },
     token: readToken,
-    broken: (error, wasSent) => {
+    toConnectionError: (error, wasSent) => {
       const message = `the apiserver cannot be reached: ${error.message}`;
       if (error.name !== 'AbortError') warn(message);
       // 504 tells the caller that its write may have been executed.

@@ -13,7 +13,7 @@ export interface HttpsServer {
   /**
    * Returns the error for a connection that failed. With `wasSent`, the server may have received the request.
    */
-  readonly broken: (error: NodeJS.ErrnoException, wasSent: boolean) => Error;
+  readonly toConnectionError: (error: NodeJS.ErrnoException, wasSent: boolean) => Error;
 }
 
 /** Longer than the apiserver's own limit of one minute, so that its response arrives first. */
@@ -28,7 +28,7 @@ const keepAliveMs = 30_000;
  * fails, the request rejects with the error that `server` creates for it.
  */
 export function httpsTransport(server: HttpsServer): ApiTransport {
-  const toConnectionError = (error: unknown) => (error instanceof Error ? server.broken(error, true) : error);
+  const toConnectionError = (error: unknown) => (error instanceof Error ? server.toConnectionError(error, true) : error);
   return {
     request: async (apiRequest) => {
       const controller = new AbortController();
@@ -50,14 +50,14 @@ export function httpsTransport(server: HttpsServer): ApiTransport {
     stream: async (apiRequest) => {
       const response = await send(server, apiRequest);
       response.socket.setKeepAlive(true, keepAliveMs);
-      const chunks = async function* () {
+      const readChunks = async function* () {
         try {
           for await (const bytes of response) yield { bytes, trace: undefined };
         } catch (error) {
           throw toConnectionError(error);
         }
       };
-      return { ...statusAndHeadersOf(response), [Symbol.asyncIterator]: chunks, cancel: () => response.destroy() };
+      return { ...statusAndHeadersOf(response), [Symbol.asyncIterator]: readChunks, cancel: () => response.destroy() };
     },
     // Idle connections belong to the global agent of Node.js, and do not keep the process alive.
     close: () => Promise.resolve(),
@@ -94,7 +94,7 @@ async function send(server: HttpsServer, { method, path, query = {}, body, signa
         wasSent = true;
       });
     });
-    outgoing.on('error', (error) => reject(server.broken(error, wasSent))).end(body);
+    outgoing.on('error', (error) => reject(server.toConnectionError(error, wasSent))).end(body);
   });
 }
 

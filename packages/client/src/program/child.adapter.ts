@@ -75,10 +75,10 @@ export async function startChild({ path, args, directory, env, output }: ChildOp
   if (watchdogProcess.stdin instanceof Socket) watchdogProcess.stdin.unref();
   watchdogProcess.stdin.on('error', () => undefined); // EPIPE: the watchdog was killed.
   for (const stream of [child.stdout, child.stderr]) readLines(stream, output);
-  const closed = once(child, 'close');
+  const pipesClosed = once(child, 'close');
   const ended = once(child, 'exit').then(async ([code, signal]) => {
     watchdogProcess.stdin.write('\n');
-    await Promise.race([closed, sleep(drainMs)]);
+    await Promise.race([pipesClosed, sleep(drainMs)]);
     return signal === null ? `ended with exit code ${code}` : `ended by ${signal}`;
   });
   const stop = async () => {

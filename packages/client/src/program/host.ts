@@ -72,7 +72,7 @@ export const isKubernetesProgram = ({ path }: ProgramConfig, lease: string): boo
  * Returns the default flags, if the program is an upstream Kubernetes binary, followed by the user's
  * arguments.
  */
-export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'kubernetesFlags'>): string[] {
+export function buildProgramArgs(options: Pick<HostOptions, 'program' | 'lease' | 'kubernetesFlags'>): string[] {
   const { program, lease, kubernetesFlags } = options;
   const kubeconfig = programKubeconfigPath(program);
   const programArgs = program.args.map((argument) => argument.replaceAll('$(KUBECONFIG)', () => kubeconfig));
@@ -107,7 +107,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     if (lastLines.length > lastLinesMax) lastLines.shift();
     log[levelOf(line)]({ program: name }, line);
   };
-  const args = argumentsOf(options);
+  const args = buildProgramArgs(options);
   const child = await startChild({
     ...program,
     args,
@@ -137,7 +137,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     ready: () => {
       const ageMs = world.clock.monotonicMs() - startedMs;
       if (isStopping || failure !== undefined || ageMs < settleMs) return false;
-      wasReady = calls.answered || (mayBeQuiet && !calls.made && ageMs >= quietMs) || wasReady;
+      wasReady = calls.anySucceeded || (mayBeQuiet && !calls.made && ageMs >= quietMs) || wasReady;
       return wasReady;
     },
     stop: async () => {
@@ -150,7 +150,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
 
 /** Returns a transport that shows all traffic to `lease` and `traces`. */
 function observeTransport(innerTransport: ApiTransport, lease: ObservedLease, traces: InferredTraces) {
-  const calls = { made: false, answered: false };
+  const calls = { made: false, anySucceeded: false };
   const prepare = (request: ApiRequest): ApiRequest => {
     calls.made = true;
     return { ...request, headers: preferJson(request), trace: request.trace ?? traces.traceFor(request) };
@@ -158,20 +158,20 @@ function observeTransport(innerTransport: ApiTransport, lease: ObservedLease, tr
   const transport: ApiTransport = {
     request: async (request) => {
       const response = await innerTransport.request(prepare(request));
-      calls.answered ||= response.code < 400;
+      calls.anySucceeded ||= response.code < 400;
       return lease.observe(request, response);
     },
     stream: async (request) => {
       const stream = await innerTransport.stream(prepare(request));
-      calls.answered ||= stream.code < 400;
+      calls.anySucceeded ||= stream.code < 400;
       const isJson = stream.headers['content-type'] === 'application/json';
-      const chunks = async function* () {
+      const observeChunks = async function* () {
         for await (const chunk of stream) {
           if (isJson) traces.received(request.path, chunk.bytes, chunk.trace);
           yield chunk;
         }
       };
-      return { ...stream, [Symbol.asyncIterator]: chunks };
+      return { ...stream, [Symbol.asyncIterator]: observeChunks };
     },
     close: () => innerTransport.close(),
   };

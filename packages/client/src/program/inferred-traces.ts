@@ -10,7 +10,7 @@ const changesMax = 2_048;
 const reactionMs = 10_000;
 const uidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 /** Captures the namespace, the resource and the name. */
-const apiPath = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?/;
+const apiPathPattern = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?/;
 const decoder = new TextDecoder();
 
 interface Change {
@@ -48,7 +48,7 @@ export class InferredTraces {
    * JSON.
    */
   received(path: string, bytes: Uint8Array, trace: Traceparent | undefined): void {
-    const resource = apiPath.exec(path)?.[2];
+    const resource = apiPathPattern.exec(path)?.[2];
     // Leases are skipped: each renewal would continue the previous renewal's trace forever.
     if (!isSampled(trace) || resource === 'leases') return;
     for (const line of decoder.decode(bytes).split('\n')) {
@@ -70,7 +70,7 @@ export class InferredTraces {
   /** Returns the trace that a request continues, if there is one. */
   traceFor({ method, path, body }: ApiRequest): Traceparent | undefined {
     if (method === 'GET' || this.#changes.size === 0) return undefined;
-    const [, namespace, resource, name] = apiPath.exec(path) ?? [];
+    const [, namespace, resource, name] = apiPathPattern.exec(path) ?? [];
     const key = `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
     const sinceMs = this.#clock.monotonicMs() - reactionMs;
     const [latest] = [key, ...(decoder.decode(body).match(uidPattern) ?? [])]

@@ -45,31 +45,31 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   const requestBytes = { address: header };
   const status = { address: endMessage + 16 };
   const socket = plan.variable();
-  plan.attempt('prctl', PR.SET_NAME, relayName);
+  plan.tryCall('prctl', PR.SET_NAME, relayName);
   const ownNamespace = open(plan, '/proc/self/ns/net', O.RDONLY);
   const output = plan.call('create a buffer', 'memfd_create', relayName, 0);
   const send = (address: number, bytes: Value) =>
-    exitUnlessAll(plan, plan.attempt('write', output, address, bytes), bytes);
+    exitUnlessAll(plan, plan.tryCall('write', output, address, bytes), bytes);
   plan.loop(() => {
     receiveOrExit(plan, header, headerBytes);
     receiveOrExit(plan, buffer, requestBytes);
     openSocket(plan, { socket, path: header + pathOffset, ownNamespace });
     plan.set(status, socket);
     plan.when(socket, 'succeeded', () => {
-      plan.set(status, plan.attempt('write', socket, buffer, requestBytes));
+      plan.set(status, plan.tryCall('write', socket, buffer, requestBytes));
       // The kernel produces its responses during these calls, so an empty queue means that all are read.
       plan.loop((leave) => {
         plan.when(status, 'failed', leave);
-        plan.set(status, plan.attempt('recvfrom', socket, buffer, bufferBytes, MSG.DONTWAIT));
+        plan.set(status, plan.tryCall('recvfrom', socket, buffer, bufferBytes, MSG.DONTWAIT));
         plan.when(status, 'positive', () => send(buffer, status));
       });
       plan.whenEqual(status, -errno.AGAIN, () => plan.set(status, 0));
-      plan.attempt('close', socket);
+      plan.tryCall('close', socket);
     });
     send(endMessage, endBytes);
     // Buffer the output until no request is pending, because waking Node.js costs more than producing a
     // response.
-    const nextRequest = plan.attempt('recvfrom', 0, header, 1, MSG.PEEK | MSG.DONTWAIT);
+    const nextRequest = plan.tryCall('recvfrom', 0, header, 1, MSG.PEEK | MSG.DONTWAIT);
     plan.when(nextRequest, 'failed', () => flush(plan, output));
   });
   return plan.encode();
@@ -80,13 +80,13 @@ function openSocket(
   plan: Plan,
   { socket, path, ownNamespace }: { socket: Variable; path: number; ownNamespace: Variable },
 ): void {
-  const createSocket = () => plan.set(socket, plan.attempt('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
+  const createSocket = () => plan.set(socket, plan.tryCall('socket', AF_NETLINK, SOCK_RAW, NETLINK_SOCK_DIAG));
   plan.when({ address: path }, 'zero', createSocket, () => {
-    const namespace = plan.attempt('openat', AT.FDCWD, path, O.RDONLY);
+    const namespace = plan.tryCall('openat', AT.FDCWD, path, O.RDONLY);
     plan.set(socket, namespace);
     plan.when(namespace, 'succeeded', () => {
-      plan.set(socket, plan.attempt('setns', namespace, NEW.network));
-      plan.attempt('close', namespace);
+      plan.set(socket, plan.tryCall('setns', namespace, NEW.network));
+      plan.tryCall('close', namespace);
     });
     plan.when(socket, 'succeeded', () => {
       createSocket();
@@ -97,7 +97,7 @@ function openSocket(
 }
 
 function receiveOrExit(plan: Plan, address: number, bytes: number | Variable): void {
-  exitUnlessAll(plan, plan.attempt('recvfrom', 0, address, bytes, MSG.WAITALL), bytes);
+  exitUnlessAll(plan, plan.tryCall('recvfrom', 0, address, bytes, MSG.WAITALL), bytes);
 }
 
 function flush(plan: Plan, file: Variable): void {

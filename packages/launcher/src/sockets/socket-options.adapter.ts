@@ -55,7 +55,7 @@ function optionsPlan(architecture: Architecture, changes: readonly SocketChange[
   for (const [index, { options }] of changes.entries()) {
     for (const { name, value, isOptional = false } of options) {
       const socket = firstFreeDescriptor + index;
-      const result = plan.attempt('setsockopt', socket, ...optionNumbers[name], plan.allocateWords(value), 4);
+      const result = plan.tryCall('setsockopt', socket, ...optionNumbers[name], plan.allocateWords(value), 4);
       if (!isOptional) plan.check(`setsockopt ${name}`, result);
     }
   }

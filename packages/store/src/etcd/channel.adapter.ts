@@ -80,7 +80,7 @@ export function openChannel(
   security: ChannelSecurity,
 ): GrpcChannel {
   const target = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-  const client = new Client(target, credentialsOf(host, security), {
+  const client = new Client(target, createCredentials(host, security), {
     ...(isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': placeholderServerName }),
     'grpc.max_receive_message_length': -1,
     'grpc.max_send_message_length': -1,
@@ -144,7 +144,7 @@ async function waitForConnection(client: Client, clock: World['clock'], timeoutM
   const deadlineAtMs = clock.nowMs() + timeoutMs;
   for (;;) {
     const state = channel.getConnectivityState(true);
-    if (state === connectivityState.SHUTDOWN) throw closedChannel();
+    if (state === connectivityState.SHUTDOWN) throw channelClosedError();
     if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return;
     await new Promise<void>((resolve, reject) => {
       channel.watchConnectivityState(state, deadlineAtMs, (error) => {
@@ -155,7 +155,7 @@ async function waitForConnection(client: Client, clock: World['clock'], timeoutM
   }
 }
 
-function closedChannel(): GrpcError {
+function channelClosedError(): GrpcError {
   return new GrpcError({ code: grpcCodes.unavailable, details: 'The channel has been closed' });
 }
 
@@ -176,7 +176,7 @@ function noResponse(): GrpcError {
  */
 const placeholderServerName = 'etcd.invalid';
 
-function credentialsOf(host: string, security: ChannelSecurity) {
+function createCredentials(host: string, security: ChannelSecurity) {
   if ('plain' in security) return credentials.createInsecure();
   const { caPem, keyPem, certPem } = security.tls;
   return credentials.createSsl(Buffer.from(caPem), Buffer.from(keyPem), Buffer.from(certPem), {

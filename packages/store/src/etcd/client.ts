@@ -208,7 +208,7 @@ class EtcdStore implements Store {
       const endpoint = this.#endpoints.current();
       const remainingMs = deadlineAtMs - clock.monotonicMs();
       const deadlineMs = Math.max(1, write ? remainingMs : Math.min(remainingMs, tryMs));
-      const endRequest = endpoint.silence.asked(clock.monotonicMs());
+      const endRequest = endpoint.silence.trackRequest(clock.monotonicMs());
       try {
         const response = await attempt(endpoint.channel, { deadlineMs, signal, requireLeader });
         endRequest(clock.monotonicMs());

@@ -11,7 +11,7 @@ type TimerWorld = Pick<World, 'timers'>;
 /** The leader ID that etcd reports when there is no leader. */
 const noMember = '0'.repeat(16);
 /** The smallest possible key. */
-const anyKey = new Uint8Array(1);
+const smallestKey = new Uint8Array(1);
 
 /** Collects the status of one member of etcd. */
 export async function fetchMemberStatus(
@@ -48,7 +48,7 @@ async function fetchCompactRevision(
   channel: GrpcChannel,
   callOptions: CallOptions,
 ): Promise<number> {
-  const readAtRevisionOne = { key: anyKey, revision: 1, serializable: true, countOnly: true };
+  const readAtRevisionOne = { key: smallestKey, revision: 1, serializable: true, countOnly: true };
   try {
     await channel.unary(kvMethods.range, readAtRevisionOne, callOptions);
     return 0;
@@ -60,7 +60,7 @@ async function fetchCompactRevision(
   }
   const reply = await firstResponse(world, channel, {
     method: watchMethod,
-    request: { create: { key: anyKey, startRevision: 1 } },
+    request: { create: { key: smallestKey, startRevision: 1 } },
     callOptions,
     matches: (response) => response.compactRevision > 0,
   });

@@ -44,13 +44,13 @@ export const leaseMethods = {
 /** A bidirectional stream. */
 export const leaseKeepAliveMethod = lease('LeaseKeepAlive', m.leaseId, m.leaseKeepAliveResponse);
 
-const cluster = createMethodFactory('etcdserverpb.Cluster');
+const clusterMethod = createMethodFactory('etcdserverpb.Cluster');
 export const clusterMethods = {
-  memberAdd: cluster('MemberAdd', m.memberAddRequest, m.memberAddResponse),
-  memberRemove: cluster('MemberRemove', m.memberId, m.membersResponse),
-  memberUpdate: cluster('MemberUpdate', m.memberUpdateRequest, m.membersResponse),
-  memberList: cluster('MemberList', m.memberListRequest, m.membersResponse),
-  memberPromote: cluster('MemberPromote', m.memberId, m.membersResponse),
+  memberAdd: clusterMethod('MemberAdd', m.memberAddRequest, m.memberAddResponse),
+  memberRemove: clusterMethod('MemberRemove', m.memberId, m.membersResponse),
+  memberUpdate: clusterMethod('MemberUpdate', m.memberUpdateRequest, m.membersResponse),
+  memberList: clusterMethod('MemberList', m.memberListRequest, m.membersResponse),
+  memberPromote: clusterMethod('MemberPromote', m.memberId, m.membersResponse),
 };
 
 const maintenance = createMethodFactory('etcdserverpb.Maintenance');
@@ -65,25 +65,25 @@ export const maintenanceMethods = {
 /** The response is a stream. */
 export const snapshotMethod = maintenance('Snapshot', m.empty, m.snapshotResponse);
 
-const auth = createMethodFactory('etcdserverpb.Auth');
+const authMethod = createMethodFactory('etcdserverpb.Auth');
 export const authMethods = {
-  enable: auth('AuthEnable', m.empty, m.headerOnly),
-  disable: auth('AuthDisable', m.empty, m.headerOnly),
-  status: auth('AuthStatus', m.empty, m.authStatusResponse),
-  authenticate: auth('Authenticate', m.nameAndPassword, m.authenticateResponse),
-  userAdd: auth('UserAdd', m.userAddRequest, m.headerOnly),
-  userGet: auth('UserGet', m.nameRequest, m.namesResponse),
-  userList: auth('UserList', m.empty, m.namesResponse),
-  userDelete: auth('UserDelete', m.nameRequest, m.headerOnly),
-  userChangePassword: auth('UserChangePassword', m.nameAndPassword, m.headerOnly),
-  userGrantRole: auth('UserGrantRole', m.userRole, m.headerOnly),
-  userRevokeRole: auth('UserRevokeRole', m.userRole, m.headerOnly),
-  roleAdd: auth('RoleAdd', m.nameRequest, m.headerOnly),
-  roleGet: auth('RoleGet', m.nameRequest, m.roleGetResponse),
-  roleList: auth('RoleList', m.empty, m.namesResponse),
-  roleDelete: auth('RoleDelete', m.nameRequest, m.headerOnly),
-  roleGrantPermission: auth('RoleGrantPermission', m.roleGrantPermissionRequest, m.headerOnly),
-  roleRevokePermission: auth('RoleRevokePermission', m.roleRevokePermissionRequest, m.headerOnly),
+  enable: authMethod('AuthEnable', m.empty, m.headerOnly),
+  disable: authMethod('AuthDisable', m.empty, m.headerOnly),
+  status: authMethod('AuthStatus', m.empty, m.authStatusResponse),
+  authenticate: authMethod('Authenticate', m.nameAndPassword, m.authenticateResponse),
+  userAdd: authMethod('UserAdd', m.userAddRequest, m.headerOnly),
+  userGet: authMethod('UserGet', m.nameRequest, m.namesResponse),
+  userList: authMethod('UserList', m.empty, m.namesResponse),
+  userDelete: authMethod('UserDelete', m.nameRequest, m.headerOnly),
+  userChangePassword: authMethod('UserChangePassword', m.nameAndPassword, m.headerOnly),
+  userGrantRole: authMethod('UserGrantRole', m.userRole, m.headerOnly),
+  userRevokeRole: authMethod('UserRevokeRole', m.userRole, m.headerOnly),
+  roleAdd: authMethod('RoleAdd', m.nameRequest, m.headerOnly),
+  roleGet: authMethod('RoleGet', m.nameRequest, m.roleGetResponse),
+  roleList: authMethod('RoleList', m.empty, m.namesResponse),
+  roleDelete: authMethod('RoleDelete', m.nameRequest, m.headerOnly),
+  roleGrantPermission: authMethod('RoleGrantPermission', m.roleGrantPermissionRequest, m.headerOnly),
+  roleRevokePermission: authMethod('RoleRevokePermission', m.roleRevokePermissionRequest, m.headerOnly),
 };
 
 const lock = createMethodFactory('v3lockpb.Lock');

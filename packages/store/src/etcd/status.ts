@@ -161,7 +161,7 @@ export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: bo
   const unsent =
     (status.code === grpcCodes.unavailable && neverSent.test(status.details)) ||
     status.details === `${prefix}rpc not supported for learner`;
-  const code = knownCode ?? codeOfStatus(status.code);
+  const code = knownCode ?? toStoreCode(status.code);
   const lost = code === 'unavailable' || code === 'timeout' || code === 'answerTooLarge';
   const retryable = unsent || code === 'noLeader' || code === 'tooManyRequests';
   return new StoreError(code, status.details, {
@@ -170,7 +170,7 @@ export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: bo
   });
 }
 
-function codeOfStatus(code: number): StoreErrorCode {
+function toStoreCode(code: number): StoreErrorCode {
   switch (code) {
     case grpcCodes.canceled:
     case grpcCodes.deadlineExceeded:

@@ -35,17 +35,17 @@ function invalid(text: string): StoreError {
 }
 
 /** Like etcd, rejects invalid requests before they reach the log, with etcd's texts. */
-function checkKey(request: { readonly key: Uint8Array }): void {
+function requireKey(request: { readonly key: Uint8Array }): void {
   if (request.key.byteLength === 0) throw invalid('key is not provided');
 }
 
 export function checkRange<R extends KeyRange>(request: R): R {
-  checkKey(request);
+  requireKey(request);
   return request;
 }
 
 export function toPut(request: Message<typeof m.putRequest>): Operation {
-  checkKey(request);
+  requireKey(request);
   if (request.ignoreValue && request.value.byteLength > 0) throw invalid('value is provided');
   if (request.ignoreLease && request.lease !== 0n) throw invalid('lease is provided');
   return { type: 'put', ...request };
@@ -72,12 +72,12 @@ function toOperation(op: m.RequestOp): Operation {
 }
 
 function toCompare(compare: Message<typeof m.compare>): Compare {
-  checkKey(compare);
+  requireKey(compare);
   const { key, rangeEnd, result, target } = compare;
-  const base = { key, rangeEnd, result };
-  if (target === 'value') return { ...base, target, bytes: compare.value };
-  if (target === 'lease') return { ...base, target, lease: compare.lease };
-  return { ...base, target, number: compare[target] };
+  const commonFields = { key, rangeEnd, result };
+  if (target === 'value') return { ...commonFields, target, bytes: compare.value };
+  if (target === 'lease') return { ...commonFields, target, lease: compare.lease };
+  return { ...commonFields, target, number: compare[target] };
 }
 
 /** Responses within a txn have only a revision in their headers, as in etcd. */
@@ -143,10 +143,10 @@ function fromOperation(operation: Operation): NonNullable<m.TxnRequestInput['suc
 
 function fromCompare(compare: Compare): MessageInput<typeof m.compare> {
   const { key, rangeEnd, result, target } = compare;
-  const base = { key, rangeEnd, result, target };
-  if (compare.target === 'value') return { ...base, value: compare.bytes };
-  if (compare.target === 'lease') return { ...base, lease: compare.lease };
-  return { ...base, [compare.target]: compare.number };
+  const commonFields = { key, rangeEnd, result, target };
+  if (compare.target === 'value') return { ...commonFields, value: compare.bytes };
+  if (compare.target === 'lease') return { ...commonFields, lease: compare.lease };
+  return { ...commonFields, [compare.target]: compare.number };
 }
 
 export function toTxnResponse(response: m.TxnResponseMessage): TxnResponse {

@@ -138,7 +138,7 @@ export class EtcdWatch implements StoreWatch {
     const events = response.events.slice(this.#skip).map(toEvent);
     this.#skip = Math.max(0, this.#skip - response.events.length);
     progress.delivered(events);
-    this.#advance(response, events.length);
+    this.#advanceResumePoint(response, events.length);
     // The header from etcd has the store's current revision. A lagging watch has only reached the revision of
     // its last event.
     const update = { header: { ...headerOf(response), revision: this.#nextRevision - 1 }, events };
@@ -163,7 +163,7 @@ export class EtcdWatch implements StoreWatch {
     return isConfirmed ? { header, events: [] } : undefined;
   }
 
-  #advance({ events, fragment }: Message<typeof m.watchResponse>, delivered: number): void {
+  #advanceResumePoint({ events, fragment }: Message<typeof m.watchResponse>, delivered: number): void {
     const lastRevision = events.at(-1)?.kv?.modRevision ?? 0;
     if (!fragment) {
       this.#moveTo(lastRevision + 1);

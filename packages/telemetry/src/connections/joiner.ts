@@ -30,7 +30,7 @@ export type ConnectionRecord = MessageRecord & { readonly connection: Connection
  */
 export class ConnectionJoiner {
   readonly #pendingHops = new Map<string, { readonly record: HopRecord; readonly sinceMs: number }>();
-  readonly #byUpstream = new Map<string, Hop>();
+  readonly #hopsByUpstream = new Map<string, Hop>();
   /** The most recently reported connection that contains each hop. */
   readonly #joined = new Map<string, Connection>();
   /** Recent DNS queries, keyed by the first label of the queried name. */
@@ -47,7 +47,7 @@ export class ConnectionJoiner {
     const sinceMs = (hop.outcome === 'open' ? this.#pendingHops.get(hop.id)?.sinceMs : undefined) ?? nowMs;
     setBounded(this.#pendingHops, hop.id, { record: { ...record, hop }, sinceMs });
     for (const socket of [hop.upstream ?? [], hop.abandoned ?? []].flat())
-      setBounded(this.#byUpstream, socket, hop);
+      setBounded(this.#hopsByUpstream, socket, hop);
     return true;
   }
 
@@ -64,7 +64,7 @@ export class ConnectionJoiner {
         if ((hasNextHop(hop) && hop.upstream !== undefined) || hops[0].isRelayed === true)
           if (nowMs - sinceMs < neighbourWaitMs) continue;
         this.#pendingHops.delete(id);
-        const connection = this.#connectionOf(hops);
+        const connection = this.#buildConnection(hops);
         if (connection === undefined) continue;
         for (const joinedHop of connection.hops) setBounded(this.#joined, joinedHop.id, connection);
         completedRecords.push({ connection, ...message });
@@ -73,7 +73,7 @@ export class ConnectionJoiner {
   }
 
   #hopsUpTo(hop: Hop): Connection['hops'] {
-    const previousHop = this.#byUpstream.get(hop.source);
+    const previousHop = this.#hopsByUpstream.get(hop.source);
     if (previousHop === undefined || !hasNextHop(previousHop) || roles.indexOf(previousHop.role) <= roles.indexOf(hop.role))
       return [hop];
     // Source ports are reused, so the two hops must also overlap in time.
@@ -89,7 +89,7 @@ export class ConnectionJoiner {
   }
 
   /** Returns undefined if another hop reports the connection. */
-  #connectionOf(hops: Connection['hops']): Connection | undefined {
+  #buildConnection(hops: Connection['hops']): Connection | undefined {
     const hop = lastHop({ hops });
     if (hops.at(-2)?.abandoned?.includes(hop.source)) return undefined;
     const { id, startMs, durationMs, sentBytes, receivedBytes, outcome, reason } = hop;
@@ -122,7 +122,7 @@ export class ConnectionJoiner {
     const [namespace, label = ''] = service.split('/');
     const recentQueries = this.#queries.get(label) ?? [];
     const matching = recentQueries.filter(({ question: { timeMs }, source }) => {
-      const flow = this.#byUpstream.get(source);
+      const flow = this.#hopsByUpstream.get(source);
       const precedesConnection =
         flow !== undefined && flow.startMs <= firstHop.startMs && firstHop.startMs - timeMs < queryWindowMs;
       return precedesConnection && clientHostOf(flow) === clientHostOf(firstHop);

@@ -76,7 +76,7 @@ export class HopRecorder {
     if (this.#countThisSecond === load.connections) this.#loadUntilSecond = second + load.seconds;
     const unwatchedMax = second < this.#loadUntilSecond ? perSecondMax.underLoad : perSecondMax.unwatched;
     const sequence = this.#countThisSecond;
-    const begin = (skipped: number): HopHeader => {
+    const createHeader = (skipped: number): HopHeader => {
       this.#skipped.delete(service);
       const id = hashOf(`${sequence} ${second} ${this.#options.telemetry.instance}`);
       return { id, skipped, service, startMs: nowMs, ...describe() };
@@ -84,16 +84,16 @@ export class HopRecorder {
     const skipped = this.#skipped.get(service) ?? 0;
     const hasWatcher = isWatched(this.#options);
     if (sequence <= (hasWatcher ? perSecondMax.watched : unwatchedMax))
-      return new HopTrace(this.#options, nowMs, () => begin(skipped));
+      return new HopTrace(this.#options, nowMs, () => createHeader(skipped));
     if (this.#skipped.size >= servicesMax) this.#skipped.clear();
     this.#skipped.set(service, skipped + 1);
     if (hasWatcher) return undefined;
     return new HopTrace(this.#options, nowMs, (outcome) =>
-      this.#admitsFailure(outcome) ? begin((this.#skipped.get(service) ?? 1) - 1) : undefined,
+      this.#consumeFailureQuota(outcome) ? createHeader((this.#skipped.get(service) ?? 1) - 1) : undefined,
     );
   }
 
-  #admitsFailure(outcome: Outcome): boolean {
+  #consumeFailureQuota(outcome: Outcome): boolean {
     if (!hasFailed({ outcome })) return false;
     const second = Math.floor(this.#options.telemetry.tracer.nowMs() / 1_000);
     if (second !== this.#failureCounts.second) this.#failureCounts = { second, denied: 0, failed: 0 };
@@ -117,17 +117,17 @@ function hashOf(text: string): string {
 type HopHeader = HopStart & Pick<Hop, 'id' | 'skipped' | 'startMs'>;
 
 /** Returns undefined if a hop with this outcome is not recorded. */
-type Admit = (outcome: Outcome) => HopHeader | undefined;
+type AdmitHop = (outcome: Outcome) => HopHeader | undefined;
 
 /** A hop in progress. Calls to end() after the first are ignored. */
 export class HopTrace {
   readonly #options: HopRecorderOptions;
   readonly #startMs: number;
-  readonly #admit: Admit;
+  readonly #admit: AdmitHop;
   #header: HopHeader | undefined;
   #client: HopClient | Promise<HopClient> = {};
   #attempts: readonly Attempt[] = [];
-  #abandoned: readonly string[] | undefined;
+  #abandonedSockets: readonly string[] | undefined;
   #sentBytes = 0;
   #receivedBytes = 0;
   #timer: Timer | undefined;
@@ -140,11 +140,11 @@ export class HopTrace {
   /** The search for the client's process, which fails if the client closes its socket first. */
   search: Promise<unknown> | undefined;
 
-  constructor(options: HopRecorderOptions, startMs: number, admit: Admit) {
+  constructor(options: HopRecorderOptions, startMs: number, admit: AdmitHop) {
     this.#options = options;
     this.#startMs = startMs;
     this.#admit = admit;
-    this.#begin('open');
+    this.#tryStartRecording('open');
     this.#recordLater();
   }
 
@@ -159,7 +159,7 @@ export class HopTrace {
 
   /** Records the local socket of a new attempt to connect to a backend. */
   dialed(socket: string): void {
-    if (this.upstream !== undefined) this.#abandoned = [...(this.#abandoned ?? []), this.upstream];
+    if (this.upstream !== undefined) this.#abandonedSockets = [...(this.#abandonedSockets ?? []), this.upstream];
     this.upstream = socket;
   }
 
@@ -209,11 +209,11 @@ export class HopTrace {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.#timer?.cancel();
-    if (!this.isRecorded) this.#begin(outcome);
+    if (!this.isRecorded) this.#tryStartRecording(outcome);
     this.#record(outcome, reason);
   }
 
-  #begin(outcome: Outcome): void {
+  #tryStartRecording(outcome: Outcome): void {
     this.#header = this.#admit(outcome);
     if (this.#header === undefined) return;
     const onSearch = (search: Promise<unknown>) => {
@@ -245,7 +245,7 @@ export class HopTrace {
       durationMs: this.#elapsedMs(),
       attempts: this.#attempts,
       upstream: this.upstream,
-      abandoned: this.#abandoned,
+      abandoned: this.#abandonedSockets,
       sentBytes: this.#sentBytes,
       receivedBytes: this.#receivedBytes,
       status: this.status,

@@ -56,7 +56,7 @@ export function apiRequestContent(
   const shownPath = path.replace(proxiedPath, `$1${hidden}`);
   const request = `${method} ${shownPath}${parameters.length === 0 ? '' : `?${parameters.join('&')}`}`;
   const contentType = isShownResource ? headers['content-type'] : undefined;
-  return { body: { request, contentType, body: bodyOf(path, bytes, parse) } };
+  return { body: { request, contentType, body: decodeBody(path, bytes, parse) } };
 }
 
 export function apiResponseContent(
@@ -65,7 +65,7 @@ export function apiResponseContent(
   bytes: Uint8Array,
   parse?: Parse,
 ): MessageContent {
-  return { body: { code, body: bodyOf(path, bytes, parse) } };
+  return { body: { code, body: decodeBody(path, bytes, parse) } };
 }
 
 /** Decodes a chunk of a watch stream, which has one event per line. Logs and proxied streams stay hidden. */
@@ -95,7 +95,7 @@ function resourceOf(path: string): Resource | undefined {
   return resource === undefined ? undefined : { group, resource };
 }
 
-function bodyOf(path: string, bytes: Uint8Array, parse: Parse | undefined): unknown {
+function decodeBody(path: string, bytes: Uint8Array, parse: Parse | undefined): unknown {
   const resource = resourceOf(path);
   if (resource === undefined) return bytes.byteLength === 0 ? undefined : hidden;
   return decodeForDisplay(bytes, (value) => redactBody(resource, value), parse);

@@ -52,7 +52,7 @@ export class MessageArchive {
   readonly #perList: number;
   /** Message lists, keyed by direction and rank, the least recently used first. */
   readonly #messageLists = new Map<string, ListedMessage[]>();
-  readonly #contents = { routine: new Contents(), ordinary: new Contents(), decisive: new Contents() };
+  readonly #contents = { routine: new ContentCache(), ordinary: new ContentCache(), decisive: new ContentCache() };
   readonly #writesByRevision = new Map<number, WriteDifference>();
   #lastId = 0;
 
@@ -162,23 +162,23 @@ function setBounded<Key, Value>(map: Map<Key, Value>, sizeMax: number, key: Key,
   map.delete(oldest);
 }
 
-class Contents {
+class ContentCache {
   /** By the id of their message, oldest first. */
   readonly texts = new Map<number, string>();
-  #characters = 0;
+  #characterCount = 0;
 
   add(id: number, text: string, limit: number): void {
     this.texts.set(id, text);
-    this.#characters += text.length;
+    this.#characterCount += text.length;
     // Evict a tenth at once, because each new iteration of a Map has to skip its deleted entries.
-    if (this.#characters > limit) this.shrinkTo(0.9 * limit);
+    if (this.#characterCount > limit) this.shrinkTo(0.9 * limit);
   }
 
   shrinkTo(characters: number): void {
     for (const [id, text] of this.texts) {
-      if (this.#characters <= characters) return;
+      if (this.#characterCount <= characters) return;
       this.texts.delete(id);
-      this.#characters -= text.length;
+      this.#characterCount -= text.length;
     }
   }
 }

@@ -1,12 +1,12 @@
 /** Formats the body of a message in the style of YAML. No line contains a line break. */
-export function bodyLines(body: unknown): string[] {
+export function formatBodyLines(body: unknown): string[] {
   if (!isNonEmptyCollection(body)) return [scalar(body)];
   if (Array.isArray(body))
-    return body.flatMap((item) => bodyLines(item).map((line, index) => `${index === 0 ? '-' : ' '} ${line}`));
+    return body.flatMap((item) => formatBodyLines(item).map((line, index) => `${index === 0 ? '-' : ' '} ${line}`));
   return Object.entries(body).flatMap(([name, value]) => {
     if (!isNonEmptyCollection(value)) return `${scalar(name)}: ${scalar(value)}`;
     const indent = Array.isArray(value) ? '' : '  ';
-    return [`${scalar(name)}:`, ...bodyLines(value).map((line) => indent + line)];
+    return [`${scalar(name)}:`, ...formatBodyLines(value).map((line) => indent + line)];
   });
 }
 

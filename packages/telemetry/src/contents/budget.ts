@@ -8,7 +8,7 @@ const refillBytes = 32 * 1024;
  * Each decoded message is charged to the budget by its size, clamped to this range. Larger bodies are not
  * parsed.
  */
-const costs = { bytesMin: 512, bytesMax: 512 * 1024 };
+const costRange = { bytesMin: 512, bytesMax: 512 * 1024 };
 /** Messages of each rank are decoded only while more than this many bytes of the budget remain. */
 const reserves: Readonly<Record<Rank, number>> = { routine: 2 * 2 ** 20, ordinary: 2 ** 20, decisive: 0 };
 /** Limits for one body: total characters, characters per string, and items per array. */
@@ -32,7 +32,7 @@ export class ContentBudget {
     if (this.#remainingBytes <= reserves[rankOf(record)]) return skipped;
     const text = textOf(readContent);
     if (text !== neverCaptured)
-      this.#remainingBytes -= Math.max(costs.bytesMin, text.length, Math.min(costs.bytesMax, record.bytes));
+      this.#remainingBytes -= Math.max(costRange.bytesMin, text.length, Math.min(costRange.bytesMax, record.bytes));
     return text;
   }
 }
@@ -61,20 +61,20 @@ function textOf(readContent: ReadContent): string {
 
 function shortened(body: unknown): unknown {
   let charactersLeft = limits.characters;
-  const cut = (text: string) => {
+  const truncateText = (text: string) => {
     charactersLeft -= Math.min(text.length, limits.text) + '"":'.length;
     return text.length > limits.text ? `${text.slice(0, limits.text)}...` : text;
   };
-  const copy = (value: unknown): unknown => {
-    if (typeof value === 'string' || typeof value === 'bigint') return cut(String(value));
+  const copyTruncated = (value: unknown): unknown => {
+    if (typeof value === 'string' || typeof value === 'bigint') return truncateText(String(value));
     if (value instanceof Uint8Array) return `(${value.byteLength} bytes)`;
     if (typeof value !== 'object' || value === null) return value;
     const allEntries = Object.entries(value);
     const retainedEntries: [string, unknown][] = [];
     for (const [name, child] of isRecord(value) ? allEntries : allEntries.slice(0, limits.items))
-      if (charactersLeft > 0) retainedEntries.push([cut(name), copy(child)]);
+      if (charactersLeft > 0) retainedEntries.push([truncateText(name), copyTruncated(child)]);
     if (retainedEntries.length < allEntries.length) retainedEntries.push(['...', `(${allEntries.length - retainedEntries.length} more)`]);
     return isRecord(value) ? Object.fromEntries(retainedEntries) : retainedEntries.map(([, item]) => item);
   };
-  return copy(body);
+  return copyTruncated(body);
 }

@@ -12,8 +12,8 @@ export {
   type OpenedMessage,
   type OpenedPart,
 } from './archive.js';
-export { bodyLines } from './body-lines.js';
+export { formatBodyLines } from './body-lines.js';
 export { ContentBudget } from './budget.js';
 export { isRoutineMessage, subjectOf } from './message-ranks.js';
-export { changesOf } from './object-changes.js';
+export { describeChanges } from './object-changes.js';
 export { decodeForDisplay } from './values.js';

@@ -14,7 +14,7 @@ const listedFieldsMax = 3;
  * 1 -> 3`, `condition Ready False
  * -> True`.
  */
-export function changesOf(before: unknown, after: unknown, hideValues = false): string[] {
+export function describeChanges(before: unknown, after: unknown, hideValues = false): string[] {
   const changes: string[] = [];
   const valueText = (value: unknown) => (hideValues ? '...' : shortened(value));
   const visit = (path: string, oldValue: unknown, newValue: unknown): void => {
@@ -29,15 +29,15 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
       changes.push(...taintChanges(oldValue, newValue));
       return;
     }
-    const [a, b] = [fieldsOf(oldValue), fieldsOf(newValue)];
-    if (b !== undefined && (a !== undefined || (oldValue === undefined && isListedByField(path, b)))) {
-      const fieldNames = new Set([...Object.keys(a ?? {}), ...Object.keys(b)]);
+    const [oldFields, newFields] = [fieldsOf(oldValue), fieldsOf(newValue)];
+    if (newFields !== undefined && (oldFields !== undefined || (oldValue === undefined && isListedByField(path, newFields)))) {
+      const fieldNames = new Set([...Object.keys(oldFields ?? {}), ...Object.keys(newFields)]);
       for (const name of fieldNames)
         if (!ignoredFields.test(name))
-          visit(childPath(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
+          visit(childPath(path, name), oldFields?.[name] ?? undefined, newFields[name] ?? undefined);
     } else if (newValue === undefined) changes.push(`${label} removed`);
     else if (oldValue === undefined)
-      changes.push(b === undefined ? `${label} = ${valueText(newValue)}` : `${label} added`);
+      changes.push(newFields === undefined ? `${label} = ${valueText(newValue)}` : `${label} added`);
     else changes.push(`${label} ${valueText(oldValue)} -> ${valueText(newValue)}`);
   };
   visit('', before, after);

@@ -33,16 +33,16 @@ const suspiciousPattern =
   /-----BEGIN|eyJ[\w-]{8}|^[a-z\d]{6}\.[a-z\d]{16}$|:[^\s:/@]{1,300}@(?!sha\d+:)|\?[^\s=]{1,100}=/;
 
 /**
- * This pattern and `assignment` match a name and the separator before its value, as in `--token=` and
+ * This pattern and `assignmentPattern` match a name and the separator before its value, as in `--token=` and
  * `password: `.
  */
 const flagOrQuery = /(?<![\w-])--([\w.-]{1,100})(?:=| (?!-)|",(?="[^-]))|[?&]([\w.-]{1,100})=/g;
-const assignment = /(?<![\w.-])([\w.-]{1,100})(?:\\?["'])?(?: ?= ?|: |:(?=\\?["']))/g;
+const assignmentPattern = /(?<![\w.-])([\w.-]{1,100})(?:\\?["'])?(?: ?= ?|: |:(?=\\?["']))/g;
 /**
  * Matches the value after such a name. It skips booleans, nested objects and variable references, which are
  * not credentials.
  */
-const assignedValue =
+const valuePattern =
   /(?!(?:true|false|null)\b|[{[]|"?(?:\$[({]|\$[A-Z_]+\b|\(not kept\)))(?:"(?:[^"\\\n]|\\.){0,2000}"|'[^'\n]{0,2000}'|(?:\\?")?[^\s"]+)/y;
 
 /** True for `DB_PW`, `signing-key` and `apiKey`, but not for `TOKEN_PATH`. */
@@ -63,7 +63,7 @@ export function resemblesCredential(text: string): boolean {
 
 /** Masks unmistakable credentials. It leaves object names, images and selectors in a sentence intact. */
 export function redactText(text: string): string {
-  return maskRanges(text, credentialRanges(text));
+  return maskRanges(text, findCredentialRanges(text));
 }
 
 export interface Range {
@@ -76,10 +76,10 @@ export interface Range {
  * `knownRanges`. Every rule sees the original text, because a partly masked credential is no longer recognizable.
  */
 export function redactFreeText(text: string, knownRanges: readonly Range[] = []): string {
-  return maskRanges(text, [...knownRanges, ...credentialRanges(text), ...namedValues(text, assignment)]);
+  return maskRanges(text, [...knownRanges, ...findCredentialRanges(text), ...namedValues(text, assignmentPattern)]);
 }
 
-function credentialRanges(text: string): Range[] {
+function findCredentialRanges(text: string): Range[] {
   const ranges = namedValues(text, flagOrQuery);
   for (const pattern of credentialPatterns) {
     for (let match = pattern.exec(text); match !== null; match = pattern.exec(text))
@@ -93,8 +93,8 @@ function namedValues(text: string, namePattern: RegExp): Range[] {
   for (const match of text.matchAll(namePattern)) {
     if (match.index < (ranges.at(-1)?.end ?? 0) || !isCredentialName(match[1] ?? match[2] ?? '')) continue;
     const start = match.index + match[0].length;
-    assignedValue.lastIndex = start;
-    if (assignedValue.test(text)) ranges.push({ start, end: assignedValue.lastIndex });
+    valuePattern.lastIndex = start;
+    if (valuePattern.test(text)) ranges.push({ start, end: valuePattern.lastIndex });
   }
   return ranges;
 }

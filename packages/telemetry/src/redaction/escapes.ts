@@ -106,7 +106,7 @@ export interface Block {
  * Finds and decodes lists of decimal bytes, base64 and hex. Base64 and hex are decoded at every alignment,
  * because their first characters may have been cut off.
  */
-export function* blocksIn(text: string): Generator<Block> {
+export function* findEncodedBlocks(text: string): Generator<Block> {
   for (const { 0: encodedText, index: start } of text.matchAll(/-?\d{1,3}(?:[,\s]{1,8}-?\d{1,3}){2,}/g)) {
     const bytes = encodedText.split(/[,\s]+/).map((byte) => String.fromCharCode(Number(byte) & 0xff));
     yield { start, end: start + encodedText.length, bytes: bytes.join('') };
@@ -114,11 +114,11 @@ export function* blocksIn(text: string): Generator<Block> {
   for (const { 0: encodedText, index: start } of text.matchAll(/[\w+/-]+(?:\r?\n[\w+/-]+)*={0,2}/g)) {
     const digits = encodedText.replace(/[\s=]/g, '').replaceAll('-', '+').replaceAll('_', '/');
     for (let offset = 0; offset < 4 && offset + 4 <= digits.length; offset += 1) {
-      const aligned = digits.slice(offset);
+      const alignedDigits = digits.slice(offset);
       yield {
         start,
         end: start + encodedText.length,
-        bytes: atob(aligned.length % 4 === 1 ? aligned.slice(0, -1) : aligned),
+        bytes: atob(alignedDigits.length % 4 === 1 ? alignedDigits.slice(0, -1) : alignedDigits),
       };
     }
   }

@@ -59,16 +59,16 @@ type Fields = Readonly<Record<string, unknown>>;
  * managedFields. If `previousObject` is given, hidden values that differ from that earlier state are marked as new.
  */
 export function withoutSecrets({ group, resource }: Resource, object: unknown, previousObject?: unknown): unknown {
-  const copy = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {
+  const copyRedacted = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {
     if (path.length > depthMax || value instanceof Uint8Array) return hidden;
     if (Array.isArray(value))
-      return value.map((item, index) => copy(item, [...path, String(index)], parent, showsValues));
+      return value.map((item, index) => copyRedacted(item, [...path, String(index)], parent, showsValues));
     if (isRecord(value)) {
       // A Secret may be sent to the wrong path, or be wrapped in another object.
       const stillShowsValues = showsValues && !(value.kind === 'Secret' && 'data' in value);
       const fieldNames = Object.keys(value).filter((name) => name !== 'managedFields');
       return Object.fromEntries(
-        fieldNames.map((name) => [name, copy(value[name], [...path, name], value, stillShowsValues)]),
+        fieldNames.map((name) => [name, copyRedacted(value[name], [...path, name], value, stillShowsValues)]),
       );
     }
     if (value === null || value === undefined) return value;
@@ -78,14 +78,14 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, p
   };
   const isTableOfEvents = resource === 'events' && valueAt(object, 'kind') === 'Table';
   const showsValues = visibleResources.get(group)?.includes(resource) === true && !isTableOfEvents;
-  if (!Array.isArray(object)) return copy(object, [], {}, showsValues);
+  if (!Array.isArray(object)) return copyRedacted(object, [], {}, showsValues);
   // In a JSON patch (RFC 6902), the place of a value is in `path`.
   return object.map((operation: unknown) => {
     if (!isRecord(operation) || typeof operation.path !== 'string' || !operation.path.startsWith('/')) return hidden;
     return {
       op: String(operation.op),
       path: operation.path,
-      value: copy(operation.value, operation.path.split('/').slice(1), {}, showsValues),
+      value: copyRedacted(operation.value, operation.path.split('/').slice(1), {}, showsValues),
     };
   });
 }

@@ -48,7 +48,7 @@ export function redactOutput(text: string, source: OutputSource): string {
 
 /** Like redactOutput, but indexes the credentials once for many texts. */
 export function outputRedactor(source: OutputSource): (text: string) => string {
-  const find = credentialFinder(podCredentials(source));
+  const find = createCredentialFinder(podCredentials(source));
   return (text) => {
     const prefix = kubeletPrefix.exec(text)?.[0] ?? '';
     const output = text.slice(prefix.length);
@@ -59,7 +59,7 @@ export function outputRedactor(source: OutputSource): (text: string) => string {
   };
 }
 
-function credentialFinder(credentials: readonly string[] | undefined): (text: string) => Range[] | undefined {
+function createCredentialFinder(credentials: readonly string[] | undefined): (text: string) => Range[] | undefined {
   if (credentials === undefined || credentials.join('').length > credentialsLengthMax) return () => undefined;
   if (credentials.length === 0) return () => [];
   const index = new ValueIndex(credentials);

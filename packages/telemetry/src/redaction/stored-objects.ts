@@ -17,7 +17,7 @@ const depthMax = 100;
 /** A `name` in JSON within a string, such as last-applied-configuration. */
 const quotedName = /"name": ?"([\w.-]{1,200})"/g;
 /** Matches the JSON of every object that can need redaction. Most objects do not, and are not parsed. */
-const candidate = new RegExp(
+const redactionHintPattern = new RegExp(
   [
     String.raw`(?:${credentialWords})(?:[=: '\\]|"(?<=(?:"name":"|--)[\w.-]{1,200}"))`,
     'password":"|PRIVATE KEY|eyJ|@(?!sha)',
@@ -36,7 +36,7 @@ export function withoutCredentials(
   involvedPod?: unknown,
 ): string {
   if (group === '' && resource === 'secrets') return JSON.stringify(redactSecret(JSON.parse(json)));
-  if (!candidate.test(json)) return json;
+  if (!redactionHintPattern.test(json)) return json;
   let object: object = JSON.parse(json);
   if (group === '' && resource === 'pods' && isRecord(object)) {
     object = redactMessages(object, { pod: object });

@@ -27,14 +27,14 @@ const nestedValues = [
 const encoder = new TextEncoder();
 
 /** Returns UTF-8, with one character for each byte. */
-export function bytesOf(text: string): string {
+export function toByteString(text: string): string {
   if (!/\P{ASCII}/u.test(text)) return text;
   return Array.from(encoder.encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
 /**
  * An index of substrings of secret values, which value-search.ts uses to find secrets in a program's output.
- * All strings are in the form of bytesOf().
+ * All strings are in the form of toByteString().
  */
 export class ValueIndex {
   /** These three sets hold the whole values, prefixes and suffixes that are shorter than `pieceLength`. */
@@ -58,9 +58,9 @@ export class ValueIndex {
       }
     }
     this.#sortedPieces = [...pieces].sort();
-    this.symbols = [...new Set(values.join('').match(/[^a-zA-Z\d]/gu))].map(bytesOf);
-    const codes = new Set(this.#sortedPieces.map((piece) => piece.charCodeAt(0)));
-    const literals = Array.from(codes, (code) =>
+    this.symbols = [...new Set(values.join('').match(/[^a-zA-Z\d]/gu))].map(toByteString);
+    const firstByteCodes = new Set(this.#sortedPieces.map((piece) => piece.charCodeAt(0)));
+    const literals = Array.from(firstByteCodes, (code) =>
       code < 0x80 ? `\\x${code.toString(16).padStart(2, '0')}` : '?\\x80-\\uffff',
     );
     this.startPattern = new RegExp(`[${literals.join('')}+${unknownCharacter}]`);
@@ -94,19 +94,19 @@ function urlSegmentsOf(value: string): string[] {
  */
 function formsOf(value: string): string[] {
   const trimmed = value.trim();
-  const bytes = bytesOf(value);
+  const bytes = toByteString(value);
   return (
     [
       trimmed,
       trimmed.replace(/\s+/g, ' '),
-      bytesOf(trimmed),
+      toByteString(trimmed),
       ...urlSegmentsOf(trimmed),
       ...nestedValues.flatMap((form) => trimmed.match(form) ?? []),
     ]
       .flatMap(layersOf)
       // After unescaping, characters below 256 may already be bytes.
-      .flatMap(({ text }) => (/[\u0100-\uffff]/.test(text) ? [bytesOf(text)] : [bytesOf(text), text]))
-      .concat(bytesOf(trimmed).length < decodedLengthMin ? btoa(bytes) : [])
+      .flatMap(({ text }) => (/[\u0100-\uffff]/.test(text) ? [toByteString(text)] : [toByteString(text), text]))
+      .concat(toByteString(trimmed).length < decodedLengthMin ? btoa(bytes) : [])
       .filter((form) => form !== '')
   );
 }

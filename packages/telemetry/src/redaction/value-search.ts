@@ -5,8 +5,8 @@
  * dropped as soon as no value contains it.
  */
 import type { Range } from './credentials.js';
-import { blocksIn, type Escape, escapesIn, layersOf, unknownCharacter } from './escapes.js';
-import { bytesOf, decodedLengthMin, pieceLength, type ValueIndex } from './value-index.js';
+import { findEncodedBlocks, type Escape, escapesIn, layersOf, unknownCharacter } from './escapes.js';
+import { toByteString, decodedLengthMin, pieceLength, type ValueIndex } from './value-index.js';
 
 /** Keeps the work linear in the length of the text, however ambiguous the text is. */
 const stepsPerCharacterMax = 512;
@@ -26,10 +26,10 @@ interface Reading {
 export function findValues(text: string, index: ValueIndex): Range[] | undefined {
   const search = new Search(index, text.length * stepsPerCharacterMax);
   const ranges = layersOf(text).flatMap((layer) => {
-    const blocks = [...blocksIn(layer.text)].filter(
+    const secretBlocks = [...findEncodedBlocks(layer.text)].filter(
       ({ bytes }) => search.scan(bytes, decodedLengthMin).length > 0,
     );
-    return [...search.scan(layer.text, 1), ...blocks].map(({ start, end }) => ({
+    return [...search.scan(layer.text, 1), ...secretBlocks].map(({ start, end }) => ({
       start: layer.origin(start),
       end: layer.origin(end),
     }));
@@ -53,10 +53,10 @@ class Search {
     const pending = new Map<number, Map<string, number>>();
     for (let position = 0; position < text.length && this.stepsLeft >= 0; position += 1) {
       if (!pending.has(position) && !escapes.has(position) && !this.#index.startPattern.test(text.charAt(position))) continue;
-      const arrived = [...(pending.get(position) ?? [])];
+      const incomingMatches = [...(pending.get(position) ?? [])];
       pending.delete(position);
       for (const { bytes, end } of this.#readingsAt(text, position, escapes.get(position))) {
-        let partials = arrived;
+        let partials = incomingMatches;
         for (const byte of bytes) {
           partials = this.#extend([...partials, ['', position]], byte);
           for (const [matched, start] of partials) {
@@ -113,7 +113,7 @@ class Search {
     if (character === '?') return ['?', ...symbols.filter((bytes) => bytes.length > 1)];
     if (character === '+') return ['+', ' '];
     if (character < '\x80') return [character];
-    return character <= '\xff' ? [character, bytesOf(character)] : [bytesOf(character)];
+    return character <= '\xff' ? [character, toByteString(character)] : [toByteString(character)];
   }
 }
 

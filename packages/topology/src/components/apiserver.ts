@@ -58,7 +58,7 @@ export const apiserver = describe({
     'unrouted-cidrs': unroutedCidrs(site),
     'preferred-node-ports': site.topology.nodePorts && rangeText(site.topology.nodePorts),
     'reserved-node-ports': site.topology.nodePorts && [exampleNodePort, ...ingressNodePorts].join(','),
-    'advertise-address': site.advertised('secure'),
+    'advertise-address': site.advertisedAddress('secure'),
     'service-account-signing-key-file': site.keyFile('sa.key'),
     'service-account-key-file': site.keyFile('sa.pub'),
     // With this certificate, apiservers identify themselves to aggregated APIs.

@@ -18,11 +18,11 @@ export const endpoint = describe({
   },
   flags: (site) => {
     const peers = site.peers('apiserver', 'secure');
-    const apiservers = addressList(peers);
+    const apiserverAddresses = addressList(peers);
     const hostsAreNames = peers.every(({ name, address }) => address.startsWith(`${name}:`));
-    const addresses = [site.listen('api'), site.settings.advertisedApi ?? []].flat();
+    const listenAddresses = [site.listen('api'), site.settings.advertisedApi ?? []].flat();
     return {
-      forward: addresses.map((address) => `${address}=${apiservers}`).join(';'),
+      forward: listenAddresses.map((address) => `${address}=${apiserverAddresses}`).join(';'),
       peers: hostsAreNames ? undefined : memberList(peers),
     };
   },

@@ -11,8 +11,8 @@ function kubeletMaySetLabel(label: string): boolean {
 }
 
 function formatNodeLabels(labels: Readonly<Record<string, string>> = {}): string | undefined {
-  const allowed = Object.entries(labels).filter(([key]) => kubeletMaySetLabel(key));
-  return allowed.map(([key, value]) => `${key}=${value}`).join(',') || undefined;
+  const allowedLabels = Object.entries(labels).filter(([key]) => kubeletMaySetLabel(key));
+  return allowedLabels.map(([key, value]) => `${key}=${value}`).join(',') || undefined;
 }
 
 /**

@@ -93,7 +93,7 @@ const volume = message({
 });
 const volumeStatus = message({ publishedNodeIds: manyTexts(1) });
 const listEntry = message({ volume: packedReader(1, () => volume), status: packedReader(2, () => volumeStatus) });
-const confirmed = message({ volumeCapabilities: many(2, () => volumeCapability) });
+const confirmedCapabilities = message({ volumeCapabilities: many(2, () => volumeCapability) });
 const optionalBool = message({ value: bool(1) });
 
 const defineMethod = <Request, Response>(method: string, request: Request, response: Response) => ({
@@ -142,7 +142,7 @@ export const controllerCalls = {
   validateVolumeCapabilities: defineMethod(
     'Controller/ValidateVolumeCapabilities',
     message({ volumeId: text(1), volumeCapabilities: many(3, () => volumeCapability) }),
-    message({ confirmed: packedReader(1, () => confirmed), message: text(2) }),
+    message({ confirmed: packedReader(1, () => confirmedCapabilities), message: text(2) }),
   ),
   listVolumes: defineMethod(
     'Controller/ListVolumes',

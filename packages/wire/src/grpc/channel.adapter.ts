@@ -32,7 +32,7 @@ export class GrpcChannel {
     return response.decode(await this.#send(path, request.encode(value), timeoutMs));
   }
 
-  /** Returns the transport function that `clientOf` takes. */
+  /** Returns the transport function that `createGrpcClient` takes. */
   exchange(timeoutMs: number): Exchange {
     return (path, request) => this.#send(path, request, timeoutMs);
   }

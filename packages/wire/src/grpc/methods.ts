@@ -9,9 +9,9 @@ export type Exchange = (path: string, request: Uint8Array) => Promise<Uint8Array
  * the response.
  */
 export function exchangeOf<C extends ServiceDefinition>(service: C, handlers: GrpcHandlers<C>): Exchange {
-  const byPath = new Map(Object.entries(service).map(([name, method]) => [method.path, { name, ...method }]));
+  const methodsByPath = new Map(Object.entries(service).map(([name, method]) => [method.path, { name, ...method }]));
   return async (path, request) => {
-    const method = byPath.get(path);
+    const method = methodsByPath.get(path);
     const handler: unknown = method && handlers[method.name];
     if (method === undefined || typeof handler !== 'function')
       throw new GrpcError(grpcCode.unimplemented, `unknown method ${path}`);
@@ -25,8 +25,8 @@ export function exchangeOf<C extends ServiceDefinition>(service: C, handlers: Gr
 }
 
 /** Builds a typed gRPC client whose methods send their encoded requests through `exchange`. */
-export function clientOf<C extends ServiceDefinition>(service: C, exchange: Exchange): GrpcClient<C>;
-export function clientOf(service: ServiceDefinition, exchange: Exchange): GrpcClient<ServiceDefinition> {
+export function createGrpcClient<C extends ServiceDefinition>(service: C, exchange: Exchange): GrpcClient<C>;
+export function createGrpcClient(service: ServiceDefinition, exchange: Exchange): GrpcClient<ServiceDefinition> {
   const methods = Object.entries(service).map(([name, { path, request, response }]) => [
     name,
     async (value: unknown) => response.decode(await exchange(path, request.encode(value))),

@@ -62,22 +62,22 @@ export function message<F extends Fields>(fields: F): MessageType<Decoded<F>, En
 export function message(fields: Fields): MessageType<Record<string, unknown>> {
   const entries = Object.entries(fields).sort(([, a], [, b]) => a.id - b.id);
   // ProtobufWriter fills its buffer from the end, so everything is written in reverse order.
-  const backwards = entries.toReversed();
-  const byId = new Map(entries.map((entry) => [entry[1].id, entry]));
+  const reversedEntries = entries.toReversed();
+  const fieldsById = new Map(entries.map((entry) => [entry[1].id, entry]));
   const read = (reader: ProtobufReader): Record<string, unknown> => {
     const value: Record<string, unknown> = {};
     for (const [name, field] of entries) value[name] = field.initial();
     while (!reader.done) {
       const tag = reader.uint();
       const wire = tag % 8;
-      const entry = byId.get(Math.floor(tag / 8));
+      const entry = fieldsById.get(Math.floor(tag / 8));
       if (entry === undefined) reader.skipField(wire);
       else value[entry[0]] = entry[1].read(reader, wire, value[entry[0]]);
     }
     return value;
   };
   const write = (writer: ProtobufWriter, value: Record<string, unknown>): void => {
-    for (const [name, field] of backwards) {
+    for (const [name, field] of reversedEntries) {
       const fieldValue = value[name];
       if (fieldValue !== undefined) field.write(writer, fieldValue);
     }

@@ -62,15 +62,15 @@ export class SpdyClient {
     const inbox = new Inbox();
     this.#streams.set(id, inbox);
     await this.#transport.write(synStreamFrame(id, await this.#codec.encode(headers), false));
-    let closed = false;
+    let isWriteClosed = false;
     return {
       data: inbox,
       write: async (payload) => {
-        if (!closed && !this.#closed) await this.#transport.write(dataFrames(id, payload));
+        if (!isWriteClosed && !this.#closed) await this.#transport.write(dataFrames(id, payload));
       },
       end: async () => {
-        if (closed || this.#closed) return;
-        closed = true;
+        if (isWriteClosed || this.#closed) return;
+        isWriteClosed = true;
         await this.#transport.write(finFrame(id));
       },
     };

@@ -25,7 +25,7 @@ const unresponsiveNameMs = 100;
 const unresponsiveNamesMax = 256;
 const unresponsiveNames = new Set<string>();
 
-type Callback = (error: Error | null, address?: string | LookupAddress[], family?: number) => void;
+type LookupCallback = (error: Error | null, address?: string | LookupAddress[], family?: number) => void;
 
 /**
  * In a container, replaces dns.lookup() for names without a dot that are not in /etc/hosts. All clients use
@@ -34,7 +34,7 @@ type Callback = (error: Error | null, address?: string | LookupAddress[], family
 export function installContainerNameLookup(): void {
   if (!containerMarkers.some((path) => existsSync(path))) return;
   const systemLookup = dns.lookup;
-  const lookup = (...args: [name: string, options?: LookupOptions, callback?: Callback]) => {
+  const lookup = (...args: [name: string, options?: LookupOptions, callback?: LookupCallback]) => {
     const [name, options, callback] = args;
     const querySystem = () => Reflect.apply(systemLookup, dns, args);
     const isSupportedCall = typeof options === 'object' && options?.family !== 6 && callback !== undefined;

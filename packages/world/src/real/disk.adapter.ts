@@ -18,7 +18,7 @@ import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../worl
 import { lockFolder } from './folder-lock.adapter.js';
 
 const removeRetriesMax = 5;
-const codes: Readonly<Record<string, DiskErrorCode>> = {
+const diskErrorCodes: Readonly<Record<string, DiskErrorCode>> = {
   ENOENT: 'notFound',
   ENOSPC: 'noSpace',
   EDQUOT: 'noSpace',
@@ -36,7 +36,7 @@ async function withDiskErrors<T>(path: string, operation: () => Promise<T>): Pro
   } catch (error) {
     if (error instanceof DiskError) throw error;
     const message = messageOf(error);
-    throw new DiskError(codes[codeOf(error)] ?? 'io', path, message, { cause: error });
+    throw new DiskError(diskErrorCodes[codeOf(error)] ?? 'io', path, message, { cause: error });
   }
 }
 

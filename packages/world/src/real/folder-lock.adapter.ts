@@ -54,7 +54,7 @@ export async function lockFolder(
       throw Object.assign(new Error(`${path} is too long for a socket`), { code: 'ENAMETOOLONG' });
     await listen(server, path);
     server.unref();
-    const name = await acquire({ directory, folder, tempName, deadlineAtMs: performance.now() + waitMs });
+    const name = await acquireLock({ directory, folder, tempName, deadlineAtMs: performance.now() + waitMs });
     const { ino } = await lstat(`${directory}/${tempName}`);
     return { unsupported: undefined, release: () => release(server, `${directory}/${name}`, ino) };
   } catch (error) {
@@ -93,7 +93,7 @@ interface AcquireOptions {
 }
 
 /** Takes the lock. Returns the name of its file. */
-async function acquire({ directory, folder, tempName, deadlineAtMs }: AcquireOptions): Promise<string> {
+async function acquireLock({ directory, folder, tempName, deadlineAtMs }: AcquireOptions): Promise<string> {
   for (;;) {
     const latest = Math.max(0, ...(await lockNumbers(directory)));
     const holder =

@@ -2,9 +2,9 @@ import type { Session } from 'node:inspector/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-type Collect = (options?: { readonly type: 'minor' }) => void;
+type GcFunction = (options?: { readonly type: 'minor' }) => void;
 
-let gc: Collect | undefined;
+let gc: GcFunction | undefined;
 let session: Session | undefined;
 
 /** Collects the young generation (minor) or the whole heap (major). */
@@ -28,7 +28,7 @@ export function shrinkHeap(): Promise<void> {
 }
 
 /** Obtains V8's gc(), because Node.js has no other way to request a collection. */
-function exposeGc(): Collect {
+function exposeGc(): GcFunction {
   return withFlag('expose-gc', () => runInNewContext('gc'));
 }
 

@@ -29,7 +29,7 @@ interface OpenListener {
  */
 export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Network {
   const listeners = new Map<string, OpenListener>();
-  let connections = 0;
+  let connectionCount = 0;
   let nextPort = firstFreePort;
   const freePort = (host: string): number => {
     for (let tried = firstFreePort; tried <= portMax; tried += 1) {
@@ -59,14 +59,14 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
       await new Promise<void>((resolve) => timers.setImmediate(resolve));
       if (signal?.aborted === true) throw new NetworkError('aborted', 'given up');
       const listener = listeners.get(keyOf(address));
-      if (listener === undefined || connections >= connectionsMax)
+      if (listener === undefined || connectionCount >= connectionsMax)
         throw new NetworkError('refused', `nobody listens on ${keyOf(address)}`);
       const { options } = listener;
       if (options.tls.caPem !== tls.caPem)
         throw new NetworkError('tls', `${keyOf(address)} trusts another CA than ${tls.identity.commonName}`);
-      connections += 1;
+      connectionCount += 1;
       const onClosed = (end: ConnectionEnd) => {
-        connections -= 1;
+        connectionCount -= 1;
         listener.serverEnds.delete(end);
       };
       const server: ConnectionEnd = new ConnectionEnd(

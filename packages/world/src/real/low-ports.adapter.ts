@@ -7,6 +7,6 @@ const netBindService = 1n << 10n;
 /** Returns the lowest port that Linux lets this process listen on; 0 on other systems. */
 export function lowestAllowedPort(): number {
   if (!existsSync(setting)) return 0;
-  const [, capabilities = '0'] = /^CapEff:\s*(\w+)$/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
-  return (BigInt(`0x${capabilities}`) & netBindService) === 0n ? Number(readFileSync(setting, 'utf8')) : 0;
+  const [, capabilityMask = '0'] = /^CapEff:\s*(\w+)$/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
+  return (BigInt(`0x${capabilityMask}`) & netBindService) === 0n ? Number(readFileSync(setting, 'utf8')) : 0;
 }

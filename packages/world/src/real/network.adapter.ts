@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import { type AddressInfo, connect as connectTcp, isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { type ClientOptions, WebSocket, WebSocketServer } from 'ws';
-import { closeReason } from '../header-value.js';
+import { truncateCloseReason } from '../header-value.js';
 import { codeOf, messageOf } from '../helpers.js';
 import {
   type Connection,
@@ -111,7 +111,7 @@ function subjectOf(certificate: X509Certificate | undefined): Identity {
   return { commonName: valuesOf('CN')[0] ?? '', organizations: valuesOf('O') };
 }
 
-const codes: Readonly<Record<string, NetworkErrorCode>> = {
+const networkErrorCodes: Readonly<Record<string, NetworkErrorCode>> = {
   ECONNREFUSED: 'refused',
   // The server accepted the connection and reset it during the handshake, as a busy server does.
   ECONNRESET: 'unreachable',
@@ -132,7 +132,7 @@ function networkError(error: unknown, doing: string): NetworkError {
   const text = messageOf(error);
   const message = ['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'].includes(code) ? expiredText : text;
   return new NetworkError(
-    codes[code] ?? (/ERR_TLS|CERT|SSL|certificate/i.test(code + message) ? 'tls' : 'unreachable'),
+    networkErrorCodes[code] ?? (/ERR_TLS|CERT|SSL|certificate/i.test(code + message) ? 'tls' : 'unreachable'),
     `${doing}: ${message}`,
     {
       cause: error,
@@ -146,7 +146,7 @@ class RealConnection implements Connection {
   readonly remote: string;
   readonly #ws: WebSocket;
   readonly #socket: Socket;
-  #corked = false;
+  #isCorked = false;
   #handlers: ConnectionHandlers | undefined;
 
   constructor(ws: WebSocket, socket: TLSSocket, peer: Identity) {
@@ -188,7 +188,7 @@ class RealConnection implements Connection {
 
   close(code: number, reason: string): void {
     if (this.#handlers === undefined) this.#ws.on('error', () => undefined);
-    this.#ws.close(code, closeReason(reason));
+    this.#ws.close(code, truncateCloseReason(reason));
     // ws waits 30 s for the peer's reply to the close handshake; one second is enough here.
     const terminateTimer = setTimeout(() => this.#ws.terminate(), 1_000);
     terminateTimer.unref();
@@ -197,11 +197,11 @@ class RealConnection implements Connection {
 
   /** Sends all messages of one event-loop turn in a single write. */
   #cork(): void {
-    if (this.#corked) return;
-    this.#corked = true;
+    if (this.#isCorked) return;
+    this.#isCorked = true;
     this.#socket.cork();
     process.nextTick(() => {
-      this.#corked = false;
+      this.#isCorked = false;
       this.#socket.uncork();
     });
   }
@@ -261,9 +261,9 @@ async function listen(options: ListenOptions): Promise<Listener> {
     https.once('error', (error) => reject(networkError(error, `cannot listen on ${host}:${port}`)));
     https.listen({ host, port, backlog: 511 }, resolve);
   });
-  const bound = https.address();
+  const boundAddress = https.address();
   return {
-    address: { host, port: isAddressInfo(bound) ? bound.port : port },
+    address: { host, port: isAddressInfo(boundAddress) ? boundAddress.port : port },
     close: () =>
       new Promise((resolve) => {
         for (const client of server.clients) client.terminate();

@@ -32,11 +32,11 @@ export interface ChildPipes {
  * `echo >/dev/stderr` and `psql </dev/stdin` would fail. The child's ends are blocking, as programs expect.
  */
 export function openPipes(): Promise<ChildPipes> {
-  return process.platform === 'linux' ? anonymousPipes('/bin/sh') : namedPipes();
+  return process.platform === 'linux' ? openAnonymousPipes('/bin/sh') : namedPipes();
 }
 
 /** Node.js cannot call pipe(2), so a shell does. `shellPath` is any POSIX shell. Needs /proc. */
-export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
+export async function openAnonymousPipes(shellPath: string): Promise<ChildPipes> {
   const script = fileURLToPath(new URL('../../../assets/hold-pipes.sh', import.meta.url));
   const shell = spawn(shellPath, [script], { argv0: 'sh', env: {}, cwd: '/' });
   const exited = once(shell, 'close');

@@ -92,7 +92,7 @@ const runToCompletion: Processes['run'] = async (options) => {
   });
   const stdout = collectOutput(child.stdout, options.outputBytesMax);
   const stderr = collectOutput(child.stderr, options.outputBytesMax);
-  const closed = new Promise<ExitStatus>((resolve) => {
+  const closeStatus = new Promise<ExitStatus>((resolve) => {
     child.once('close', (exitCode, signal) => resolve({ exitCode, signal }));
   });
   const pid = await waitForSpawn(child);
@@ -105,7 +105,7 @@ const runToCompletion: Processes['run'] = async (options) => {
     killGroup();
   }, options.timeoutMs);
   options.signal?.addEventListener('abort', killGroup, { once: true });
-  const exit = await closed;
+  const exit = await closeStatus;
   clearTimeout(timer);
   options.signal?.removeEventListener('abort', killGroup);
   return { ...exit, stdout: stdout(), stderr: stderr(), timedOut };

@@ -38,11 +38,11 @@ function startInterval(callback: () => void, periodMs: number): Timer {
   const wait = () => {
     const nowMs = performance.now();
     // The first call may be up to half a tick early or late.
-    const atMs = Math.round((nowMs + periodMs) / sharedTickMs) * sharedTickMs;
+    const nextTickAtMs = Math.round((nowMs + periodMs) / sharedTickMs) * sharedTickMs;
     handle = setTimeout(() => {
       wait();
       callback();
-    }, atMs - nowMs);
+    }, nextTickAtMs - nowMs);
   };
   wait();
   return timer(() => clearTimeout(handle));
@@ -59,13 +59,13 @@ export const realTimers: Timers = {
     new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason);
       const started = startTimeout(() => {
-        signal?.removeEventListener('abort', aborted);
+        signal?.removeEventListener('abort', onAbort);
         resolve();
       }, delayMs);
-      const aborted = () => {
+      const onAbort = () => {
         started.cancel();
         reject(signal?.reason);
       };
-      return signal?.addEventListener('abort', aborted, { once: true });
+      return signal?.addEventListener('abort', onAbort, { once: true });
     }),
 };

@@ -203,12 +203,12 @@ export class SimulatedDisk {
   }
 
   #applyNameChange(change: NameChange): void {
-    applyTo(this.#filesByPath, change);
+    applyChange(this.#filesByPath, change);
     this.#nameChanges.push(change);
   }
 
   #makeDurable(change: NameChange): void {
-    applyTo(this.#durableFilesByPath, change);
+    applyChange(this.#durableFilesByPath, change);
   }
 
   /** Drops earlier pending changes of a name that has just become durable. */
@@ -272,7 +272,7 @@ export class SimulatedDisk {
   }
 }
 
-function applyTo(filesByPath: Map<string, FileState>, change: NameChange): void {
+function applyChange(filesByPath: Map<string, FileState>, change: NameChange): void {
   for (const { path, file } of change) {
     if (file === undefined) filesByPath.delete(path);
     else filesByPath.set(path, file);

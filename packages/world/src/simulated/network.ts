@@ -119,10 +119,10 @@ export class SimulatedNetwork {
         const address = { host: this.hostOf(requestedAddress.host), port: requestedAddress.port };
         const kernel = this.#kernel;
         await kernel.delayOn(host, this.delayMs(host, address.host));
-        const blocked =
+        const isBlocked =
           this.faults(host, address.host).blocked === true ||
           this.faults(address.host, host).blocked === true;
-        if (blocked) {
+        if (isBlocked) {
           await kernel.delayOn(host, timeoutMs);
           throw new NetworkError('timeout', `no answer from ${address.host}:${address.port}`);
         }
@@ -213,13 +213,13 @@ class ConnectionEnd implements Connection {
   readonly #random: Random;
   #handlers: ConnectionHandlers | undefined;
   #receivedBeforeStart: Uint8Array[] = [];
-  #closed: { readonly code: number; readonly reason: string } | undefined;
+  #closeStatus: { readonly code: number; readonly reason: string } | undefined;
   #closeReported = false;
   /** Arrival time of the last ordered message; later ones arrive no earlier. */
-  #arrivalMs = 0;
+  #lastArrivalAtMs = 0;
   #stalledSinceMs: number | undefined;
   #stalledMessages: Uint8Array[] = [];
-  #closing: { readonly code: number; readonly reason: string } | undefined;
+  #pendingClose: { readonly code: number; readonly reason: string } | undefined;
 
   constructor(kernel: Kernel, network: SimulatedNetwork, pipe: Pipe, local: Party, remoteParty: Party) {
     this.#kernel = kernel;
@@ -240,11 +240,11 @@ class ConnectionEnd implements Connection {
   start(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
     for (const data of this.#receivedBeforeStart.splice(0)) handlers.message(data);
-    if (this.#closed !== undefined) this.#reportClose();
+    if (this.#closeStatus !== undefined) this.#reportClose();
   }
 
   send(parts: readonly Uint8Array[], options?: { readonly datagram?: boolean }): void {
-    if (this.#closed !== undefined || this.#closing !== undefined) return;
+    if (this.#closeStatus !== undefined || this.#pendingClose !== undefined) return;
     const data = new Uint8Array(Buffer.concat(parts));
     if (options?.datagram === true) this.#sendDatagram(data);
     else this.#sendOrdered(data);
@@ -254,8 +254,8 @@ class ConnectionEnd implements Connection {
     const random = this.#random;
     const faults = this.#network.faults(this.host, this.#otherHost);
     if (faults.blocked === true || random.next() < (faults.lossRate ?? 0)) return;
-    const copies = random.next() < (faults.duplicateRate ?? 0) ? 2 : 1;
-    for (let copy = 0; copy < copies; copy += 1) {
+    const copyCount = random.next() < (faults.duplicateRate ?? 0) ? 2 : 1;
+    for (let copy = 0; copy < copyCount; copy += 1) {
       const late = copy > 0 || random.next() < (faults.reorderRate ?? 0) ? random.next() * reorderMs : 0;
       this.#deliver(data, this.#network.delayMs(this.host, this.#otherHost) + late, true);
     }
@@ -271,15 +271,15 @@ class ConnectionEnd implements Connection {
     const { nowMs } = this.#kernel;
     const lost = this.#random.next() < (this.#network.faults(this.host, this.#otherHost).lossRate ?? 0);
     const delayMs = this.#network.delayMs(this.host, this.#otherHost) + (lost ? reorderMs : 0);
-    this.#arrivalMs = Math.max(this.#arrivalMs, nowMs + delayMs);
-    this.#deliver(data, this.#arrivalMs - nowMs, false);
+    this.#lastArrivalAtMs = Math.max(this.#lastArrivalAtMs, nowMs + delayMs);
+    this.#deliver(data, this.#lastArrivalAtMs - nowMs, false);
   }
 
   #stall(): void {
     if (this.#stalledSinceMs !== undefined) return;
     this.#stalledSinceMs = this.#kernel.nowMs;
-    const check = () => {
-      if (this.#closed !== undefined || this.#stalledSinceMs === undefined) return;
+    const checkLink = () => {
+      if (this.#closeStatus !== undefined || this.#stalledSinceMs === undefined) return;
       if (this.#network.faults(this.host, this.#otherHost).blocked !== true) {
         this.#stalledSinceMs = undefined;
         const stalledMessages = this.#stalledMessages.splice(0);
@@ -292,9 +292,9 @@ class ConnectionEnd implements Connection {
         this.#pipe.otherEnd(this).breakLater();
         return;
       }
-      this.#kernel.schedule(retryMs, check);
+      this.#kernel.schedule(retryMs, checkLink);
     };
-    this.#kernel.schedule(retryMs, check);
+    this.#kernel.schedule(retryMs, checkLink);
   }
 
   #deliver(data: Uint8Array, delayMs: number, isDatagram: boolean): void {
@@ -322,19 +322,19 @@ class ConnectionEnd implements Connection {
   }
 
   receive(data: Uint8Array): void {
-    if (this.#closed !== undefined) return;
+    if (this.#closeStatus !== undefined) return;
     if (data.byteLength > this.#messageBytesMax) this.close(1009, 'message too big');
     else if (this.#handlers === undefined) this.#receivedBeforeStart.push(data);
     else this.#handlers.message(data);
   }
 
   close(code: number, reason: string): void {
-    if (this.#closed !== undefined || this.#closing !== undefined) return;
-    this.#closing = { code, reason };
+    if (this.#closeStatus !== undefined || this.#pendingClose !== undefined) return;
+    this.#pendingClose = { code, reason };
     const otherEnd = this.#pipe.otherEnd(this);
     const delayMs = Math.max(
       this.#network.delayMs(this.host, this.#otherHost),
-      this.#arrivalMs - this.#kernel.nowMs,
+      this.#lastArrivalAtMs - this.#kernel.nowMs,
     );
     this.#kernel.scheduleOn(this.#otherHost, delayMs, () => otherEnd.endFromPeer(code, reason));
     this.#kernel.scheduleOn(this.host, 0, () => this.#finishClose(code, reason));
@@ -355,24 +355,24 @@ class ConnectionEnd implements Connection {
 
   /** The host of this end is gone: no handler is called any more. */
   vanish(): void {
-    this.#closed = { code: 1006, reason: '' };
+    this.#closeStatus = { code: 1006, reason: '' };
     this.#closeReported = true;
     this.#handlers = undefined;
     this.#network.drop(this.#pipe);
   }
 
   #finishClose(code: number, reason: string): void {
-    if (this.#closed !== undefined) return;
-    this.#closed = { code, reason };
+    if (this.#closeStatus !== undefined) return;
+    this.#closeStatus = { code, reason };
     this.#stalledMessages = [];
     this.#network.drop(this.#pipe);
     if (this.#handlers !== undefined) this.#reportClose();
   }
 
   #reportClose(): void {
-    if (this.#closeReported || this.#closed === undefined) return;
+    if (this.#closeReported || this.#closeStatus === undefined) return;
     this.#closeReported = true;
-    this.#handlers?.close(this.#closed.code, this.#closed.reason);
+    this.#handlers?.close(this.#closeStatus.code, this.#closeStatus.reason);
     // Release the handlers for garbage collection, because the other host may reference this connection for a
     // long time, for example from an error's stack trace.
     this.#handlers = undefined;

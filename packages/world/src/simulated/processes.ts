@@ -45,10 +45,10 @@ export class SimulatedProcesses {
     return {
       spawn: async (options) => {
         await this.#kernel.delay(1);
-        return this.#spawn(this.#behaviour(options.command));
+        return this.#spawn(this.#requireBehaviour(options.command));
       },
       run: async (options) => {
-        const { runMs = 1, exitCode, stdout = '' } = this.#behaviour(options.command);
+        const { runMs = 1, exitCode, stdout = '' } = this.#requireBehaviour(options.command);
         const timedOut = runMs > options.timeoutMs;
         await this.#kernel.delay(Math.min(runMs, options.timeoutMs));
         const output = new TextEncoder().encode(stdout).subarray(0, options.outputBytesMax);
@@ -62,7 +62,7 @@ export class SimulatedProcesses {
       },
       interactive: async (options) => {
         await this.#kernel.delay(1);
-        return this.#interactive(this.#behaviour(options.command));
+        return this.#interactive(this.#requireBehaviour(options.command));
       },
       reference: async (pid) => this.#processesByPid.get(pid)?.reference,
       isAlive: async (reference) =>
@@ -71,7 +71,7 @@ export class SimulatedProcesses {
     };
   }
 
-  #behaviour(command: string): Behaviour {
+  #requireBehaviour(command: string): Behaviour {
     const behaviour = this.#behaviours.get(command);
     if (behaviour === undefined) throw new Error(`no simulated command is called ${command}`);
     return behaviour;

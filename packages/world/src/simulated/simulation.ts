@@ -283,16 +283,16 @@ function createTimers(schedule: (delayMs: number, run: () => void) => SimEvent):
     setImmediate: (callback) => once(0, callback),
     setInterval: (callback, periodMs) => {
       let event: SimEvent | undefined;
-      let cancelled = false;
+      let isCancelled = false;
       const tick = () => {
-        if (cancelled) return;
+        if (isCancelled) return;
         event = schedule(periodMs, tick);
         callback();
       };
       event = schedule(periodMs, tick);
       return {
         cancel: () => {
-          cancelled = true;
+          isCancelled = true;
           if (event !== undefined) event.run = undefined;
         },
       };
@@ -300,15 +300,15 @@ function createTimers(schedule: (delayMs: number, run: () => void) => SimEvent):
     sleep: (delayMs, signal) =>
       new Promise((resolve, reject) => {
         if (signal?.aborted === true) return reject(signal.reason);
-        const aborted = () => {
+        const onAbort = () => {
           timer.cancel();
           reject(signal?.reason);
         };
         const timer = once(delayMs, () => {
-          signal?.removeEventListener('abort', aborted);
+          signal?.removeEventListener('abort', onAbort);
           resolve();
         });
-        return signal?.addEventListener('abort', aborted, { once: true });
+        return signal?.addEventListener('abort', onAbort, { once: true });
       }),
   };
 }

@@ -89,7 +89,7 @@ export class Admission {
     // request itself, and the other plugins later see the write that it causes.
     const isRequest = bodyKind !== undefined;
     const runsAll = method === 'connect' || (!isRequest && scope.isReviewed !== true);
-    let again = false;
+    let shouldReinvoke = false;
     const startedMs = clock.monotonicMs();
     let sinceMs = startedMs;
     for (const step of phase.steps) {
@@ -101,7 +101,7 @@ export class Admission {
       try {
         const result = callPlugin(step.plugin);
         // Await only real promises. Most plugins return immediately, and each await costs time.
-        if ((result instanceof Promise ? await result : result) === 'again') again = true;
+        if ((result instanceof Promise ? await result : result) === 'again') shouldReinvoke = true;
       } catch (error) {
         step.rejected((clock.monotonicMs() - sinceMs) / 1000);
         phase.rejected((clock.monotonicMs() - startedMs) / 1000);
@@ -112,7 +112,7 @@ export class Admission {
       sinceMs = nowMs;
     }
     phase.accepted((sinceMs - startedMs) / 1000);
-    return again;
+    return shouldReinvoke;
   }
 
   /**

@@ -231,11 +231,11 @@ function isForbiddenLabel(key: string): boolean {
 
 function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
   if (write.operation !== 'UPDATE') throw refuse('may only update PVC status');
-  const comparable = (claim: KubeObject) => {
+  const protectedFields = (claim: KubeObject) => {
     const { metadata, status, ...rest } = claim as PersistentVolumeClaim;
     const { managedFields: _managed, resourceVersion: _version, ...identity } = metadata;
     const {
-      capacity: _c,
+      capacity: _capacity,
       conditions: _d,
       allocatedResources: _e,
       allocatedResourceStatuses: _f,
@@ -243,7 +243,7 @@ function restrictPvc(nodeName: string, write: NodeWrite, refuse: Refuse): void {
     } = status ?? {};
     return { ...rest, metadata: identity, status: protectedStatus };
   };
-  if (!deepEqual(comparable(write.object), comparable(write.old ?? write.object)))
+  if (!deepEqual(protectedFields(write.object), protectedFields(write.old ?? write.object)))
     throw refuse(
       `node "${nodeName}" is not allowed to update fields other than status.capacity and status.conditions`,
     );
@@ -262,22 +262,22 @@ export function assertTokenForOwnPod(
     readonly namespace: string;
     readonly name: string;
     readonly audiences: readonly string[];
-    readonly bound: { apiVersion: string; kind: string; name: string; uid: string } | undefined;
+    readonly boundObject: { apiVersion: string; kind: string; name: string; uid: string } | undefined;
   },
 ): void {
   const nodeName = nodeNameOf(user);
   if (nodeName === undefined) return;
   const { graph } = authorizer;
-  const { bound, kind, name, namespace, audiences } = requested;
+  const { boundObject, kind, name, namespace, audiences } = requested;
   const refuse = (why: string) => statusErrors.forbidden(kind, name, why);
-  if (bound === undefined || bound.apiVersion !== 'v1' || bound.kind !== 'Pod' || bound.name === '')
+  if (boundObject === undefined || boundObject.apiVersion !== 'v1' || boundObject.kind !== 'Pod' || boundObject.name === '')
     throw refuse('node requested token not bound to a pod');
-  if (bound.uid === '') throw refuse('node requested token with a pod binding without a uid');
-  const pod = graph.getPod(namespace, bound.name);
-  if (pod === undefined) throw statusErrors.notFound(podKind, bound.name);
+  if (boundObject.uid === '') throw refuse('node requested token with a pod binding without a uid');
+  const pod = graph.getPod(namespace, boundObject.name);
+  if (pod === undefined) throw statusErrors.notFound(podKind, boundObject.name);
   const { uid } = pod.metadata;
-  const differs = `the UID in the bound object reference (${bound.uid}) does not match the UID in record`;
-  if (bound.uid !== uid) throw refuse(`${differs}. The object might have been deleted and then recreated`);
+  const differs = `the UID in the bound object reference (${boundObject.uid}) does not match the UID in record`;
+  if (boundObject.uid !== uid) throw refuse(`${differs}. The object might have been deleted and then recreated`);
   if (pod.spec?.nodeName !== nodeName)
     throw refuse('node requested token bound to a pod scheduled on a different node');
   if (audiences.length > 1) throw refuse('node may only request 0 or 1 audiences');

@@ -45,14 +45,14 @@ export function phasesOf(
         rejected: observer.plugin({ name: plugin.name, type, operation, rejected: 'true' }),
       })),
   });
-  const byKind = new WeakMap<KindInfo, Map<Operation, Phase>>();
+  const phasesByKind = new WeakMap<KindInfo, Map<Operation, Phase>>();
   return (attributes) => {
     const { kind, operation } = attributes;
-    const phases = byKind.get(kind) ?? new Map<Operation, Phase>();
+    const phases = phasesByKind.get(kind) ?? new Map<Operation, Phase>();
     const cached = phases.get(operation);
     if (cached !== undefined) return cached;
     const phase = select(attributes);
-    byKind.set(kind, phases.set(operation, phase));
+    phasesByKind.set(kind, phases.set(operation, phase));
     return phase;
   };
 }

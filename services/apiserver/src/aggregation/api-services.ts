@@ -41,7 +41,7 @@ import {
 import { Extension } from './extension.js';
 import { withExtensions } from './extension-documents.js';
 import { type DialedEndpoint, ExtensionServer } from './extension-server.adapter.js';
-import { authenticationData } from './front-proxy.js';
+import { mergeAuthenticationData } from './front-proxy.js';
 import { automanagedLabel, customPriority, isBuiltIn, localServices, apiServiceName } from './local-services.js';
 
 /** Extension servers are checked this often even if nothing changes, like in kube-aggregator. */
@@ -103,8 +103,8 @@ export class ApiServices {
   start(): void {
     const { log } = this.#dependencies.context.telemetry;
     const { world } = this.#dependencies.context;
-    const follow = (kind: KindInfo, changed: (object: KubeObject | undefined) => void) =>
-      followCache(world, this.#dependencies.apiObjects.storage.cache(kind), changed);
+    const follow = (kind: KindInfo, onChange: (object: KubeObject | undefined) => void) =>
+      followCache(world, this.#dependencies.apiObjects.storage.cache(kind), onChange);
     this.#unfollow = [
       follow(apiServiceKind, () => this.#sync()),
       follow(serviceKind, (object) =>
@@ -240,7 +240,7 @@ export class ApiServices {
   async #dial(namespace: string, name: string, port: number): Promise<DialedEndpoint> {
     const { context, tls, apiObjects, dial } = this.#dependencies;
     const { world } = context;
-    const { spec } = this.#cached<Service>(serviceKind, namespace, name) ?? {};
+    const { spec } = this.#getCached<Service>(serviceKind, namespace, name) ?? {};
     if (spec?.type === 'ExternalName') return dial({ host: spec.externalName ?? '', port });
     // Uses a signal that never aborts, because the connection outlives the request for which it is opened.
     const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
@@ -253,7 +253,7 @@ export class ApiServices {
     return target.stream === undefined ? dial(target) : target;
   }
 
-  #cached<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): T | undefined {
+  #getCached<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): T | undefined {
     const cacheEntry = this.#dependencies.apiObjects.storage.cache(kind).get(objectKeyText(kind, namespace, name));
     return cacheEntry?.object as T | undefined;
   }
@@ -265,13 +265,13 @@ export class ApiServices {
     }
     if (key === registerKey) return this.#mayPublish ? this.#register() : undefined;
     const extension = this.#extensions.get(key);
-    if (extension !== undefined) return this.#check(key, extension);
-    const localApiService = this.#cached<APIService>(apiServiceKind, '', key);
+    if (extension !== undefined) return this.#checkAvailability(key, extension);
+    const localApiService = this.#getCached<APIService>(apiServiceKind, '', key);
     if (localApiService !== undefined) await this.#updateAvailability(localApiService, local);
     return undefined;
   }
 
-  async #check(name: string, extension: Extension): Promise<ReconcileResult> {
+  async #checkAvailability(name: string, extension: Extension): Promise<ReconcileResult> {
     const { service } = extension.apiService.spec ?? {};
     const [namespace = '', serviceName = ''] = [service?.namespace, service?.name];
     const { storage } = this.#dependencies.apiObjects;
@@ -282,7 +282,7 @@ export class ApiServices {
       .page(namespace)
       .map(({ object }) => object as EndpointSlice)
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === serviceName);
-    const backingService = this.#cached<Service>(serviceKind, namespace, serviceName);
+    const backingService = this.#getCached<Service>(serviceKind, namespace, serviceName);
     const fault =
       checkService(extension.apiService, backingService, slices) ?? (await this.#checkDiscovery(extension));
     // The APIService was deleted or changed meanwhile.
@@ -324,7 +324,7 @@ export class ApiServices {
     const local = { clientCaPem, frontProxy };
     const existingConfigMap = await apiObjects.storage.get(kind, namespace, name);
     const dataOf = (object: KubeObject | undefined) =>
-      authenticationData((object as ConfigMap | undefined)?.data ?? {}, local, world.clock.nowMs());
+      mergeAuthenticationData((object as ConfigMap | undefined)?.data ?? {}, local, world.clock.nowMs());
     if (existingConfigMap === undefined) {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: dataOf(undefined) };
       await apiObjects.create(serverScope(world), kind, namespace, object);

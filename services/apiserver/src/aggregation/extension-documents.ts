@@ -61,7 +61,7 @@ function referencesIn(value: unknown): string[] {
  * custom resources.
  */
 export function withExtensions(
-  custom: CustomDocuments,
+  customDocuments: CustomDocuments,
   extensions: ReadonlyMap<string, ExtensionDocuments>,
 ): CustomDocuments {
   const v3 = [...extensions].flatMap(([name, { v3: document }]) =>
@@ -69,10 +69,10 @@ export function withExtensions(
   );
   const v2Parts = [...extensions.values()].map(({ v2 }) => v2);
   return {
-    v3: new Map([...custom.v3, ...v3]),
+    v3: new Map([...customDocuments.v3, ...v3]),
     v2: {
-      paths: Object.assign({}, ...v2Parts.map(({ paths }) => paths), custom.v2.paths),
-      definitions: Object.assign({}, ...v2Parts.map(({ definitions }) => definitions), custom.v2.definitions),
+      paths: Object.assign({}, ...v2Parts.map(({ paths }) => paths), customDocuments.v2.paths),
+      definitions: Object.assign({}, ...v2Parts.map(({ definitions }) => definitions), customDocuments.v2.definitions),
     },
   };
 }

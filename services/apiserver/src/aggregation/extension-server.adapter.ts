@@ -164,10 +164,10 @@ function responseOf(message: IncomingMessage): ExtensionResponse {
   const headers: Record<string, string> = {};
   for (const [name, value] of Object.entries(message.headers))
     if (value !== undefined) headers[name] = typeof value === 'string' ? value : value.join(', ');
-  return { code: message.statusCode ?? 502, headers, body: chunksOf(message) };
+  return { code: message.statusCode ?? 502, headers, body: readChunks(message) };
 }
 
-async function* chunksOf(message: IncomingMessage): ExtensionResponse['body'] {
+async function* readChunks(message: IncomingMessage): ExtensionResponse['body'] {
   try {
     for await (const bytes of message) yield { bytes, trace: undefined };
   } finally {

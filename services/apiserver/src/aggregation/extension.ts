@@ -7,7 +7,7 @@ import type { ExtensionResponse, ExtensionServer } from './extension-server.adap
 import { identityHeaders } from './front-proxy.js';
 import { resourcesOf } from './reported-resources.js';
 
-const attempts = 3;
+const attemptsMax = 3;
 const responseTimeoutMs = 5_000;
 const documentBytesMax = 16 * 2 ** 20;
 /** OpenAPI documents are read again after this time, and when the list of resources has changed. */
@@ -17,7 +17,7 @@ const documentCacheMs = 300_000;
  * The user as which the apiserver sends discovery and OpenAPI requests. As `system:masters` it may always
  * read discovery.
  */
-const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] };
+const aggregatorUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 /**
  * An aggregated API: the APIService, the client for its extension server, and the last discovery and OpenAPI
@@ -63,7 +63,7 @@ export class Extension {
         return;
       } catch (error) {
         const why = messageOf(error);
-        if (attempt === attempts) throw new Error(`failing or missing response from ${url}: ${why}`);
+        if (attempt === attemptsMax) throw new Error(`failing or missing response from ${url}: ${why}`);
       }
   }
 
@@ -88,7 +88,7 @@ export class Extension {
   }
 
   async #get(path: string): Promise<{ readonly code: number; readonly text: string }> {
-    const headers = { accept: 'application/json', ...identityHeaders(aggregator) };
+    const headers = { accept: 'application/json', ...identityHeaders(aggregatorUser) };
     const signal = this.server.timeout(responseTimeoutMs);
     const body = new Uint8Array(0);
     const response = await this.server.send({ method: 'GET', path, headers, body, signal });

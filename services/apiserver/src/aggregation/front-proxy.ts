@@ -63,8 +63,8 @@ export function identityHeaders({ name, uid, groups, extra = {} }: UserInfo): Re
  * Percent-encodes all characters that a header's name cannot contain (RFC 9110, 5.6.2), and the percent sign.
  */
 function escapeHeaderName(key: string): string {
-  const code = (byte: number) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
-  return key.replace(/[^\w!#$&'*+.^`|~-]/gu, (text) => [...Buffer.from(text)].map(code).join(''));
+  const percentEncode = (byte: number) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
+  return key.replace(/[^\w!#$&'*+.^`|~-]/gu, (text) => [...Buffer.from(text)].map(percentEncode).join(''));
 }
 
 type ConfigMapData = Readonly<Record<string, string>>;
@@ -74,7 +74,7 @@ type ConfigMapData = Readonly<Record<string, string>>;
  * use to authenticate users and this proxy. As in Kubernetes, entries of other apiservers are kept until
  * their certificates expire.
  */
-export function authenticationData(
+export function mergeAuthenticationData(
   existing: ConfigMapData,
   local: { readonly clientCaPem: string; readonly frontProxy: TlsMaterial },
   nowMs: number,
@@ -82,14 +82,14 @@ export function authenticationData(
   const { frontProxy, clientCaPem } = local;
   const mergeList = (key: string, value: string) =>
     JSON.stringify([...new Set([...parseJsonList(existing[key]), value])]);
-  const certificates = (key: string, pem: string) => {
+  const mergeCertificates = (key: string, pem: string) => {
     const all = [...pemCertificates(existing[key] ?? ''), ...pemCertificates(pem)];
     return [...new Set(all)].filter((certificate) => isValidAt(certificate, nowMs)).join('');
   };
   return {
-    'client-ca-file': certificates('client-ca-file', clientCaPem),
+    'client-ca-file': mergeCertificates('client-ca-file', clientCaPem),
     'requestheader-allowed-names': mergeList('requestheader-allowed-names', frontProxy.identity.commonName),
-    'requestheader-client-ca-file': certificates('requestheader-client-ca-file', frontProxy.caPem),
+    'requestheader-client-ca-file': mergeCertificates('requestheader-client-ca-file', frontProxy.caPem),
     'requestheader-extra-headers-prefix': mergeList('requestheader-extra-headers-prefix', extraPrefix),
     'requestheader-group-headers': mergeList('requestheader-group-headers', groupHeader),
     'requestheader-uid-headers': mergeList('requestheader-uid-headers', uidHeader),

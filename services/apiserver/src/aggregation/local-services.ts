@@ -37,7 +37,7 @@ const registrationGroup = 'apiregistration.k8s.io';
 /** The priorities of custom resources. */
 export const customPriority = { group: 1_000, version: 100 };
 
-const builtIn: ReadonlySet<string> = new Set(groupVersions({ kubernetesVersion: newestVersion }).map(apiServiceName));
+const builtInNames: ReadonlySet<string> = new Set(groupVersions({ kubernetesVersion: newestVersion }).map(apiServiceName));
 
 /** The name of the APIService of a group and version. */
 export function apiServiceName({ group, version }: { readonly group: string; readonly version: string }): string {
@@ -46,7 +46,7 @@ export function apiServiceName({ group, version }: { readonly group: string; rea
 
 /** Whether this server itself serves the group and version in every cluster, whatever an APIService says. */
 export function isBuiltIn(name: string): boolean {
-  return builtIn.has(name);
+  return builtInNames.has(name);
 }
 
 /**

@@ -101,20 +101,20 @@ export class RequestAudit {
    * Records the response before the client gets it. `call` has the impersonated user and the body. For a
    * long-running request, ResponseComplete is written when the stream ends.
    */
-  async answered(call: ApiCall, reply: ApiReply, long: boolean): Promise<ApiReply> {
+  async recordResponse(call: ApiCall, reply: ApiReply, long: boolean): Promise<ApiReply> {
     const outcome = this.#outcome(call, reply);
     const { body, upgrade } = reply;
     let isOpen = true;
-    const complete = () => {
+    const recordCompletion = () => {
       if (isOpen) void this.write('ResponseComplete', outcome);
       isOpen = false;
     };
     if (long) await this.write('ResponseStarted', outcome);
-    if (upgrade !== undefined) return { ...reply, upgrade: releaseOnClose(upgrade, complete) };
+    if (upgrade !== undefined) return { ...reply, upgrade: releaseOnClose(upgrade, recordCompletion) };
     if (long && !(body instanceof Uint8Array) && !call.signal.aborted) {
       // Also complete on abort, because a client that disconnects may never read the body.
-      call.signal.addEventListener('abort', complete, { once: true });
-      return { ...reply, body: held(body, () => complete) };
+      call.signal.addEventListener('abort', recordCompletion, { once: true });
+      return { ...reply, body: held(body, () => recordCompletion) };
     }
     await this.write('ResponseComplete', outcome);
     return reply;

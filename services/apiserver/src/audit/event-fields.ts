@@ -32,8 +32,8 @@ export function auditUserOf(user: UserInfo | undefined): JsonObject {
  * address can be trusted.
  */
 export function sourceIps({ headers, remoteHost }: CallHead): string[] {
-  const claimed = [...(headers['x-forwarded-for']?.split(',') ?? []), headers['x-real-ip'] ?? ''];
-  const ips = [...new Set(claimed.map((text) => text.trim()))].filter((text) => parseIp(text) !== undefined);
+  const forwardedAddresses = [...(headers['x-forwarded-for']?.split(',') ?? []), headers['x-real-ip'] ?? ''];
+  const ips = [...new Set(forwardedAddresses.map((text) => text.trim()))].filter((text) => parseIp(text) !== undefined);
   const peerAddress = remoteHost?.replace(/^::ffff:/, '');
   return peerAddress === undefined || ips.at(-1) === peerAddress ? ips : [...ips, peerAddress];
 }

@@ -2,7 +2,7 @@ import type { Attributes, ResourceAttributes } from '../auth/attributes.js';
 import type { UserInfo } from '../request/scope.js';
 import type { AuditRule, GroupResources } from './contract.js';
 
-const admits = (list: readonly string[], value: string) => list.length === 0 || list.includes(value);
+const isEmptyOrIncludes = (list: readonly string[], value: string) => list.length === 0 || list.includes(value);
 
 /**
  * Whether an audit policy rule applies to a request. `user` is the authenticated user, and not an
@@ -10,12 +10,12 @@ const admits = (list: readonly string[], value: string) => list.length === 0 || 
  */
 export function matchesRule(rule: AuditRule, user: UserInfo | undefined, request: Attributes): boolean {
   const { userGroups, namespaces, resources, nonResourceURLs } = rule;
-  if (!admits(rule.users, user?.name ?? '') || !admits(rule.verbs, request.verb)) return false;
+  if (!isEmptyOrIncludes(rule.users, user?.name ?? '') || !isEmptyOrIncludes(rule.verbs, request.verb)) return false;
   if (userGroups.length > 0 && !userGroups.some((group) => user?.groups.includes(group))) return false;
   if (nonResourceURLs.length > 0)
     return 'path' in request && nonResourceURLs.some((url) => matchesPath(url, request.path));
   if (namespaces.length + resources.length === 0) return true;
-  if ('path' in request || !admits(namespaces, request.namespace)) return false;
+  if ('path' in request || !isEmptyOrIncludes(namespaces, request.namespace)) return false;
   return resources.length === 0 || resources.some((group) => matchesResource(group, request));
 }
 
@@ -27,8 +27,8 @@ function matchesResource(
   { group, resources, resourceNames }: GroupResources,
   request: ResourceAttributes,
 ): boolean {
-  if ((group !== '*' && group !== request.group) || !admits(resourceNames, request.name)) return false;
+  if ((group !== '*' && group !== request.group) || !isEmptyOrIncludes(resourceNames, request.name)) return false;
   const { resource, subresource } = request;
   const exact = subresource === '' ? [resource] : [`${resource}/${subresource}`, `*/${subresource}`];
-  return ['*', `${resource}/*`, ...exact].some((name) => admits(resources, name));
+  return ['*', `${resource}/*`, ...exact].some((name) => isEmptyOrIncludes(resources, name));
 }

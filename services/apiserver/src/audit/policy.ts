@@ -49,7 +49,7 @@ function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
     omitStages: [...policy.readList('omitStages'), ...rule.readList('omitStages')].map((stage) =>
       oneOf(stage, 'a stage', stages),
     ),
-    omitManagedFields: rule.boolean('omitManagedFields') ?? policy.boolean('omitManagedFields') ?? false,
+    omitManagedFields: rule.readBoolean('omitManagedFields') ?? policy.readBoolean('omitManagedFields') ?? false,
   };
 }
 
@@ -83,11 +83,11 @@ class FieldReader {
     }
   }
 
-  oneOf<T>(name: string, allowed: readonly T[]): T {
-    return oneOf(this.#values.get(name) ?? this.#node, name, allowed);
+  oneOf<T>(name: string, allowedValues: readonly T[]): T {
+    return oneOf(this.#values.get(name) ?? this.#node, name, allowedValues);
   }
 
-  boolean(name: string): boolean | undefined {
+  readBoolean(name: string): boolean | undefined {
     return this.#values.has(name) ? this.oneOf(name, [true, false]) : undefined;
   }
 
@@ -112,9 +112,9 @@ function textOf(node: YamlNode, description: string): string {
   throw policyError(node, `${description} must be a text`);
 }
 
-function oneOf<T>(node: YamlNode, description: string, allowed: readonly T[]): T {
-  const found = allowed.find((value) => node.is === 'scalar' && node.value === value);
-  if (found === undefined) throw policyError(node, `${description} must be ${allowed.join(' or ')}`);
+function oneOf<T>(node: YamlNode, description: string, allowedValues: readonly T[]): T {
+  const found = allowedValues.find((value) => node.is === 'scalar' && node.value === value);
+  if (found === undefined) throw policyError(node, `${description} must be ${allowedValues.join(' or ')}`);
   return found;
 }
 

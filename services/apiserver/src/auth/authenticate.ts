@@ -2,7 +2,7 @@ import type { Identity } from '@kubelab/world';
 import type { UserInfo } from '../request/scope.js';
 import type { TokenResult } from './tokens/verdict.js';
 
-export const anonymous: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
+export const anonymousUser: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 
 /** Returns the user that a verified client certificate names. */
 export function userOf(identity: Identity, fingerprint?: string): UserInfo {
@@ -51,7 +51,7 @@ export async function authenticate(
     const verdict = await tokens.authenticate(token);
     return verdict.holds ? verdict.user : undefined;
   }
-  return certificate === 'invalid' ? undefined : anonymous;
+  return certificate === 'invalid' ? undefined : anonymousUser;
 }
 
 /** Returns undefined if there is no token. Schemes other than Bearer are ignored, like in Kubernetes. */

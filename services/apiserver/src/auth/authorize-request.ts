@@ -48,9 +48,9 @@ function resourceAttributes(query: Query, info: ResourceInfo): ResourceAttribute
   const { group, resourceName: resource, subresource, name, verb } = info;
   // A collection request that selects one name is authorized like a request for the object of that name.
   const fieldSelector = collectionVerbs.includes(verb) ? validSelector(query.fieldSelector?.[0] ?? '') : [];
-  const byName = fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
+  const selectedName = fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
   const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
-  return { verb, group, resource, subresource, namespace, name: name || byName, fieldSelector };
+  return { verb, group, resource, subresource, namespace, name: name || selectedName, fieldSelector };
 }
 
 /** Treats a malformed selector as empty. The endpoint rejects it later. */

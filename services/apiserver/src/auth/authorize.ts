@@ -28,12 +28,12 @@ export class Authorizer {
   /** Objects to which the pods of each node refer. NodeRestriction uses them too. */
   readonly graph: NodeGraph;
 
-  readonly #onAllowed: (by: 'Node' | 'RBAC') => void;
+  readonly #onAllowed: (mode: 'Node' | 'RBAC') => void;
 
   /** `onAllowed` is called whenever the Node or RBAC authorizer allows a request. */
   constructor(
     storage: Storage,
-    onAllowed: (by: 'Node' | 'RBAC') => void,
+    onAllowed: (mode: 'Node' | 'RBAC') => void,
     modes: readonly AuthorizationMode[] = ['Node', 'RBAC'],
   ) {
     this.#modes = modes;
@@ -87,7 +87,7 @@ export class Authorizer {
    * yet.
    */
   gathers(role: ClusterRole): boolean {
-    const aggregated = this.#rbac.aggregated(role);
+    const aggregated = this.#rbac.aggregatedRulesOf(role);
     if (aggregated === undefined) return false;
     return (role.rules ?? []).every((rule) => aggregated.some((known) => deepEqual(known, rule)));
   }

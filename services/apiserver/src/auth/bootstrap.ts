@@ -33,7 +33,7 @@ function metadataOf(name: string, labels: Readonly<Record<string, string>> = {})
   };
 }
 
-function clusterRole(
+function buildClusterRole(
   name: string,
   rules: readonly PolicyRule[],
   labels: Readonly<Record<string, string>> = {},
@@ -53,15 +53,15 @@ const aggregationLabels: Readonly<Record<string, Readonly<Record<string, string>
 };
 
 const listedRoles: readonly ClusterRole[] = [
-  ...Object.entries(clusterRoles).map(([name, ruleLines]) => clusterRole(name, ruleLines.map(parseRule))),
+  ...Object.entries(clusterRoles).map(([name, ruleLines]) => buildClusterRole(name, ruleLines.map(parseRule))),
   ...Object.entries(aggregatedRoles).map(([name, ruleLines]) =>
-    clusterRole(name, ruleLines.map(parseRule), aggregationLabels[name]),
+    buildClusterRole(name, ruleLines.map(parseRule), aggregationLabels[name]),
   ),
   ...Object.entries(controllerRoles).map(([name, ruleLines]) =>
-    clusterRole(`system:controller:${name}`, ruleLines.map(parseRule)),
+    buildClusterRole(`system:controller:${name}`, ruleLines.map(parseRule)),
   ),
   // Everybody who can view objects can view their usage. In Kubernetes, metrics-server brings such a role.
-  clusterRole('kubelab:metrics-reader', [parseRule('read | metrics.k8s.io | nodes pods')], {
+  buildClusterRole('kubelab:metrics-reader', [parseRule('read | metrics.k8s.io | nodes pods')], {
     ...aggregateTo('admin'),
     ...aggregateTo('edit'),
     ...aggregateTo('view'),
@@ -98,7 +98,7 @@ const narrowedRoles: RoleTable = {
  *   of outages. It reads neither Secrets nor ConfigMaps.
  */
 const kubelabRoles: readonly ClusterRole[] = [
-  clusterRole('kubelab:controllers', [
+  buildClusterRole('kubelab:controllers', [
     ...uniqueRules(
       Object.entries(controllerRoles).flatMap(([name, ruleLines]) =>
         (narrowedRoles[name] ?? ruleLines).map(parseRule),
@@ -106,7 +106,7 @@ const kubelabRoles: readonly ClusterRole[] = [
     ),
     parseRule('delete read | - | secrets'),
   ]),
-  clusterRole(
+  buildClusterRole(
     'kubelab:cloud-controller-manager',
     [
       writesEvents,
@@ -117,8 +117,8 @@ const kubelabRoles: readonly ClusterRole[] = [
       'patch | - | nodes/status',
     ].map(parseRule),
   ),
-  clusterRole('kubelab:dashboard', [parseRule('impersonate | - | groups serviceaccounts users')]),
-  clusterRole(
+  buildClusterRole('kubelab:dashboard', [parseRule('impersonate | - | groups serviceaccounts users')]),
+  buildClusterRole(
     'kubelab:history',
     [
       'create | authorization.k8s.io | subjectaccessreviews',
@@ -131,12 +131,12 @@ const kubelabRoles: readonly ClusterRole[] = [
       'list | storage.k8s.io | storageclasses volumeattachments',
     ].map(parseRule),
   ),
-  clusterRole('kubelab:node-routes', [parseRule('read | - | nodes')]),
-  clusterRole('kubelab:network-policies', [
+  buildClusterRole('kubelab:node-routes', [parseRule('read | - | nodes')]),
+  buildClusterRole('kubelab:network-policies', [
     parseRule('read | - | namespaces pods'),
     parseRule('read | networking.k8s.io | networkpolicies'),
   ]),
-  clusterRole(
+  buildClusterRole(
     'kubelab:ingress',
     [
       'read | networking.k8s.io | ingresses ingressclasses',
@@ -146,7 +146,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'list watch | - | secrets',
     ].map(parseRule),
   ),
-  clusterRole(
+  buildClusterRole(
     'kubelab:disks',
     [
       'create | storage.k8s.io | csidrivers',
@@ -158,7 +158,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'patch | - | persistentvolumeclaims/status',
     ].map(parseRule),
   ),
-  clusterRole(
+  buildClusterRole(
     'kubelab:hollow-nodes',
     [
       'create read | - | nodes',
@@ -170,11 +170,11 @@ const kubelabRoles: readonly ClusterRole[] = [
     ].map(parseRule),
   ),
   // Like `system:coredns` of kubeadm, which a chart of CoreDNS may install.
-  clusterRole(
+  buildClusterRole(
     'kubelab:dns',
     ['list watch | - | namespaces services', 'list watch | discovery.k8s.io | endpointslices'].map(parseRule),
   ),
-  clusterRole(
+  buildClusterRole(
     'kubelab:load-balancer',
     [
       'list watch | - | nodes services',
@@ -185,7 +185,7 @@ const kubelabRoles: readonly ClusterRole[] = [
   ),
   // The chaos service (chaos-0) manages the Fault custom resource, and deletes pods. It injects all other
   // faults through the debug services.
-  clusterRole(
+  buildClusterRole(
     'kubelab:chaos',
     [
       'create | apiextensions.k8s.io | customresourcedefinitions',
@@ -197,7 +197,7 @@ const kubelabRoles: readonly ClusterRole[] = [
   ),
   // Chaos scenarios and the live guarantee checks apply workloads in any namespace, but cannot access Secrets
   // or change accounts and permissions.
-  clusterRole(
+  buildClusterRole(
     'kubelab:scenarios',
     [
       ...(aggregatedRoles['system:aggregate-to-view'] ?? []),
@@ -215,7 +215,7 @@ const kubelabRoles: readonly ClusterRole[] = [
   ),
   // The live guarantee checker (the verdict), which also runs in chaos-0, creates its own namespace and reads
   // the objects that controllers manage.
-  clusterRole(
+  buildClusterRole(
     'kubelab:verdict',
     [
       'create delete get patch | - | namespaces',
@@ -253,7 +253,7 @@ function userFacingRoles(): ClusterRole[] {
   const [view, edit, admin] = ['view', 'edit', 'admin'].map((name) => {
     const labels = { view: aggregateTo('edit'), edit: aggregateTo('admin') };
     const role: ClusterRole = {
-      ...clusterRole(name, [], name === 'view' || name === 'edit' ? labels[name] : {}),
+      ...buildClusterRole(name, [], name === 'view' || name === 'edit' ? labels[name] : {}),
       aggregationRule: { clusterRoleSelectors: [{ matchLabels: aggregateTo(name) }] },
     };
     const filled = { ...role, rules: [...(aggregatedRules(role, roles) ?? [])] };
@@ -273,7 +273,7 @@ const controllerPrefix = 'system:controller:';
 export function bootstrapRoles(cluster: Versioned): ClusterRole[] {
   const roles = new Map(commonRoles.map((role) => [role.metadata.name, role]));
   const extend = (name: string, ruleLines: readonly string[]) => {
-    const role = roles.get(name) ?? clusterRole(name, []);
+    const role = roles.get(name) ?? buildClusterRole(name, []);
     roles.set(name, { ...role, rules: uniqueRules([...(role.rules ?? []), ...ruleLines.map(parseRule)]) });
   };
   for (const [feature, table] of featureRoles)
@@ -288,7 +288,7 @@ export function bootstrapRoles(cluster: Versioned): ClusterRole[] {
  * Subjects of the binding for the ClusterRole with the same name: `User:NAME`, `Group:NAME`,
  * `ServiceAccount:NAME` (kube-system).
  */
-const bindings: Readonly<Record<string, readonly string[]>> = {
+const subjectsByRole: Readonly<Record<string, readonly string[]>> = {
   'cluster-admin': ['Group:system:masters'],
   'system:cluster-trust-bundle-discovery': ['Group:system:serviceaccounts'],
   'system:discovery': ['Group:system:authenticated'],
@@ -329,7 +329,7 @@ function subjectOf(text: string): Subject {
 export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
   return bootstrapRoles(cluster).flatMap(({ metadata: { name } }) => {
     const isController = name.startsWith(controllerPrefix);
-    const subjects = isController ? [name.replace(controllerPrefix, 'ServiceAccount:')] : bindings[name];
+    const subjects = isController ? [name.replace(controllerPrefix, 'ServiceAccount:')] : subjectsByRole[name];
     if (subjects === undefined) return [];
     return {
       apiVersion: `${rbac}/v1`,

@@ -89,7 +89,7 @@ function assertHeld(
   const missingRules = uncovered(held, requestedRules);
   if (missingRules.length === 0) return;
   const who = `user ${JSON.stringify(user.name)} (groups=${quoted(user.groups)})`;
-  const lines = [...new Set(compacted(missingRules).map(ruleText))].sort();
+  const lines = [...new Set(compactRules(missingRules).map(ruleText))].sort();
   throw statusErrors.forbidden(
     kind,
     name,
@@ -147,7 +147,7 @@ function covers(held: PolicyRule, needed: PolicyRule): boolean {
 }
 
 /** Joins rules that differ only in their verb. */
-function compacted(rules: readonly PolicyRule[]): PolicyRule[] {
+function compactRules(rules: readonly PolicyRule[]): PolicyRule[] {
   const rulesByKey = new Map<string, PolicyRule>();
   for (const { verbs, ...rest } of rules) {
     const key = JSON.stringify([rest.apiGroups, rest.resources, rest.resourceNames, rest.nonResourceURLs]);

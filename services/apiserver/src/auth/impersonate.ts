@@ -3,13 +3,13 @@ import type { ApiCall } from '../request/contract.js';
 import type { RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
 import type { Attributes } from './attributes.js';
-import { anonymous } from './authenticate.js';
+import { anonymousUser } from './authenticate.js';
 import { type Authorizer, masters } from './authorize.js';
 import { attributesOf } from './authorize-request.js';
 
 const extraPrefix = 'impersonate-extra-';
 const nodePrefix = 'system:node:';
-const authentication = 'authentication.k8s.io';
+const authenticationApiGroup = 'authentication.k8s.io';
 
 /**
  * Returns the call with the user that its Impersonate-* headers name.
@@ -18,7 +18,7 @@ const authentication = 'authentication.k8s.io';
  * Alternatively, the caller may have the narrower verbs of constrained impersonation (see `isGranted`).
  * Throws Forbidden (403).
  */
-export function asImpersonated(
+export function applyImpersonation(
   cluster: Versioned,
   authorizer: Authorizer,
   call: ApiCall,
@@ -35,16 +35,16 @@ export function asImpersonated(
       throw statusErrors.badRequest('impersonation of groups, uid or extra without impersonating a user');
     return call;
   }
-  const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name);
-  const [, namespace = '', accountName = ''] = account ?? [];
-  const subject: IdentityPart = account
+  const serviceAccountMatch = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name);
+  const [, namespace = '', accountName = ''] = serviceAccountMatch ?? [];
+  const subject: IdentityPart = serviceAccountMatch
     ? { resource: 'serviceaccounts', namespace, name: accountName }
     : { resource: 'users', name };
   const details: IdentityPart[] = [
     ...groups.map((group) => ({ resource: 'groups', name: group })),
-    ...(uid === '' ? [] : [{ group: authentication, resource: 'uids', name: uid }]),
+    ...(uid === '' ? [] : [{ group: authenticationApiGroup, resource: 'uids', name: uid }]),
     ...Object.entries(extra).flatMap(([subresource, values]) =>
-      values.map((value) => ({ group: authentication, resource: 'userextras', subresource, name: value })),
+      values.map((value) => ({ group: authenticationApiGroup, resource: 'userextras', subresource, name: value })),
     ),
   ];
   const isConstrained =
@@ -55,7 +55,7 @@ export function asImpersonated(
     );
   if (!isConstrained) for (const part of [subject, ...details]) assertMayImpersonate(authorizer, user, part);
   const implied = [...groups];
-  if (account && groups.length === 0)
+  if (serviceAccountMatch && groups.length === 0)
     implied.push('system:serviceaccounts', `system:serviceaccounts:${namespace}`);
   if (isConstrained && name.startsWith(nodePrefix)) implied.push('system:nodes');
   const impersonated: UserInfo = {
@@ -99,10 +99,10 @@ function isGranted(
   [mode, parts]: Mode,
   request: Attributes,
 ): boolean {
-  const common = { verb: `impersonate:${mode}`, group: authentication, subresource: '', namespace: '' };
+  const baseAttributes = { verb: `impersonate:${mode}`, group: authenticationApiGroup, subresource: '', namespace: '' };
   return (
     authorizer.allows(user, { ...request, verb: `impersonate-on:${mode}:${request.verb}` }) &&
-    parts.every((part) => authorizer.allows(user, { ...common, ...part }))
+    parts.every((part) => authorizer.allows(user, { ...baseAttributes, ...part }))
   );
 }
 
@@ -119,7 +119,7 @@ function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, part: Iden
 
 /** Adds the group for authenticated or anonymous users, unless the headers contain one of them. */
 function withAuthentication(name: string, groups: readonly string[]): string[] {
-  const impliedGroup = name === anonymous.name ? 'system:unauthenticated' : 'system:authenticated';
+  const impliedGroup = name === anonymousUser.name ? 'system:unauthenticated' : 'system:authenticated';
   const hasAuthenticationGroup =
     groups.includes('system:authenticated') || groups.includes('system:unauthenticated');
   return hasAuthenticationGroup ? [...groups] : [...groups, impliedGroup];

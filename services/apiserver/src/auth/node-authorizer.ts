@@ -8,7 +8,7 @@ import { parseRule } from './roles/rules.js';
 
 const userPrefix = 'system:node:';
 const rules = [...nodeRules, readsTrustBundles].map(parseRule);
-const allowed: Decision = { allowed: true, reason: '' };
+const allowDecision: Decision = { allowed: true, reason: '' };
 const abstain = (reason: string): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
 
@@ -39,7 +39,7 @@ export class NodeAuthorizer {
     if (nodeName === undefined) return noOpinion;
     if (nodeName === '') return abstain(`unknown node for user "${user.name}"`);
     const decision = 'path' in attributes ? undefined : this.#decidePerNode(nodeName, attributes);
-    return decision ?? (rules.some((rule) => ruleAllows(rule, attributes)) ? allowed : noOpinion);
+    return decision ?? (rules.some((rule) => ruleAllows(rule, attributes)) ? allowDecision : noOpinion);
   }
 
   /** Decides about resources for which permissions differ between nodes. Returns undefined for others. */
@@ -72,7 +72,7 @@ export class NodeAuthorizer {
       case '/pods':
         return this.#authorizePod(nodeName, attributes);
       case 'certificates.k8s.io/podcertificaterequests':
-        return this.#createOrRead(nodeName, 'podcertificaterequests', attributes);
+        return this.#authorizeCreateOrRead(nodeName, 'podcertificaterequests', attributes);
       default:
         return undefined;
     }
@@ -108,16 +108,16 @@ export class NodeAuthorizer {
 
   #authorizePod(nodeName: string, attributes: ResourceAttributes): Decision {
     const { verb, subresource } = attributes;
-    if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
-    if (subresource === 'eviction') return verb === 'create' ? allowed : noOpinion;
-    return subresource === '' && verb === 'delete' ? allowed : this.#createOrRead(nodeName, 'pods', attributes);
+    if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowDecision : noOpinion;
+    if (subresource === 'eviction') return verb === 'create' ? allowDecision : noOpinion;
+    return subresource === '' && verb === 'delete' ? allowDecision : this.#authorizeCreateOrRead(nodeName, 'pods', attributes);
   }
 
   /** For kinds with a `spec.nodeName`. NodeRestriction checks new objects. */
-  #createOrRead(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #authorizeCreateOrRead(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     const { verb, subresource, name, fieldSelector = [] } = attributes;
     if (subresource !== '') return noOpinion;
-    if (verb === 'create') return allowed;
+    if (verb === 'create') return allowDecision;
     if (verb === 'get') return this.#get(nodeName, vertex, attributes);
     if (verb !== 'list' && verb !== 'watch') return noOpinion;
     if (
@@ -126,14 +126,14 @@ export class NodeAuthorizer {
           requirement.field === 'spec.nodeName' && requirement.equal && requirement.value === nodeName,
       )
     )
-      return allowed;
+      return allowDecision;
     if (name !== '') return this.#authorizeRelated(nodeName, vertex, attributes);
     return abstain(`can only list/watch ${vertex} with spec.nodeName field selector`);
   }
 
   #authorizeRelated(nodeName: string, vertex: Vertex, { namespace, name }: ResourceAttributes): Decision {
     if (name === '') return abstain('No Object name found');
-    if (this.#graph.leads(nodeName, { vertex, namespace, name })) return allowed;
+    if (this.#graph.leads(nodeName, { vertex, namespace, name })) return allowDecision;
     return abstain(`no relationship found between node '${nodeName}' and this object`);
   }
 }
@@ -147,7 +147,7 @@ function authorizeLease(nodeName: string, { verb, namespace, name }: ResourceAtt
   // The name of a new object is not known yet. NodeRestriction checks it.
   if (verb !== 'create' && name !== nodeName)
     return abstain('can only access node lease with the same name as the requesting node');
-  return allowed;
+  return allowDecision;
 }
 
 function authorizeCsiNode(nodeName: string, { verb, subresource, name }: ResourceAttributes): Decision {
@@ -155,15 +155,15 @@ function authorizeCsiNode(nodeName: string, { verb, subresource, name }: Resourc
   if (subresource !== '') return abstain('cannot authorize CSINode subresources');
   if (verb !== 'create' && name !== nodeName)
     return abstain('can only access CSINode with the same name as the requesting node');
-  return allowed;
+  return allowDecision;
 }
 
 function authorizeNode(nodeName: string, { verb, subresource, name }: ResourceAttributes): Decision {
-  if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
+  if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowDecision : noOpinion;
   if (subresource !== '') return noOpinion;
-  if (verb === 'create' || verb === 'update' || verb === 'patch') return allowed;
+  if (verb === 'create' || verb === 'update' || verb === 'patch') return allowDecision;
   if (!['get', 'list', 'watch'].includes(verb)) return noOpinion;
-  if (name === nodeName) return allowed;
+  if (name === nodeName) return allowDecision;
   return abstain(
     name === ''
       ? `node '${nodeName}' cannot read all nodes, only its own Node object`

@@ -48,7 +48,7 @@ export class NodeGraph {
   leads(nodeName: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const { vertex, namespace, name } = to;
     if (vertex === 'pods') return this.getPod(namespace, name)?.spec?.nodeName === nodeName;
-    if (vertex === 'volumeattachments') return this.#attachment(name)?.spec.nodeName === nodeName;
+    if (vertex === 'volumeattachments') return this.#getAttachment(name)?.spec.nodeName === nodeName;
     if (vertex === 'podcertificaterequests') {
       const request = this.#lookUp('certificates.k8s.io', 'PodCertificateRequest', namespace, name);
       return (request as PodCertificateRequest | undefined)?.spec.nodeName === nodeName;
@@ -62,7 +62,7 @@ export class NodeGraph {
       if (references.has(targetKey)) return true;
       if (vertex === 'persistentvolumes' || vertex === 'secrets')
         for (const claim of references)
-          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReferences(claim, to)) return true;
+          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReachesTarget(claim, to)) return true;
     }
     return false;
   }
@@ -84,8 +84,8 @@ export class NodeGraph {
     for (const { name, projected, csi, persistentVolumeClaim, ephemeral } of spec?.volumes ?? []) {
       const tokens = (projected?.sources ?? []).flatMap((source) => source.serviceAccountToken ?? []);
       if (tokens.some((token) => (token.audience ?? '') === audience)) return true;
-      const claimed = ephemeral === undefined ? persistentVolumeClaim?.claimName : `${metadata.name}-${name}`;
-      const volume = claimed === undefined ? undefined : this.#volumeOf(metadata.namespace ?? '', claimed);
+      const pvcName = ephemeral === undefined ? persistentVolumeClaim?.claimName : `${metadata.name}-${name}`;
+      const volume = pvcName === undefined ? undefined : this.#volumeOf(metadata.namespace ?? '', pvcName);
       const driver = csi?.driver ?? volume?.spec?.csi?.driver;
       const csiDriver =
         driver === undefined ? undefined : this.#lookUp('storage.k8s.io', 'CSIDriver', '', driver);
@@ -108,7 +108,7 @@ export class NodeGraph {
    * Whether a PVC (`persistentvolumeclaims/ns/name`) is bound to the target PV, or to a PV that references
    * the target Secret.
    */
-  #claimReferences(claim: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
+  #claimReachesTarget(claim: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const [, namespace = '', name = ''] = claim.split('/');
     const volume = this.#volumeOf(namespace, name);
     if (volume === undefined) return false;
@@ -124,11 +124,11 @@ export class NodeGraph {
     const volumeName = claim?.spec?.volumeName ?? '';
     if (volumeName === '') return undefined;
     const volume = this.#lookUp('', 'PersistentVolume', '', volumeName) as PersistentVolume | undefined;
-    const claimed = volume?.spec?.claimRef;
-    return claimed?.namespace === namespace && claimed.name === name ? volume : undefined;
+    const claimRef = volume?.spec?.claimRef;
+    return claimRef?.namespace === namespace && claimRef.name === name ? volume : undefined;
   }
 
-  #attachment(name: string): VolumeAttachment | undefined {
+  #getAttachment(name: string): VolumeAttachment | undefined {
     return this.#lookUp('storage.k8s.io', 'VolumeAttachment', '', name) as VolumeAttachment | undefined;
   }
 

@@ -31,7 +31,7 @@ type Index = ReadonlyMap<string, readonly BoundSubject[]>;
  */
 export class Rbac {
   readonly #storage: Storage;
-  #cluster: { readonly builtFrom: unknown; readonly index: Index } | undefined;
+  #clusterCache: { readonly builtFrom: unknown; readonly index: Index } | undefined;
   #local: { readonly builtFrom: unknown; readonly byNamespace: ReadonlyMap<string, Index> } | undefined;
 
   constructor(storage: Storage) {
@@ -41,10 +41,10 @@ export class Rbac {
   authorize(user: UserInfo, attributes: Attributes): Decision {
     const errors: string[] = [];
     const namespace = 'path' in attributes ? '' : attributes.namespace;
-    for (const bound of this.#boundTo(user, namespace)) {
-      const rules = this.#rulesOf(bound.binding, errors);
+    for (const boundSubject of this.#bindingsFor(user, namespace)) {
+      const rules = this.#rulesOf(boundSubject.binding, errors);
       if (!rules.some((rule) => ruleAllows(rule, attributes))) continue;
-      return { allowed: true, reason: `RBAC: allowed by ${describe(bound)}` };
+      return { allowed: true, reason: `RBAC: allowed by ${describe(boundSubject)}` };
     }
     if (errors.length === 0) return { allowed: false, reason: '' };
     const errorText = errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`;
@@ -54,7 +54,7 @@ export class Rbac {
   /** Returns all rules of a user in a namespace, and an error for each bound role that does not exist. */
   rulesFor(user: UserInfo, namespace: string): { rules: PolicyRule[]; errors: string[] } {
     const errors: string[] = [];
-    const rules = this.#boundTo(user, namespace).flatMap(({ binding }) => this.#rulesOf(binding, errors));
+    const rules = this.#bindingsFor(user, namespace).flatMap(({ binding }) => this.#rulesOf(binding, errors));
     return { rules, errors };
   }
 
@@ -75,7 +75,7 @@ export class Rbac {
   }
 
   /** Returns the rules that an aggregated role should contain, or undefined for other roles. */
-  aggregated(role: ClusterRole): readonly PolicyRule[] | undefined {
+  aggregatedRulesOf(role: ClusterRole): readonly PolicyRule[] | undefined {
     const clusterRoles = this.#storage.cache(clusterRoleKind).all();
     return aggregatedRules(
       role,
@@ -92,7 +92,7 @@ export class Rbac {
   }
 
   /** Cluster-wide bindings first, like in Kubernetes. */
-  #boundTo(user: UserInfo, namespace: string): BoundSubject[] {
+  #bindingsFor(user: UserInfo, namespace: string): BoundSubject[] {
     const indexes = [this.#clusterIndex(), ...(namespace === '' ? [] : [this.#localIndex(namespace)])];
     const subjectKeys = [`User/${user.name}`, ...new Set(user.groups.map((group) => `Group/${group}`))];
     return indexes.flatMap((index) => {
@@ -104,8 +104,8 @@ export class Rbac {
 
   #clusterIndex(): Index {
     const storedBindings = this.#storage.cache(clusterRoleBindingKind).all();
-    if (this.#cluster?.builtFrom !== storedBindings) this.#cluster = { builtFrom: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
-    return this.#cluster.index;
+    if (this.#clusterCache?.builtFrom !== storedBindings) this.#clusterCache = { builtFrom: storedBindings, index: indexBySubject(bindingsOf(storedBindings)) };
+    return this.#clusterCache.index;
   }
 
   #localIndex(namespace: string): Index | undefined {

@@ -56,7 +56,7 @@ export class AvailabilityMeter {
     this.#recordWriteDuration = slowRequests(telemetry, 'writes');
     this.#readStall = new Stall(telemetry.tracer, telemetry.instance, 'reads');
     this.#writeStall = new Stall(telemetry.tracer, telemetry.instance, 'writes');
-    this.#checkWithin(probeEveryMs, telemetry.tracer.nowMs());
+    this.#scheduleCheck(probeEveryMs, telemetry.tracer.nowMs());
   }
 
   /** Returns the store whose requests are measured. Closing that store stops the probes. */
@@ -95,14 +95,14 @@ export class AvailabilityMeter {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#readStall.suspect(nowMs);
     this.#writeStall.suspect(nowMs);
-    this.#checkWithin(0, nowMs);
+    this.#scheduleCheck(0, nowMs);
   }
 
   #observe<Result>(stall: Stall, response: Promise<Result>): Promise<Result> {
     const { tracer } = this.#telemetry;
     const startedAtMs = tracer.nowMs();
-    stall.begin(startedAtMs);
-    this.#checkWithin(probeEveryMs, startedAtMs);
+    stall.onRequestStart(startedAtMs);
+    this.#scheduleCheck(probeEveryMs, startedAtMs);
     const finish = (hasResponse: boolean) => {
       const nowMs = tracer.nowMs();
       if (stall === this.#writeStall) this.#recordWriteDuration(nowMs - startedAtMs);
@@ -120,11 +120,11 @@ export class AvailabilityMeter {
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
-    if (this.#readStall.look(nowMs)) this.#writeStall.begin(this.#readStall.sinceMs ?? nowMs);
+    if (this.#readStall.look(nowMs)) this.#writeStall.onRequestStart(this.#readStall.sinceMs ?? nowMs);
     this.#writeStall.look(nowMs);
   }
 
-  #checkWithin(delayMs: number, nowMs: number): void {
+  #scheduleCheck(delayMs: number, nowMs: number): void {
     if (this.#isClosed || this.#nextCheckAtMs <= nowMs + delayMs) return;
     this.#timer?.cancel();
     this.#nextCheckAtMs = nowMs + delayMs;
@@ -140,7 +140,7 @@ export class AvailabilityMeter {
     if (isDue) void this.#probe();
     const pauseMs = nowMs - (sinceMs ?? nowMs) > longMs ? 2 * probeEveryMs : probeEveryMs;
     this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
-    this.#checkWithin(isDue ? pauseMs : dueMs - nowMs, nowMs);
+    this.#scheduleCheck(isDue ? pauseMs : dueMs - nowMs, nowMs);
   }
 
   async #probe(): Promise<void> {

@@ -4,7 +4,7 @@ import type { Subject, Tracer } from '@kubelab/telemetry';
  * A shorter wait is ordinary latency, unless the apiserver has just lost its connection to an etcd member.
  */
 const stallMinMs = 300;
-const afterLossMinMs = 25;
+const stallAfterDisconnectMinMs = 25;
 
 /**
  * Tracks stalls: periods in which all of this apiserver's etcd reads (or writes) hang or fail. The start and
@@ -34,18 +34,18 @@ export class Stall {
 
   /** Whether a probe is needed to detect the end of the stall. */
   get isSuspected(): boolean {
-    return this.#isRecorded || this.#minMs === afterLossMinMs;
+    return this.#isRecorded || this.#minMs === stallAfterDisconnectMinMs;
   }
 
   /** Notes that a request has started. */
-  begin(atMs: number): void {
+  onRequestStart(atMs: number): void {
     this.sinceMs = Math.min(this.sinceMs ?? atMs, Math.max(atMs, this.succeededMs));
   }
 
   /** Lowers the stall threshold after the connection to an etcd member was lost. */
   suspect(nowMs: number): void {
-    this.begin(nowMs);
-    this.#minMs = afterLossMinMs;
+    this.onRequestStart(nowMs);
+    this.#minMs = stallAfterDisconnectMinMs;
   }
 
   /**

@@ -4,7 +4,7 @@ import {
   type KubeObject,
   parseJsonPath,
 } from '@kubelab/api';
-import { age, ageColumn, type Cell, type Column, nameColumn } from '@kubelab/api/printing';
+import { ageText, ageColumn, type Cell, type Column, nameColumn } from '@kubelab/api/printing';
 
 type ColumnDefinition = NonNullable<CustomResourceDefinitionVersion['additionalPrinterColumns']>[number];
 
@@ -45,7 +45,7 @@ function cellOf(value: unknown, type: string, nowMs: number): Cell {
       return typeof value === 'string'
         ? Number.isNaN(Date.parse(value))
           ? '<invalid>'
-          : age(value, nowMs)
+          : ageText(value, nowMs)
         : null;
     default:
       return jsonPathText(value);

@@ -44,13 +44,13 @@ export function webhookConverter(
     versions.map(({ name, schema }) => [`${group}/${name}`, schema?.openAPIV3Schema ?? {}]),
   );
   const reviewVersion = conversionReviewVersions.find((version) => version === 'v1' || version === 'v1beta1');
-  const convert = async (objects: readonly KubeObject[], apiVersion: string) => {
+  const convertBatch = async (objects: readonly KubeObject[], apiVersion: string) => {
     const uid = world.random.uuid();
     const request = { uid, desiredAPIVersion: apiVersion, objects };
     const review = { kind: 'ConversionReview', apiVersion: `${reviewGroup}/${reviewVersion}`, request };
     const body = jsonText(review);
     const text = await postReview(dependencies, clientConfig, { timeoutSeconds, body });
-    return convertedObjects(text, { uid, version: reviewVersion ?? 'v1' });
+    return parseConvertedObjects(text, { uid, version: reviewVersion ?? 'v1' });
   };
   return async (objects, apiVersion) => {
     const sent = objects.map((object) => {
@@ -61,19 +61,19 @@ export function webhookConverter(
       applySchemaDefaults(schema, copy);
       return copy;
     });
-    const converted: KubeObject[] = [];
+    const results: KubeObject[] = [];
     for (const batch of splitIntoBatches(sent)) {
       const errorPrefix = `conversion webhook for ${batch[0]?.apiVersion}, Kind=${batch[0]?.kind}`;
-      const received = await convert(batch, apiVersion).catch((error: unknown) => {
+      const received = await convertBatch(batch, apiVersion).catch((error: unknown) => {
         throw conversionError(`${errorPrefix} failed: ${messageOf(error)}`);
       });
       if (received.length !== batch.length)
         throw conversionError(`${errorPrefix} returned ${received.length} objects, expected ${batch.length}`);
       for (const [index, object] of batch.entries())
-        converted.push(validateConverted(object, received[index], { apiVersion, about: errorPrefix, index }));
+        results.push(validateConverted(object, received[index], { apiVersion, errorPrefix: errorPrefix, index }));
     }
-    for (const object of converted) prune(schemas.get(apiVersion) ?? {}, object, true);
-    return converted;
+    for (const object of results) prune(schemas.get(apiVersion) ?? {}, object, true);
+    return results;
   };
 }
 
@@ -102,7 +102,7 @@ function splitIntoBatches(objects: readonly KubeObject[]): KubeObject[][] {
  * Returns the objects in the response to the review `uid`. Only a v1 response must echo the request's UID and
  * version.
  */
-function convertedObjects(text: string, { uid, version }: { uid: string; version: string }): unknown[] {
+function parseConvertedObjects(text: string, { uid, version }: { uid: string; version: string }): unknown[] {
   const { typeFault, response } = decodeReview(text, {
     group: reviewGroup,
     version,
@@ -127,9 +127,9 @@ function convertedObjects(text: string, { uid, version }: { uid: string; version
 function validateConverted(
   original: KubeObject,
   received: unknown,
-  { apiVersion, about, index }: { readonly apiVersion: string; readonly about: string; readonly index: number },
+  { apiVersion, errorPrefix, index }: { readonly apiVersion: string; readonly errorPrefix: string; readonly index: number },
 ): KubeObject {
-  const invalidError = (subject: string, why: string) => conversionError(`${about} returned invalid ${subject}: ${why}`);
+  const invalidError = (subject: string, why: string) => conversionError(`${errorPrefix} returned invalid ${subject}: ${why}`);
   const object = isObject(received) ? received : {};
   if (object.apiVersion !== apiVersion)
     throw invalidError(

@@ -83,7 +83,7 @@ export function serveVersion(
     .filter((other) => other.served && !other.deprecated && compareVersions(other.name, version.name) < 0)
     .map(({ name }) => name)
     .sort(compareVersions);
-  const advice = newest === undefined ? '' : `; use ${group}/${newest} ${kind}`;
+  const replacementHint = newest === undefined ? '' : `; use ${group}/${newest} ${kind}`;
   const info: KindInfo = {
     group,
     version: version.name,
@@ -103,11 +103,11 @@ export function serveVersion(
     ...(version.deprecated === true
       ? {
           deprecation:
-            version.deprecationWarning ?? `${group}/${version.name} ${kind} is deprecated${advice}`,
+            version.deprecationWarning ?? `${group}/${version.name} ${kind} is deprecated${replacementHint}`,
         }
       : {}),
     custom: {
-      ...customKind(schema, version, groupVersionOf({ group, version: storage }), timeRules),
+      ...buildCustomKind(schema, version, groupVersionOf({ group, version: storage }), timeRules),
       ...conversion,
     },
   };
@@ -121,7 +121,7 @@ export function openApiName(group: string, version: string, kind: string): strin
   return `${group.split('.').reverse().join('.')}.${version}.${kind}`;
 }
 
-function customKind(
+function buildCustomKind(
   schema: Schema,
   version: CustomResourceDefinitionVersion,
   storedApiVersion: string,

@@ -96,7 +96,7 @@ export class CustomResources {
   }
 
   start(): void {
-    this.#unfollow = followCache(this.#world, this.#cache, () => {
+    this.#unfollow = followCache(this.#world, this.#crdCache, () => {
       this.#sync();
       this.#markSynced();
     });
@@ -114,7 +114,7 @@ export class CustomResources {
   async find(group: string, version: string, resource: string): Promise<KindInfo | undefined> {
     const servedVersion = this.#byResource.get(`${group}/${version}/${resource}`);
     if (servedVersion !== undefined || !group.includes('.')) return servedVersion?.kind;
-    await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
+    await this.#crdCache.waitFor(await this.#apiObjects.storage.currentRevision());
     await this.#synced;
     return this.#byResource.get(`${group}/${version}/${resource}`)?.kind;
   }
@@ -158,7 +158,7 @@ export class CustomResources {
     return this.#documents;
   }
 
-  get #cache(): WatchCache {
+  get #crdCache(): WatchCache {
     return this.#apiObjects.storage.cache(crdKind);
   }
 
@@ -171,7 +171,7 @@ export class CustomResources {
   }
 
   #definitions(): CustomResourceDefinition[] {
-    return this.#cache.all().map(({ object }) => object as CustomResourceDefinition);
+    return this.#crdCache.all().map(({ object }) => object as CustomResourceDefinition);
   }
 
   /** Applies changes from the cache, and starts the reconciliation of all definitions. */
@@ -264,7 +264,7 @@ export class CustomResources {
     this.#reconciling.add(name);
     try {
       while (!this.#stopped && this.#dirty.delete(name)) {
-        if (await this.#attempt(name)) continue;
+        if (await this.#tryReconcile(name)) continue;
         this.#dirty.add(name);
         await this.#world.timers.sleep(retryMs);
       }
@@ -274,7 +274,7 @@ export class CustomResources {
   }
 
   /** Returns true if no work is left. */
-  async #attempt(name: string): Promise<boolean> {
+  async #tryReconcile(name: string): Promise<boolean> {
     try {
       const definition = this.#definitions().find((candidate) => candidate.metadata.name === name);
       if (definition === undefined) return true;
@@ -299,7 +299,7 @@ export class CustomResources {
     const isObserved = !isTracked || definition.status?.observedGeneration === definition.metadata.generation;
     if (isObserved && sameStatus(desiredStatus, definition.status)) return;
     // The decision must take all existing definitions into account.
-    await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
+    await this.#crdCache.waitFor(await this.#apiObjects.storage.currentRevision());
     const { name } = definition.metadata;
     const ref = { kind: crdKind, namespace: '', name };
     await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {
@@ -365,20 +365,20 @@ export class CustomResources {
 
 /** Whether two states of a definition determine the same served kinds. */
 function isServedAlike(a: CustomResourceDefinition, b: CustomResourceDefinition): boolean {
-  const accepted = [a, b].map(({ status }) => status?.acceptedNames);
+  const acceptedNames = [a, b].map(({ status }) => status?.acceptedNames);
   return (
     a === b ||
-    (a.metadata.uid === b.metadata.uid && deepEqual(accepted[0], accepted[1]) && deepEqual(a.spec, b.spec))
+    (a.metadata.uid === b.metadata.uid && deepEqual(acceptedNames[0], acceptedNames[1]) && deepEqual(a.spec, b.spec))
   );
 }
 
 function sameStatus(a: CustomResourceDefinition['status'], b: CustomResourceDefinition['status']): boolean {
-  const comparable = (status: CustomResourceDefinition['status']) =>
+  const comparisonKey = (status: CustomResourceDefinition['status']) =>
     jsonText([
       [...(status?.conditions ?? [])]
         .map(({ type, status: is, reason, message }) => [type, is, reason, message])
         .sort(),
       equalityText(status?.acceptedNames ?? {}),
     ]);
-  return comparable(a) === comparable(b);
+  return comparisonKey(a) === comparisonKey(b);
 }

@@ -2,7 +2,7 @@ import type { Versioned } from '@kubelab/api';
 import type { Document, SwaggerPart } from '../openapi/contract.js';
 import type { CustomDocuments } from '../openapi/documents.js';
 import type { ServedVersion } from './custom-kind.js';
-import { customDocument, customSwagger } from './openapi.js';
+import { buildCustomV3Document, buildCustomSwagger } from './openapi.js';
 
 interface ServedGroup {
   readonly group: string;
@@ -23,14 +23,14 @@ export class OpenApiDocumentCache {
         const name = `apis/${group}/${version}`;
         const cacheEntry = this.#v3.get(name);
         if (cacheEntry !== undefined && isSame(cacheEntry.served, served)) return [name, cacheEntry];
-        return [name, { served, document: customDocument(cluster, group, version, served) }];
+        return [name, { served, document: buildCustomV3Document(cluster, group, version, served) }];
       }),
     );
     let v2: SwaggerPart | undefined;
     return {
       v3: new Map([...this.#v3].map(([name, { document }]) => [name, document])),
       get v2() {
-        v2 ??= customSwagger(groups.flatMap(({ served }) => served));
+        v2 ??= buildCustomSwagger(groups.flatMap(({ served }) => served));
         return v2;
       },
     };

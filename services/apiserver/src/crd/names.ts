@@ -36,16 +36,16 @@ export function decideNames(
       conflicts.push({ reason, message: messages.length > 1 ? `[${messages.join(', ')}]` : messages.join('') });
     return messages.length === 0;
   };
-  const accepted: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
-  if (checkAvailable(requestedNames.plural, taken.resources, 'PluralConflict')) accepted.plural = requestedNames.plural;
+  const acceptedNames: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
+  if (checkAvailable(requestedNames.plural, taken.resources, 'PluralConflict')) acceptedNames.plural = requestedNames.plural;
   const singular = requestedNames.singular ?? requestedNames.kind.toLowerCase();
-  if (checkAvailable(singular, taken.resources, 'SingularConflict')) accepted.singular = singular;
+  if (checkAvailable(singular, taken.resources, 'SingularConflict')) acceptedNames.singular = singular;
   if (checkAvailable(requestedNames.shortNames ?? [], taken.resources, 'ShortNamesConflict'))
-    accepted.shortNames = requestedNames.shortNames;
-  if (checkAvailable(requestedNames.kind, taken.kinds, 'KindConflict')) accepted.kind = requestedNames.kind;
+    acceptedNames.shortNames = requestedNames.shortNames;
+  if (checkAvailable(requestedNames.kind, taken.kinds, 'KindConflict')) acceptedNames.kind = requestedNames.kind;
   const listKind = requestedNames.listKind ?? `${requestedNames.kind}List`;
-  if (checkAvailable(listKind, taken.kinds, 'ListKindConflict')) accepted.listKind = listKind;
-  accepted.categories = requestedNames.categories;
+  if (checkAvailable(listKind, taken.kinds, 'ListKindConflict')) acceptedNames.listKind = listKind;
+  acceptedNames.categories = requestedNames.categories;
   const lastConflict = conflicts.at(-1);
   const namesCondition: Condition =
     lastConflict === undefined
@@ -68,7 +68,7 @@ export function decideNames(
     ...definition.status,
     storedVersions: definition.status?.storedVersions ?? [],
     conditions,
-    acceptedNames: accepted,
+    acceptedNames: acceptedNames,
   };
 }
 
@@ -106,9 +106,9 @@ function takenNames(
   const taken = (listed: (names: Names) => (string | undefined)[]) => {
     const acceptedNames = listed(definition.status?.acceptedNames);
     const held = competingCrds.flatMap((rival) => {
-      const accepted = listed(rival.status?.acceptedNames);
-      if (!hasPrecedence(rival, definition)) return accepted.filter((name) => !acceptedNames.includes(name));
-      return rival.status?.conditions?.length ? accepted : listed(rival.spec.names);
+      const competitorNames = listed(rival.status?.acceptedNames);
+      if (!hasPrecedence(rival, definition)) return competitorNames.filter((name) => !acceptedNames.includes(name));
+      return rival.status?.conditions?.length ? competitorNames : listed(rival.spec.names);
     });
     return new Set(held.flatMap((name) => name || []));
   };

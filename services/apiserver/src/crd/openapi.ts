@@ -1,5 +1,5 @@
 import {
-  additionalOf,
+  additionalPropertiesOf,
   isIntOrString,
   isObject,
   itemsOf,
@@ -32,7 +32,7 @@ const kindField = {
 };
 
 /** The OpenAPI v3 document of one group and version of custom resources. */
-export function customDocument(
+export function buildCustomV3Document(
   cluster: Versioned,
   group: string,
   version: string,
@@ -51,7 +51,7 @@ export function customDocument(
 }
 
 /** The OpenAPI v2 definitions of all custom resources. */
-export function customSwagger(served: readonly ServedVersion[]): SwaggerPart {
+export function buildCustomSwagger(served: readonly ServedVersion[]): SwaggerPart {
   const definitions: Record<string, unknown> = {};
   const kinds = served.map(({ kind, schema }): KindInfo => {
     const name = openApiName(kind.group, kind.version, kind.kind);
@@ -80,7 +80,7 @@ export function customSwagger(served: readonly ServedVersion[]): SwaggerPart {
   return swaggerPartOf(kinds, definitions);
 }
 
-const alternatives = ['allOf', 'anyOf', 'oneOf', 'not', 'nullable'];
+const v3OnlyKeywords = ['allOf', 'anyOf', 'oneOf', 'not', 'nullable'];
 
 /**
  * Converts a structural schema to OpenAPI v2 like Kubernetes. Version 2 has no `anyOf`, `oneOf` or
@@ -93,8 +93,8 @@ function toV2Schema(schema: Schema): Record<string, unknown> {
   if (schema.nullable === true) return described;
   if (isIntOrString(schema)) return { ...described, 'x-kubernetes-int-or-string': true };
   if (preservesUnknown(schema)) return { ...described, 'x-kubernetes-preserve-unknown-fields': true };
-  const v2Keywords = Object.fromEntries(Object.entries(schema).filter(([name]) => !alternatives.includes(name)));
-  const [items, additional, properties] = [itemsOf(schema), additionalOf(schema), propertiesOf(schema)];
+  const v2Keywords = Object.fromEntries(Object.entries(schema).filter(([name]) => !v3OnlyKeywords.includes(name)));
+  const [items, additional, properties] = [itemsOf(schema), additionalPropertiesOf(schema), propertiesOf(schema)];
   return {
     ...v2Keywords,
     ...(items === undefined ? {} : { items: toV2Schema(items) }),

@@ -31,7 +31,7 @@ import {
 } from './field-validation.js';
 import {
   assertBodyType,
-  contentType,
+  contentTypeOf,
   type ParsedBody,
   parseBody,
   patchTypes,
@@ -88,7 +88,7 @@ export function decodeBody(request: BodyRequest): KubeObject {
   checkCustomType(request, value);
   // Unknown fields are never reported for protobuf. Fields from later Kubernetes versions are dropped
   // silently, like the fields of disabled features.
-  const cluster = contentType(call) === protobufType ? undefined : scope.world;
+  const cluster = contentTypeOf(call) === protobufType ? undefined : scope.world;
   const { object, unknownFields } = decodeObject(kind, value, cluster);
   validateObjectFields(
     call,
@@ -102,7 +102,7 @@ export function decodeBody(request: BodyRequest): KubeObject {
 /** `parent` is the kind of the object, if the patch is for a subresource with another kind. */
 export function readPatch(request: BodyRequest, parent = request.kind): Patch {
   const { call, kind, scope } = request;
-  const type = Object.entries(patchTypes).find(([name]) => name === contentType(call))?.[1];
+  const type = Object.entries(patchTypes).find(([name]) => name === contentTypeOf(call))?.[1];
   // Strategic merge patches exist for built-in kinds only, whose Go types define the merge strategies.
   const supported = Object.keys(patchTypes).filter(
     (name) => parent.custom === undefined || !name.includes('strategic'),

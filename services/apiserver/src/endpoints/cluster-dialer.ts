@@ -22,7 +22,7 @@ interface ClusterDialerDependencies {
  * An apiserver in a container is not on a node, so its packets for pods and Services would take the default
  * route and leave the cluster. This dialer reaches such addresses through the kubelet of a pod.
  */
-export function clusterDialer({
+export function createClusterDialer({
   context,
   tls,
   apiObjects,

@@ -16,7 +16,7 @@ export interface RemoteVersion {
 
 type ServedVersion = GroupVersion | RemoteVersion;
 
-const aggregated = ['v2', 'v2beta1'] as const;
+const aggregatedVersions = ['v2', 'v2beta1'] as const;
 
 /**
  * Serves /api, /apis, /apis/G, /api/v1 and /apis/G/V, in the aggregated form if the client requests it.
@@ -33,12 +33,12 @@ export function discovery(call: ApiCall, path: string, servedVersions: readonly 
 
 function topLevel(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
   const requested = preferences(call.headers.accept).map(({ parameters }) => parameters);
-  const requestedVersion = aggregated.find((version) =>
+  const requestedVersion = aggregatedVersions.find((version) =>
     requested.some(
       ({ g, v, as }) => g === 'apidiscovery.k8s.io' && v === version && as === 'APIGroupDiscoveryList',
     ),
   );
-  if (requestedVersion !== undefined) return aggregatedList(call, root, servedVersions, requestedVersion);
+  if (requestedVersion !== undefined) return aggregatedListReply(call, root, servedVersions, requestedVersion);
   if (root === 'api') {
     const serverAddressByClientCIDRs = [{ clientCIDR: '0.0.0.0/0', serverAddress: call.headers.host ?? '' }];
     return reply(call, 200, { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs }, jsonForm);
@@ -126,11 +126,11 @@ function plainSubresource(kind: KindInfo, sub: SubresourceInfo) {
   };
 }
 
-function aggregatedList(
+function aggregatedListReply(
   call: ApiCall,
   root: 'api' | 'apis',
   servedVersions: readonly ServedVersion[],
-  version: (typeof aggregated)[number],
+  version: (typeof aggregatedVersions)[number],
 ): ApiReply {
   const groups = [...new Set(servedVersions.map(({ group }) => group))];
   const items = groups

@@ -71,21 +71,21 @@ export class EventEncoder {
     return this.#form.form === 'table' ? encode() : previous.encoded(this.#cacheKey('DELETED'), encode);
   }
 
-  bookmark(revision: number, annotations?: Readonly<Record<string, string>>): Uint8Array {
+  encodeBookmark(revision: number, annotations?: Readonly<Record<string, string>>): Uint8Array {
     const { form, version } = this.#form;
     const resourceVersion = String(revision);
-    const annotated = annotations === undefined ? {} : { annotations };
+    const annotationsField = annotations === undefined ? {} : { annotations };
     if (form === 'table') {
       const head = { kind: 'Table', apiVersion: `meta.k8s.io/${version}`, columnDefinitions: [] };
       // Tables have no annotations, so a row without cells carries them.
       const object = {
         ...this.#typeMeta(),
-        metadata: { resourceVersion, ...annotated },
+        metadata: { resourceVersion, ...annotationsField },
       };
       const rows = annotations === undefined ? [] : [{ cells: [], object }];
       return this.#encode('BOOKMARK', { ...head, metadata: { resourceVersion }, rows });
     }
-    const metadata = { resourceVersion, ...annotated };
+    const metadata = { resourceVersion, ...annotationsField };
     const head =
       form === 'partial'
         ? { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}` }

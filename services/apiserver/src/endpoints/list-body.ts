@@ -110,7 +110,7 @@ function writerFor(context: ListContext, empty: boolean): Writer {
     head: `${openHeadJson},"items":[`,
     item:
       kind.custom === undefined
-        ? builtInItem
+        ? encodeBuiltInItem
         : (stored, isFirst) => (isFirst ? [stored.json] : [comma, stored.json]),
     tail: ']}\n',
   };
@@ -123,7 +123,7 @@ function itemOf(kind: KindInfo, { object }: StoredObject): object {
 }
 
 /** Like itemOf(), for the cached JSON, which begins with `kind` and `apiVersion`. */
-function builtInItem({ json }: StoredObject, isFirst: boolean): Uint8Array[] {
+function encodeBuiltInItem({ json }: StoredObject, isFirst: boolean): Uint8Array[] {
   const commaByte = 0x2c;
   const fieldsOffset = json.indexOf(commaByte, json.indexOf(commaByte) + 1) + 1;
   return [

@@ -138,9 +138,9 @@ async function readListing(
     if (resourceVersion !== undefined && resourceVersion !== 0)
       throw statusErrors.badRequest('specifying resource version is not allowed when using continue');
     if (continuation.revision !== undefined)
-      return continuedPage(request, { ...continuation, revision: continuation.revision, limit }, selects);
+      return readNextPage(request, { ...continuation, revision: continuation.revision, limit }, selects);
     await storage.fresh(kind, call.signal);
-    return cachedPage(request, { after: continuation.after, limit }, selects);
+    return readCachePage(request, { after: continuation.after, limit }, selects);
   }
   // Read from the store, so that unconvertible objects in other namespaces do not block this namespace's
   // deletion.
@@ -152,10 +152,10 @@ async function readListing(
   const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
   const revision = request.stale?.staleRevision(cache);
   if (revision !== undefined) return storePage(request, { ...page, revision }, selects);
-  return cachedPage(request, page, selects);
+  return readCachePage(request, page, selects);
 }
 
-async function cachedPage(
+async function readCachePage(
   { storage, kind, namespace }: ListRequest,
   { after, limit }: { readonly after: string; readonly limit: number },
   selects: ObjectFilter,
@@ -220,7 +220,7 @@ async function storePage(
  * Returns the next page of a list. If its revision is compacted, throws 410 with a token for the rest of the
  * list in its current state. The client may accept that inconsistency or start a new list.
  */
-async function continuedPage(
+async function readNextPage(
   request: ListRequest,
   continuation: Continuation & { readonly revision: number; readonly limit: number },
   selects: ObjectFilter,

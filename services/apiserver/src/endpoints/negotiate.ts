@@ -28,7 +28,7 @@ const yamlType = 'application/yaml';
 /** Parsing YAML blocks all other requests, so it is limited to etcd's maximum object size. */
 const yamlLengthMax = 1.5 * 2 ** 20;
 export const protobufType = 'application/vnd.kubernetes.protobuf';
-const accepted = [jsonType, yamlType];
+const textMediaTypes = [jsonType, yamlType];
 export const patchTypes = {
   'application/json-patch+json': 'json',
   'application/merge-patch+json': 'merge',
@@ -51,7 +51,7 @@ export interface AcceptedForm {
  * for built-in kinds and for the metadata of all kinds, but not for tables. Without `kind`, the form is for a
  * Status. `hasTable` is false for resources that have no table.
  */
-export function acceptedForm(accept: string | undefined, kind?: KindInfo, hasTable = true): AcceptedForm {
+export function negotiateForm(accept: string | undefined, kind?: KindInfo, hasTable = true): AcceptedForm {
   if (accept === jsonType) return jsonForm;
   const acceptedRanges = preferences(accept);
   if (acceptedRanges.length === 0) return jsonForm;
@@ -67,8 +67,8 @@ export function acceptedForm(accept: string | undefined, kind?: KindInfo, hasTab
     if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList')
       return { form: 'partial', type, version: v, partialOf: as.endsWith('List') ? 'list' : 'object' };
   }
-  if (kind?.custom !== undefined) throw statusErrors.notAcceptable(accepted);
-  const types = [...accepted, protobufType];
+  if (kind?.custom !== undefined) throw statusErrors.notAcceptable(textMediaTypes);
+  const types = [...textMediaTypes, protobufType];
   if (acceptedRanges.some(({ type }) => types.includes(type))) throw statusErrors.notAcceptable(types);
   throw apiError('NotAcceptable', `406: Not Acceptable\n\nAvailable representations: ${types.join(', ')}`, {
     details: {},
@@ -96,7 +96,7 @@ export function checkPartialForm(
 /** The form of an error's Status. It falls back to JSON if no accepted form can be served. */
 export function errorForm(accept: string | undefined): AcceptedForm {
   try {
-    return { ...acceptedForm(accept), form: 'object' };
+    return { ...negotiateForm(accept), form: 'object' };
   } catch {
     return jsonForm;
   }
@@ -147,7 +147,7 @@ export function includeObjectOf(call: ApiCall): string {
 }
 
 /** The media type of a body, without parameters. */
-export function contentType(call: ApiCall): string {
+export function contentTypeOf(call: ApiCall): string {
   const header = call.headers['content-type'] ?? jsonType;
   return header === jsonType ? jsonType : (header.split(';')[0]?.trim() ?? jsonType);
 }
@@ -159,7 +159,7 @@ export interface ParsedBody {
 }
 
 export function parseBody(call: ApiCall): ParsedBody {
-  const type = contentType(call);
+  const type = contentTypeOf(call);
   if (call.body.byteLength > bodyBytesMax) throw statusErrors.tooLarge(bodyBytesMax);
   if (type === yamlType || type === 'application/apply-patch+yaml') {
     const duplicates: string[] = [];
@@ -167,7 +167,7 @@ export function parseBody(call: ApiCall): ParsedBody {
   }
   if (type === protobufType) return { value: fromProtobuf(call.body), duplicates: [] };
   if (type !== jsonType && !Object.hasOwn(patchTypes, type))
-    throw statusErrors.unsupportedMediaType([...accepted, protobufType]);
+    throw statusErrors.unsupportedMediaType([...textMediaTypes, protobufType]);
   const { value, duplicates } = parseJsonStrictly(call.body);
   return { value, duplicates: duplicates.map((field) => `duplicate field "${field}"`) };
 }
@@ -256,8 +256,8 @@ export const jsonForm: AcceptedForm = { form: 'object', type: jsonType, version:
 
 /** Rejects protobuf bodies for custom kinds, because they have no protobuf message. */
 export function assertBodyType(call: ApiCall, kind: KindInfo): void {
-  if (kind.custom !== undefined && contentType(call) === protobufType)
-    throw statusErrors.unsupportedMediaType(accepted);
+  if (kind.custom !== undefined && contentTypeOf(call) === protobufType)
+    throw statusErrors.unsupportedMediaType(textMediaTypes);
 }
 
 /** Parses the body, such as DeleteOptions. Returns an empty object if there is none. */

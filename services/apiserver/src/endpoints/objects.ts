@@ -160,7 +160,7 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
     }
   };
   const isTerminating =
-    apiObjects.storage.cached(namespaceKind, '', namespace)?.metadata.deletionTimestamp !== undefined;
+    apiObjects.storage.cachedCopy(namespaceKind, '', namespace)?.metadata.deletionTimestamp !== undefined;
   // Like Kubernetes, stop at the first error, unless the whole namespace is being deleted.
   if (isTerminating) await removeInBatches(selectedObjects, remove);
   else for (const stored of selectedObjects) await remove(stored);
@@ -246,13 +246,13 @@ export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
     throw invalidOptionsError(
       fieldErrors.notSupported('propagationPolicy', policy, ['Foreground', 'Background', 'Orphan', 'nil']),
     );
-  const conditions = isObject(body.preconditions) ? body.preconditions : {};
+  const preconditions = isObject(body.preconditions) ? body.preconditions : {};
   const asString = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {
     // Kubernetes treats a negative grace period as one second.
     gracePeriodSeconds: typeof grace !== 'number' ? undefined : grace < 0 ? 1 : grace,
     propagationPolicy,
-    preconditions: { uid: asString(conditions.uid), resourceVersion: asString(conditions.resourceVersion) },
+    preconditions: { uid: asString(preconditions.uid), resourceVersion: asString(preconditions.resourceVersion) },
   };
 }
 

@@ -28,11 +28,11 @@ export async function openApi(
     return { code: 301, headers: { location }, body: new Uint8Array(0) };
   }
   // A document with a hash in its URL never changes.
-  const cache: Record<string, string> =
+  const cacheHeaders: Record<string, string> =
     requestedHash === undefined
       ? { 'cache-control': 'no-cache, private' }
       : { 'cache-control': 'public, immutable', expires: 'Fri, 01 Jan 2100 00:00:00 GMT' };
-  const headers = { 'content-type': 'application/json', vary: 'Accept', ...cache };
+  const headers = { 'content-type': 'application/json', vary: 'Accept', ...cacheHeaders };
   return taggedReply(call, { code: 200, headers, body }, hash);
 }
 
@@ -53,9 +53,9 @@ const protobufType = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf
 
 /** Old versions of kubectl request v2 only as protobuf. Other clients get JSON. */
 async function v2(call: ApiCall, turn: Turn, documents: Documents): Promise<ApiReply> {
-  const binary = (call.headers.accept ?? '').includes(protobufAccept);
-  const { body, hash } = await documents.v2(binary ? 'protobuf' : 'json', turn);
-  const type = binary ? protobufType : 'application/json';
+  const wantsProtobuf = (call.headers.accept ?? '').includes(protobufAccept);
+  const { body, hash } = await documents.v2(wantsProtobuf ? 'protobuf' : 'json', turn);
+  const type = wantsProtobuf ? protobufType : 'application/json';
   const headers = { 'content-type': type, vary: 'Accept', 'cache-control': 'no-cache, private' };
   return taggedReply(call, { code: 200, headers, body }, hash);
 }

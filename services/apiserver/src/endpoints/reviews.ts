@@ -28,7 +28,7 @@ interface ReviewDependencies {
 
 type Spec = Record<string, unknown>;
 
-const authorization = 'authorization.k8s.io';
+const authorizationGroup = 'authorization.k8s.io';
 
 /**
  * Handles reviews: objects that ask who the caller is, what a user may do, or to whom a
@@ -159,7 +159,7 @@ function subjectOf(spec: Spec): UserInfo {
 
 /** The error has an empty kind, as in Kubernetes. */
 function assertValid(errors: readonly FieldError[]): void {
-  if (errors.length > 0) throw statusErrors.invalid({ group: authorization, kind: '' }, '', errors);
+  if (errors.length > 0) throw statusErrors.invalid({ group: authorizationGroup, kind: '' }, '', errors);
 }
 
 function attributeErrors(spec: Spec): FieldError[] {

@@ -117,7 +117,7 @@ function startStream(
   activeWatch: ActiveWatch,
 ): Pick<ApiReply, 'body' | 'offerChunks'> {
   const { cache, startRevision, initial, selects, encode } = activeWatch;
-  const { allowWatchBookmarks: bookmarks, sendInitialEvents } = options;
+  const { allowWatchBookmarks: allowsBookmarks, sendInitialEvents } = options;
   const { world, storage } = dependencies;
   const queue = new EventQueue();
   const latestRevision = () => Math.max(startRevision, cache.revision);
@@ -136,7 +136,7 @@ function startStream(
     gone: () => queue.finish(expired()),
   });
   const sendBookmark = () => {
-    const bookmark = encode.bookmark(latestRevision());
+    const bookmark = encode.encodeBookmark(latestRevision());
     gate.bookmark(() => queue.push(bookmark, undefined));
   };
   const timeoutSeconds =
@@ -145,10 +145,10 @@ function startStream(
       : Math.max(0, options.timeoutSeconds ?? 0);
   const timers: Timer[] = [
     world.timers.setTimeout(
-      () => gate.end(bookmarks ? encode.bookmark(latestRevision()) : undefined),
+      () => gate.end(allowsBookmarks ? encode.encodeBookmark(latestRevision()) : undefined),
       timeoutSeconds * 1000,
     ),
-    world.timers.setInterval(() => bookmarks && sendBookmark(), bookmarkEveryMs),
+    world.timers.setInterval(() => allowsBookmarks && sendBookmark(), bookmarkEveryMs),
   ];
   const stopWatch = () => {
     for (const timer of timers) timer.cancel();
@@ -163,12 +163,12 @@ function startStream(
     queue.finish(encode.error(statusErrors.expired(why)));
   };
   const initialEventsBookmark =
-    sendInitialEvents === true && bookmarks
-      ? encode.bookmark(startRevision, { [initialEventsEnd]: 'true' })
+    sendInitialEvents === true && allowsBookmarks
+      ? encode.encodeBookmark(startRevision, { [initialEventsEnd]: 'true' })
       : undefined;
   const initialChunks = initialEvents(initial, activeWatch, storage.beginWork());
   return {
-    body: chunks(initialChunks, initialEventsBookmark, queue, stopWatch),
+    body: streamBody(initialChunks, initialEventsBookmark, queue, stopWatch),
     offerChunks: (take) => {
       queue.take = take;
     },
@@ -213,7 +213,7 @@ async function* initialEvents(
   }
 }
 
-async function* chunks(
+async function* streamBody(
   initialChunks: AsyncIterable<StreamChunk>,
   initialEventsBookmark: Uint8Array | undefined,
   queue: EventQueue,

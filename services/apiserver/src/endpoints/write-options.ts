@@ -1,6 +1,6 @@
 import { type FieldError, statusErrors } from '@kubelab/api';
 import type { ApiCall } from '../request/contract.js';
-import { contentType } from './negotiate.js';
+import { contentTypeOf } from './negotiate.js';
 
 const managerBytesMax = 128;
 const kinds: Readonly<Record<string, string>> = {
@@ -45,7 +45,7 @@ export function managerOf({ headers, query }: ApiCall): string {
 
 function patchErrors(call: ApiCall): FieldError[] {
   if (call.method !== 'PATCH') return [];
-  const isApply = contentType(call) === 'application/apply-patch+yaml';
+  const isApply = contentTypeOf(call) === 'application/apply-patch+yaml';
   if (isApply && (call.query.fieldManager?.[0] ?? '') === '')
     return [
       {

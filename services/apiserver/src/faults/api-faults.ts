@@ -29,7 +29,7 @@ const countRetentionMs = 30_000;
 export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   readonly #context: WireContext;
   readonly #storage: Storage;
-  readonly #custom: CustomResources;
+  readonly #customResources: CustomResources;
   readonly #faults = new Map<string, ActiveFault>();
   readonly #observers = new Map<string, readonly ClientObserver[]>();
   readonly #watches = new Set<FaultyWatch>();
@@ -38,10 +38,10 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   #desired: readonly ActiveFault[] = [];
   readonly #removals = new Map<string, Timer>();
 
-  constructor(context: WireContext, storage: Storage, custom: CustomResources) {
+  constructor(context: WireContext, storage: Storage, customResources: CustomResources) {
     this.#context = context;
     this.#storage = storage;
-    this.#custom = custom;
+    this.#customResources = customResources;
   }
 
   add(id: string, fault: ApiFault): ApiFaultHandle {
@@ -114,7 +114,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
         return request;
       },
       observers: () => this.#observers.get(call.user.name),
-      closed: () => this.#watches.delete(watch),
+      onClose: () => this.#watches.delete(watch),
     });
     this.#watches.add(watch);
     for (const activeFault of this.#faults.values()) watch.offer(activeFault);
@@ -145,7 +145,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   #handleOf(activeFault: ActiveFault): ApiFaultHandle {
-    const kinds = () => this.#custom.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
+    const kinds = () => this.#customResources.groupVersions().flatMap((groupVersion) => groupVersion.kinds);
     const isAhead = () => activeFault.staleRevision > this.#storage.cache(namespaceKind).revision;
     return {
       id: activeFault.id,

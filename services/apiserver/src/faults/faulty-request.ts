@@ -45,10 +45,10 @@ export class FaultyRequest {
     const failing = await this.#firstHit('fail');
     if (failing !== undefined) throw failureOf(failing, this.request);
     if (this.request.allowsStale) this.#stale = await this.#firstHit('staleList');
-    else if (this.request.resourceVersion === '') await this.#consistentRead();
+    else if (this.request.resourceVersion === '') await this.#matchConsistentRead();
   }
 
-  async #consistentRead(): Promise<void> {
+  async #matchConsistentRead(): Promise<void> {
     for (const activeFault of this.#matching('staleList')) {
       if (!activeFault.fault.anyVersion)
         activeFault.warnings.add(
@@ -115,7 +115,7 @@ export class FaultyRequest {
     const waitMs = this.request.verb === 'watch' ? delayMs : Math.min(delayMs, readTimeoutMs(query));
     const cleanups: (() => void)[] = [];
     delayed.add(this);
-    const continues = await new Promise<boolean>((resolve) => {
+    const mayProceed = await new Promise<boolean>((resolve) => {
       const timer = world.timers.setTimeout(() => resolve(waitMs === delayMs), waitMs);
       const leave = () => resolve(false);
       if (signal.aborted) leave();
@@ -128,7 +128,7 @@ export class FaultyRequest {
     });
     delayed.delete(this);
     for (const cleanup of cleanups) cleanup();
-    if (!continues) throw timedOut();
+    if (!mayProceed) throw timedOut();
   }
 }
 

@@ -12,11 +12,11 @@ export interface FaultyWatchOptions {
   readonly getRequest: () => ObservedRequest;
   readonly observers: () => readonly ClientObserver[] | undefined;
   readonly outlet: WatchOutlet;
-  readonly closed: () => void;
+  readonly onClose: () => void;
 }
 
 interface QueuedEvent {
-  readonly arrivedMs: number;
+  readonly arrivedAtMs: number;
   readonly bytes: number;
   readonly send: () => void;
 }
@@ -31,7 +31,7 @@ export class FaultyWatch implements WatchGate {
   /**
    * Faults that select only some of the watch's objects. They take effect when such an object first changes.
    */
-  #armed: ActiveFault[] = [];
+  #armedFaults: ActiveFault[] = [];
   #holds: ActiveFault[] = [];
   #lagMs = 0;
   /** The number of faults whose hit decision is still waiting for the shared counter in etcd. */
@@ -56,7 +56,7 @@ export class FaultyWatch implements WatchGate {
       this.#match(activeFault);
       return;
     }
-    this.#armed.push(activeFault);
+    this.#armedFaults.push(activeFault);
     this.#onHeal(activeFault, () => this.#disarm(activeFault));
   }
 
@@ -64,14 +64,14 @@ export class FaultyWatch implements WatchGate {
     const { outlet, getRequest } = this.#options;
     const observers = this.#options.observers();
     if (this.#isClosed) return;
-    if (observers === undefined && this.#armed.length === 0 && this.#isUnaffected) {
+    if (observers === undefined && this.#armedFaults.length === 0 && this.#isUnaffected) {
       outlet.send(change);
       return;
     }
     const { type, stored, revision } = change;
     const event: ObservedEvent = { type, object: stored.object, revision };
     for (const observer of observers ?? []) observer.event?.(getRequest(), event);
-    for (const activeFault of this.#armed) {
+    for (const activeFault of this.#armedFaults) {
       if (!selectsObject(activeFault.fault, event.object.metadata)) continue;
       this.#disarm(activeFault);
       this.#match(activeFault);
@@ -99,7 +99,7 @@ export class FaultyWatch implements WatchGate {
     this.#isClosed = true;
     this.#clearQueue();
     for (const cleanup of this.#cleanups) cleanup();
-    this.#options.closed();
+    this.#options.onClose();
   }
 
   get #isUnaffected(): boolean {
@@ -107,7 +107,7 @@ export class FaultyWatch implements WatchGate {
   }
 
   #disarm(activeFault: ActiveFault): void {
-    this.#armed = this.#armed.filter((armed) => armed !== activeFault);
+    this.#armedFaults = this.#armedFaults.filter((armed) => armed !== activeFault);
   }
 
   #onHeal(activeFault: ActiveFault, listener: () => void): void {
@@ -156,7 +156,7 @@ export class FaultyWatch implements WatchGate {
 
   #enqueue(bytes: number, send: () => void): void {
     if (this.#isClosed || this.#holds.length > 0) return;
-    this.#queue.push({ arrivedMs: this.#options.world.clock.monotonicMs(), bytes, send });
+    this.#queue.push({ arrivedAtMs: this.#options.world.clock.monotonicMs(), bytes, send });
     this.#queuedBytes += bytes;
     if (this.#queue.length > queueMax || this.#queuedBytes > queueBytesMax) this.#expire();
     else if (this.#queue.length === 1) this.#flush();
@@ -167,7 +167,7 @@ export class FaultyWatch implements WatchGate {
     const { clock, timers } = this.#options.world;
     for (let [next] = this.#queue; next !== undefined && this.#undecided === 0; [next] = this.#queue) {
       this.#timer?.cancel();
-      const remainingMs = next.arrivedMs + this.#lagMs - clock.monotonicMs();
+      const remainingMs = next.arrivedAtMs + this.#lagMs - clock.monotonicMs();
       if (remainingMs > 0) {
         this.#timer = timers.setTimeout(() => this.#flush(), Math.ceil(remainingMs));
         return;

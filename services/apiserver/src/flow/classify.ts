@@ -25,7 +25,7 @@ interface Candidate<T> {
  */
 export class Classifier<T extends { readonly schema: FlowSchema }> {
   readonly #sorted: readonly T[];
-  readonly #candidates = new Map<string, readonly Candidate<T>[]>();
+  readonly #candidatesByUser = new Map<string, readonly Candidate<T>[]>();
 
   constructor(schemas: readonly T[]) {
     const precedence = ({ schema }: T) => schema.spec?.matchingPrecedence ?? 1_000;
@@ -42,7 +42,7 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
   /** Returns the schemas that can match the user. Most schemas are for other users, so this list is short. */
   #candidatesOf(user: UserInfo): readonly Candidate<T>[] {
     const key = `${user.name}\n${user.groups.join('\n')}`;
-    const cached = this.#candidates.get(key);
+    const cached = this.#candidatesByUser.get(key);
     if (cached !== undefined) return cached;
     const candidates = this.#sorted.flatMap((candidate) => {
       const rules = (candidate.schema.spec?.rules ?? []).filter(({ subjects }) =>
@@ -50,8 +50,8 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
       );
       return rules.length === 0 ? [] : [{ schema: candidate, rules }];
     });
-    if (this.#candidates.size >= usersMax) this.#candidates.clear();
-    this.#candidates.set(key, candidates);
+    if (this.#candidatesByUser.size >= usersMax) this.#candidatesByUser.clear();
+    this.#candidatesByUser.set(key, candidates);
     return candidates;
   }
 }

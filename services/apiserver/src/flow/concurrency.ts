@@ -26,8 +26,8 @@ export function limitsOf(
       const { exempt, limited } = level.spec ?? {};
       const nominal = sum === 0 ? 0 : Math.ceil((seats * sharesOf(level)) / sum);
       const lendable = Math.round((nominal * ((limited ?? exempt)?.lendablePercent ?? 0)) / 100);
-      const borrowing = limited?.borrowingLimitPercent;
-      const upper = borrowing === undefined ? seats : nominal + Math.round((nominal * borrowing) / 100);
+      const borrowingPercent = limited?.borrowingLimitPercent;
+      const upper = borrowingPercent === undefined ? seats : nominal + Math.round((nominal * borrowingPercent) / 100);
       return [level.metadata.name, { nominal, lower: nominal - lendable, upper }];
     }),
   );
@@ -44,7 +44,7 @@ export interface Demand extends LevelLimits {
  * Lends the seats that some levels do not need to those that need more. Each level gets the same proportion
  * of its target, within its limits, so that all seats are in use.
  */
-export function borrowedLimits(demands: ReadonlyMap<string, Demand>, seats: number): Map<string, number> {
+export function rebalanceSeats(demands: ReadonlyMap<string, Demand>, seats: number): Map<string, number> {
   const bounds = [...demands].map(([name, { nominal, lower, upper, peak, smoothed }]) => {
     const least = Math.max(lower, Math.min(nominal, peak));
     return { name, least, upper: Math.max(least, upper), target: Math.max(1, least, smoothed) };

@@ -46,9 +46,9 @@ function withDangling(
   nowMs: number,
 ): FlowSchemaCondition[] {
   const { name = '' } = spec?.priorityLevelConfiguration ?? {};
-  const about = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(name)}`;
+  const messagePrefix = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(name)}`;
   const condition = levels.has(name)
-    ? { status: 'False', reason: 'Found', message: `${about} and it exists` }
-    : { status: 'True', reason: 'NotFound', message: `${about} but there is no such object` };
+    ? { status: 'False', reason: 'Found', message: `${messagePrefix} and it exists` }
+    : { status: 'True', reason: 'NotFound', message: `${messagePrefix} but there is no such object` };
   return withCondition(status?.conditions, { type: 'Dangling', ...condition }, nowMs);
 }

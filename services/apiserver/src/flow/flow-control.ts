@@ -8,7 +8,7 @@ import type { UserInfo } from '../request/scope.js';
 import { followCache } from '../storage/follow-cache.js';
 import type { Storage } from '../storage/storage.js';
 import { Classifier, distinguisherOf } from './classify.js';
-import { borrowedLimits, type Demand, type LevelLimits, limitsOf } from './concurrency.js';
+import { rebalanceSeats, type Demand, type LevelLimits, limitsOf } from './concurrency.js';
 import { type LevelObserver, PriorityLevel, type Release } from './priority-level.js';
 import { seatsOf } from './seats.js';
 
@@ -72,14 +72,14 @@ export class FlowControl {
     this.#world = world;
     this.#storage = storage;
     this.#observer = observer;
-    this.#apply();
+    this.#applyConfig();
   }
 
   start(): void {
     this.#stops = [flowSchemaKind, priorityLevelKind].map((kind) =>
-      followCache(this.#world, this.#storage.cache(kind), () => this.#apply()),
+      followCache(this.#world, this.#storage.cache(kind), () => this.#applyConfig()),
     );
-    this.#timer = this.#world.timers.setInterval(() => this.#borrow(), borrowEveryMs);
+    this.#timer = this.#world.timers.setInterval(() => this.#rebalanceSeats(), borrowEveryMs);
   }
 
   stop(): void {
@@ -125,8 +125,8 @@ export class FlowControl {
         });
     const distinguisher = () => distinguisherOf(schema, user, info);
     const taken = level.acquire({ schema: schema.metadata.name, distinguisher, seats, signal });
-    const counted = (release: Release) => this.#trackExecution(flow, info, seats, release);
-    return taken instanceof Promise ? taken.then(counted) : counted(taken);
+    const track = (release: Release) => this.#trackExecution(flow, info, seats, release);
+    return taken instanceof Promise ? taken.then(track) : track(taken);
   }
 
   #trackExecution(flow: Flow, info: RequestInfo, seats: number, release: Release): Release {
@@ -157,7 +157,7 @@ export class FlowControl {
   }
 
   /** Throws TooManyRequests if there are too many streams. */
-  assertStream(): void {
+  assertStreamCapacity(): void {
     if (this.#streams >= streamsMax)
       throw statusErrors.tooManyRequests('Too many requests, please try again later.', 1);
   }
@@ -167,7 +167,7 @@ export class FlowControl {
   }
 
   /** Applies the objects in the cache. Running and waiting requests keep their seats and queue positions. */
-  #apply(): void {
+  #applyConfig(): void {
     const schemas = this.#cachedOrDefault<FlowSchema>(flowSchemaKind, defaults.schemas);
     const levels = this.#cachedOrDefault<PriorityLevelConfiguration>(priorityLevelKind, defaults.levels);
     this.#limits = limitsOf(levels, seatsTotal);
@@ -195,7 +195,7 @@ export class FlowControl {
       return [{ schema, level, headers: uid === '' ? {} : headers, counts }];
     });
     this.#classifier = new Classifier(this.#flows);
-    this.#borrow();
+    this.#rebalanceSeats();
   }
 
   /** Returns the cached objects plus missing mandatory defaults, or all defaults if the cache is empty. */
@@ -210,7 +210,7 @@ export class FlowControl {
   }
 
   /** Lets busy levels borrow seats from those that do not need theirs. */
-  #borrow(): void {
+  #rebalanceSeats(): void {
     const demands = new Map<string, Demand>();
     for (const [name, level] of this.#levels) {
       const { peak } = level;
@@ -218,7 +218,7 @@ export class FlowControl {
       if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak, smoothed: level.smoothed });
       level.peak = level.demandedSeats;
     }
-    for (const [name, limit] of borrowedLimits(demands, seatsTotal)) {
+    for (const [name, limit] of rebalanceSeats(demands, seatsTotal)) {
       const level = this.#levels.get(name);
       if (level === undefined) continue;
       level.limit = limit;

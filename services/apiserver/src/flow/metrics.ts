@@ -42,7 +42,7 @@ export class FlowMetrics {
   /**
    * Registers the metrics that are computed when /metrics is scraped, so that they add no work to requests.
    */
-  collect(flow: FlowControl): void {
+  registerCollector(flow: FlowControl): void {
     const gauge = (name: string, help: string, labels: readonly string[]) =>
       this.#metrics.gauge(`apiserver_flowcontrol_${name}`, help, labels);
     const dispatched = this.#metrics.counter(
@@ -59,7 +59,7 @@ export class FlowMetrics {
       upper: gauge('upper_limit_seats', 'Seats with all that can be borrowed.', ['priority_level']),
       current: gauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
     };
-    this.#metrics.collect(() => {
+    this.#metrics.onCollect(() => {
       for (const metric of [dispatched, executing, queuedRequests, seats, ...Object.values(limits)]) metric.clear();
       for (const { schema, level, counts } of flow.flows) {
         const name = schema.metadata.name;

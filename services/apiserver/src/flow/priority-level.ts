@@ -139,13 +139,13 @@ export class PriorityLevel {
     const { queues = 64, handSize = 8, queueLengthLimit = 50 } = queuing ?? {};
     const queue = this.#shortest(dealtQueues(schema, distinguisher(), queues, handSize));
     if (queue.waitingRequests.length >= queueLengthLimit) throw this.#rejectionError(schema, 'queue-full');
-    const beganMs = this.#world.clock.monotonicMs();
+    const queuedAtMs = this.#world.clock.monotonicMs();
     return new Promise((resolve, reject) => {
       const settled = (executed: boolean) => {
         timer.cancel();
-        signal.removeEventListener('abort', cancelled);
+        signal.removeEventListener('abort', onAbort);
         this.#waitingSeats -= seats;
-        this.#observer.waited(schema, this.#world.clock.monotonicMs() - beganMs, executed);
+        this.#observer.waited(schema, this.#world.clock.monotonicMs() - queuedAtMs, executed);
       };
       const start = () => {
         settled(true);
@@ -158,9 +158,9 @@ export class PriorityLevel {
         reject(this.#rejectionError(schema, reason));
         this.dispatch();
       };
-      const cancelled = () => leave('cancelled');
+      const onAbort = () => leave('cancelled');
       const timer: Timer = this.#world.timers.setTimeout(() => leave('time-out'), waitMsMax);
-      signal.addEventListener('abort', cancelled, { once: true });
+      signal.addEventListener('abort', onAbort, { once: true });
       queue.waitingRequests.push(entry);
       this.#waitingSeats += seats;
       this.dispatch();
@@ -168,15 +168,15 @@ export class PriorityLevel {
   }
 
   #shortest(hand: readonly number[]): Queue {
-    let best: Queue | undefined;
+    let shortestQueue: Queue | undefined;
     for (const index of hand) {
       const queue = this.#queues.get(index) ?? { waitingRequests: [], executing: 0, used: this.#virtualTime };
       this.#queues.set(index, queue);
       const load = (candidate: Queue) => candidate.waitingRequests.length + candidate.executing;
-      if (best === undefined || load(queue) < load(best)) best = queue;
+      if (shortestQueue === undefined || load(queue) < load(shortestQueue)) shortestQueue = queue;
     }
-    if (best === undefined) throw new Error('a hand has at least one queue');
-    return best;
+    if (shortestQueue === undefined) throw new Error('a hand has at least one queue');
+    return shortestQueue;
   }
 
   #rejectionError(schema: string, reason: Rejection): Error {

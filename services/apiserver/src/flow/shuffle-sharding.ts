@@ -15,11 +15,11 @@ export function dealtQueues(
   let hash = digest.readBigUInt64LE();
   const hand: number[] = [];
   for (let remainingQueues = queues; hand.length < Math.min(handSize, queues); remainingQueues -= 1) {
-    let card = Number(hash % BigInt(remainingQueues));
+    let queueIndex = Number(hash % BigInt(remainingQueues));
     hash /= BigInt(remainingQueues);
     // Skips the queues that have already been picked.
-    for (const taken of [...hand].sort((a, b) => a - b)) if (card >= taken) card += 1;
-    hand.push(card);
+    for (const taken of [...hand].sort((a, b) => a - b)) if (queueIndex >= taken) queueIndex += 1;
+    hand.push(queueIndex);
   }
   return hand;
 }

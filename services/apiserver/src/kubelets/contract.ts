@@ -1,7 +1,7 @@
 import type { Traceparent } from '@kubelab/telemetry';
 import type { Message, WireContext, WireStream } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
-import type { CommandStreamsWanted } from '../request/contract.js';
+import type { RequestedStreams } from '../request/contract.js';
 
 /**
  * The apiserver's connection to one kubelet: kubelab's own protocol (wire-link.ts), or the HTTPS API of
@@ -16,7 +16,7 @@ export interface KubeletLink {
    * Opens an exec or attach stream. Each message names its channel, such as stdout, in the format of
    * streams.ts in packages/api.
    */
-  command(type: 'exec' | 'attach', request: CommandRequest): WireStream;
+  openCommand(type: 'exec' | 'attach', request: CommandRequest): WireStream;
   /** Opens one TCP connection to a port of the pod. */
   port(pod: KubeletPodRef, port: number): WireStream;
   /** Reads one of the kubelet's HTTP endpoints, such as /metrics. `path` may have a query. */
@@ -47,7 +47,7 @@ export interface KubeletContainerRef extends KubeletPodRef {
   readonly container: string;
 }
 
-export interface CommandRequest extends KubeletContainerRef, CommandStreamsWanted {
+export interface CommandRequest extends KubeletContainerRef, RequestedStreams {
   readonly command: readonly string[];
 }
 

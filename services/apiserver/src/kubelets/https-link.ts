@@ -7,7 +7,7 @@ import {
   responseDeadlineMs,
 } from './contract.js';
 import { KubeletHttps } from './https.adapter.js';
-import { commandStream, portStream } from './spdy-streams.adapter.js';
+import { openCommandStream, portStream } from './spdy-streams.adapter.js';
 import { usageOfSummary } from './summary.js';
 
 /** Responses from endpoints such as /metrics/cadvisor have a few MiB on a full node. */
@@ -28,9 +28,9 @@ export function httpsLink(options: LinkOptions): KubeletLink {
       yield { head: null, payload: noBytes };
       for await (const payload of body) yield { head: null, payload };
     },
-    command: (type, request) => {
+    openCommand: (type, request) => {
       const path = `${pathOf(type, request, request.uid, request.container)}?${commandQuery(request)}`;
-      return commandStream(kubelet.upgrade(path, 'v4.channel.k8s.io'), request);
+      return openCommandStream(kubelet.upgrade(path, 'v4.channel.k8s.io'), request);
     },
     port: (pod, port) =>
       portStream(kubelet.upgrade(pathOf('portForward', pod, pod.uid), 'portforward.k8s.io'), port),

@@ -27,17 +27,17 @@ interface Exchange {
 export class KubeletHttps {
   readonly #options: LinkOptions;
   readonly #sockets = new Set<TLSSocket>();
-  readonly #close = () => this.close();
+  readonly #onAbort = () => this.close();
   #isClosed = false;
 
   constructor(options: LinkOptions) {
     this.#options = options;
-    options.call?.signal.addEventListener('abort', this.#close, { once: true });
+    options.call?.signal.addEventListener('abort', this.#onAbort, { once: true });
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#options.call?.signal.removeEventListener('abort', this.#close);
+    this.#options.call?.signal.removeEventListener('abort', this.#onAbort);
     for (const socket of this.#sockets) socket.destroy(new Error('the client has gone'));
   }
 
@@ -57,7 +57,7 @@ export class KubeletHttps {
     const { response, keep } = await this.#send({ method: 'GET', path }, responseDeadlineMs);
     if (response.statusCode !== 200) throw await this.#responseError(response);
     if (endless) keep();
-    return this.#chunks(response);
+    return this.#readChunks(response);
   }
 
   /** Returns a connection for SPDY. */
@@ -100,17 +100,17 @@ export class KubeletHttps {
         () => socket.destroy(new Error(`no ${awaitedEvent} within ${limitMs / 1000} s`)),
         limitMs,
       );
-    const connecting = limit(connectTimeoutMs, 'connection');
+    const connectTimer = limit(connectTimeoutMs, 'connection');
     const deadline = limit(deadlineMs, 'answer');
     this.#sockets.add(socket);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
-      connecting.cancel();
+      connectTimer.cancel();
       deadline.cancel();
       this.#sockets.delete(socket);
     });
     await once(socket, 'secureConnect');
-    connecting.cancel();
+    connectTimer.cancel();
     socket.setKeepAlive(true, keepAliveMs);
     this.#requireKubelet(socket);
     return { socket, keep: () => deadline.cancel() };
@@ -129,7 +129,7 @@ export class KubeletHttps {
     throw new Error(`this address belongs to another component of the cluster than ${nodeName}`);
   }
 
-  async *#chunks(response: IncomingMessage): AsyncGenerator<Uint8Array> {
+  async *#readChunks(response: IncomingMessage): AsyncGenerator<Uint8Array> {
     try {
       yield* response;
     } catch (error) {
@@ -140,7 +140,7 @@ export class KubeletHttps {
   async #readBody(response: IncomingMessage, bytesMax: number): Promise<Uint8Array> {
     const parts: Uint8Array[] = [];
     let totalBytes = 0;
-    for await (const part of this.#chunks(response)) {
+    for await (const part of this.#readChunks(response)) {
       totalBytes += part.length;
       if (totalBytes > bytesMax) throw this.#unavailable(`an answer of more than ${bytesMax} bytes`);
       parts.push(part);

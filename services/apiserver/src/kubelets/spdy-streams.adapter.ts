@@ -4,7 +4,7 @@ import { parseChannelHeader, channels } from '@kubelab/api';
 import { type Message, noBytes, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
 import { type ByteTransport, type ClientStream, SpdyClient } from '@kubelab/wire/spdy';
 import { messageOf } from '@kubelab/world/helpers';
-import type { CommandStreamsWanted } from '../request/contract.js';
+import type { RequestedStreams } from '../request/contract.js';
 
 const errorBytesMax = 64 * 1024;
 
@@ -16,7 +16,7 @@ interface Session {
 }
 
 /** Runs exec or attach with the protocol v4.channel.k8s.io: one SPDY stream for each channel. */
-export function commandStream(transport: Promise<ByteTransport>, requestedStreams: CommandStreamsWanted): WireStream {
+export function openCommandStream(transport: Promise<ByteTransport>, requestedStreams: RequestedStreams): WireStream {
   return new SessionStream(transport, async (connection) => {
     const streams = new Map<number, ClientStream>();
     const isOpened = { error: true, resize: requestedStreams.tty, ...requestedStreams };

@@ -18,7 +18,7 @@ export function wireLink({ context, tls, nodeName, address, call }: LinkOptions)
         { ...container, ...options },
         options.follow === undefined ? responseDeadlineMs : Number.POSITIVE_INFINITY,
       ),
-    command: (type, request) => openStream(type === 'exec' ? 'kubelet.exec' : 'kubelet.attach', request),
+    openCommand: (type, request) => openStream(type === 'exec' ? 'kubelet.exec' : 'kubelet.attach', request),
     port: ({ uid }, port) => openStream('kubelet.portForward', { uid, port }),
     page: async (path) => {
       const { head, payload } = await client.request(

@@ -16,20 +16,20 @@ import type { Attributes } from '../admission/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import type { RequestScope } from '../request/scope.js';
 import { noCompanions, RacedError, type Storage, type WriteOptions } from '../storage/storage.js';
-import { asIfStored, isReadAsStored } from '../storage/stored-form.js';
+import { simulateStorage, isReadAsStored } from '../storage/stored-form.js';
 import type { Aspect } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dropRepeatedOwners } from './identity.js';
 import { withVersions } from './owned-versions.js';
 import { decodePatched, type Patch, patched } from './patches.js';
 import {
-  checkConditional,
+  checkVersionRequired,
   checkDeletePreconditions,
   checkNameMatchesUrl,
   checkNoUid,
   checkPreconditions,
   checkUid,
-  checkUnversioned,
+  checkNoResourceVersion,
   type ObjectRef,
 } from './preconditions.js';
 import { type Change, creationAttributes, Preparation, type Tracking } from './preparation.js';
@@ -88,7 +88,7 @@ export class ApiObjects {
     const generated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
     for (let attempt = 1; ; attempt += 1) {
       const object = await this.#preparation.forCreate(scope, { kind, namespace }, deepClone(sent), options);
-      if (!scope.dryRun) checkUnversioned(resourceVersion);
+      if (!scope.dryRun) checkNoResourceVersion(resourceVersion);
       else if (resourceVersion !== '') object.metadata.resourceVersion = resourceVersion;
       try {
         return await this.#storeNew(scope, kind, object);
@@ -101,7 +101,7 @@ export class ApiObjects {
           await backOff(scope, attempt);
           continue;
         }
-        if (taken === undefined) throw statusErrors.tooManyRequests(busyText, 1);
+        if (taken === undefined) throw statusErrors.tooManyRequests(contentionMessage, 1);
         if (!generated || attempt >= generateNameTries) throw alreadyExistsError(kind, object, taken);
       }
     }
@@ -113,7 +113,7 @@ export class ApiObjects {
       if (scope.dryRun) {
         const { namespace = '', name } = object.metadata;
         const taken = await this.storage.get(kind, namespace, name);
-        if (taken === undefined) return asIfStored(kind, object);
+        if (taken === undefined) return simulateStorage(kind, object);
         throw alreadyExistsError(kind, object, taken);
       }
       const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
@@ -133,7 +133,7 @@ export class ApiObjects {
     const expectedVersion = sent.metadata.resourceVersion;
     try {
       const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
-        checkConditional(ref, sent);
+        checkVersionRequired(ref, sent);
         checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: expectedVersion });
         const newObject = deepClone(sent);
         dropRepeatedOwners(scope, newObject);
@@ -141,8 +141,8 @@ export class ApiObjects {
       });
       return { object, created: false };
     } catch (error) {
-      const absent = error instanceof ApiError && error.reason === 'NotFound';
-      if (!absent || !ref.kind.createOnUpdate || aspect.subresource !== '') throw error;
+      const isNotFound = error instanceof ApiError && error.reason === 'NotFound';
+      if (!isNotFound || !ref.kind.createOnUpdate || aspect.subresource !== '') throw error;
       checkUid(ref, '', sent.metadata.uid);
       scope.authorizeCreate?.();
       delete sent.metadata.resourceVersion;
@@ -165,11 +165,11 @@ export class ApiObjects {
       }
     }
     const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
-      const changed = patched(ref.kind, old, patch);
-      const { object: newObject, unknownFields } = decodePatched(ref.kind, changed, patch, scope.world);
-      patch.unknownFields(unknownFields, changed);
+      const patchedJson = patched(ref.kind, old, patch);
+      const { object: newObject, unknownFields } = decodePatched(ref.kind, patchedJson, patch, scope.world);
+      patch.unknownFields(unknownFields, patchedJson);
       checkNameMatchesUrl(ref, newObject);
-      checkConditional(ref, newObject);
+      checkVersionRequired(ref, newObject);
       checkPreconditions(ref, old, { resourceVersion: newObject.metadata.resourceVersion });
       return newObject;
     });
@@ -183,7 +183,7 @@ export class ApiObjects {
     aspect: Aspect,
   ): Promise<{ object: KubeObject; created: boolean }> {
     const { kind } = ref;
-    const intent = aspect.applied?.(kind, patch.intent) ?? patch.intent;
+    const intent = aspect.filterApply?.(kind, patch.intent) ?? patch.intent;
     if (intent.metadata.managedFields !== undefined)
       throw statusErrors.badRequest('metadata.managedFields must be nil');
     const context = {
@@ -192,7 +192,7 @@ export class ApiObjects {
       subresource: aspect.subresource,
       nowMs: scope.world.clock.nowMs(),
       force: patch.force,
-      sent: patch.sent && (aspect.applied?.(kind, patch.sent) ?? patch.sent),
+      sent: patch.sent && (aspect.filterApply?.(kind, patch.sent) ?? patch.sent),
     };
     const live = await this.storage.get(kind, ref.namespace, ref.name);
     const isCreate = live === undefined && aspect.subresource === '';
@@ -202,10 +202,10 @@ export class ApiObjects {
       checkNoUid(ref, intent);
       scope.authorizeCreate?.();
       // A new Node keeps its status, although the applier does not own it.
-      const applied = { ...patch.intent, ...applyIntent(context, undefined, intent) };
-      if (!scope.dryRun) delete applied.metadata.resourceVersion;
+      const appliedObject = { ...patch.intent, ...applyIntent(context, undefined, intent) };
+      if (!scope.dryRun) delete appliedObject.metadata.resourceVersion;
       return {
-        object: await this.create(scope, kind, ref.namespace, applied, { tracked: true }),
+        object: await this.create(scope, kind, ref.namespace, appliedObject, { tracked: true }),
         created: true,
       };
     }
@@ -239,10 +239,10 @@ export class ApiObjects {
     options: Tracking = {},
   ): Promise<KubeObject> {
     const { kind } = ref;
-    let cached = scope.dryRun ? undefined : this.storage.cached(kind, ref.namespace, ref.name);
+    let cachedObject = scope.dryRun ? undefined : this.storage.cachedCopy(kind, ref.namespace, ref.name);
     for (let attempt = 1; ; attempt += 1) {
-      const old = cached ?? (await this.get(ref));
-      const isOutdated = async () => cached !== undefined && !isSameRevision(old, await this.get(ref));
+      const old = cachedObject ?? (await this.get(ref));
+      const isOutdated = async () => cachedObject !== undefined && !isSameRevision(old, await this.get(ref));
       let attributes: Attributes;
       try {
         attributes = await this.#preparation.forUpdate(scope, kind, aspect, old, {
@@ -252,21 +252,21 @@ export class ApiObjects {
         });
       } catch (error) {
         if (!(error instanceof ApiError) || !(await isOutdated())) throw error;
-        cached = undefined;
+        cachedObject = undefined;
         continue;
       }
       const newObject = attributes.object;
       const isSame = deepEqual(newObject, old);
       const isPlain = isReadAsStored(kind);
-      if (isSame && ((isPlain && cached === undefined) || (await this.storage.holds(kind, old)))) return old;
-      cached = undefined;
+      if (isSame && ((isPlain && cachedObject === undefined) || (await this.storage.holds(kind, old)))) return old;
+      cachedObject = undefined;
       // The cached object was outdated, so try again with the object from the store.
       if (isSame && isPlain) continue;
       const companions =
         aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, newObject, scope) : undefined;
       try {
         return await this.#admission.reserved(attributes, async (reserved) => {
-          if (scope.dryRun) return asIfStored(kind, newObject);
+          if (scope.dryRun) return simulateStorage(kind, newObject);
           const allCompanions = mergeCompanions(companions ?? noCompanions, reserved);
           const writeOptions: WriteOptions = { scope, companions: allCompanions };
           if (canBeRemoved(newObject)) return this.#finishDelete(kind, old, newObject, writeOptions);
@@ -337,7 +337,7 @@ export class ApiObjects {
    * Runs admission for a connection to an object. `options` are those of the
    * connection, such as the command.
    */
-  async connect(
+  async admitConnect(
     scope: RequestScope,
     { kind, namespace, name }: ObjectRef,
     { name: subresource, kind: optionsKind = '' }: SubresourceInfo,
@@ -377,12 +377,12 @@ export class ApiObjects {
     tracking: Tracking = {},
   ): Promise<KubeObject> {
     const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
-    const changed = async (old: KubeObject) => {
+    const applyChange = async (old: KubeObject) => {
       const newObject = deepClone(old);
       await change(newObject);
       return newObject;
     };
-    return this.#readModifyWrite(scope, ref, aspect, changed, tracking);
+    return this.#readModifyWrite(scope, ref, aspect, applyChange, tracking);
   }
 }
 
@@ -432,4 +432,4 @@ function isSameRevision(object: KubeObject, other: KubeObject): boolean {
 }
 
 /** The request is valid, but other requests took the reserved resources in every attempt. */
-const busyText = 'what the object needs was given to others each time; try again';
+const contentionMessage = 'what the object needs was given to others each time; try again';

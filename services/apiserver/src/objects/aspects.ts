@@ -11,7 +11,7 @@ export interface Aspect {
    * Reduces a server-side apply patch to the fields that this endpoint writes. The other fields get no field
    * manager and cause no conflicts.
    */
-  readonly applied?: (kind: KindInfo, intent: KubeObject) => KubeObject;
+  readonly filterApply?: (kind: KindInfo, intent: KubeObject) => KubeObject;
   /** The server itself makes the change, so the status needs no validation. */
   readonly byServer?: boolean;
 }
@@ -27,7 +27,7 @@ export function withoutIgnoredFields(kind: KindInfo, object: KubeObject): KubeOb
 /** The main endpoint changes everything but the status. */
 export const mainAspect: Aspect = {
   subresource: '',
-  applied: withoutIgnoredFields,
+  filterApply: withoutIgnoredFields,
   merge: (kind, old, sent) => {
     if (!kind.hasStatus) return sent;
     const { status: _status, ...rest } = sent;
@@ -51,7 +51,7 @@ const statusOnlyKinds: ReadonlySet<string> = new Set([
 /** The /status endpoint changes the status and, for most kinds, the metadata. */
 export const statusAspect: Aspect = {
   subresource: 'status',
-  applied: (_kind, { apiVersion, kind, metadata, status }) =>
+  filterApply: (_kind, { apiVersion, kind, metadata, status }) =>
     status === undefined ? { apiVersion, kind, metadata } : { apiVersion, kind, metadata, status },
   merge: (kind, old, sent) => {
     const { managedFields } = sent.metadata;

@@ -122,7 +122,7 @@ function limited(name: string, shares: number, lendable: number, queues?: Queues
 
 const user = (name: string) => ({ kind: 'User', user: { name } });
 const groupSubject = (name: string) => ({ kind: 'Group', group: { name } });
-const accounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } };
+const systemAccounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } };
 const everybody = [groupSubject('system:unauthenticated'), groupSubject('system:authenticated')];
 const wildcard = ['*'];
 const everything = {
@@ -161,7 +161,7 @@ interface Flow {
   readonly name: string;
   readonly level: string;
   readonly precedence: number;
-  readonly by?: 'ByUser' | 'ByNamespace';
+  readonly distinguisher?: 'ByUser' | 'ByNamespace';
   readonly subjects: readonly object[];
   readonly rules: object;
 }
@@ -170,7 +170,7 @@ function flow({
   name,
   level: priority,
   precedence,
-  by,
+  distinguisher,
   subjects,
   rules,
 }: Flow): readonly [KindInfo, KubeObject] {
@@ -183,7 +183,7 @@ function flow({
       spec: {
         priorityLevelConfiguration: { name: priority },
         matchingPrecedence: precedence,
-        ...(by === undefined ? {} : { distinguisherMethod: { type: by } }),
+        ...(distinguisher === undefined ? {} : { distinguisherMethod: { type: distinguisher } }),
         rules: [{ subjects, ...rules }],
       },
     },
@@ -217,15 +217,15 @@ export const flowControlObjects: DesiredObjects = [
     name: 'system-leader-election',
     level: 'leader-election',
     precedence: 100,
-    by: 'ByUser',
-    subjects: [controllerManager, scheduler, accounts],
+    distinguisher: 'ByUser',
+    subjects: [controllerManager, scheduler, systemAccounts],
     rules: leases,
   }),
   flow({
     name: 'endpoint-controller',
     level: 'workload-high',
     precedence: 150,
-    by: 'ByUser',
+    distinguisher: 'ByUser',
     subjects: [controllerManager],
     rules: endpoints,
   }),
@@ -233,15 +233,15 @@ export const flowControlObjects: DesiredObjects = [
     name: 'workload-leader-election',
     level: 'leader-election',
     precedence: 200,
-    by: 'ByUser',
-    subjects: [accounts],
+    distinguisher: 'ByUser',
+    subjects: [systemAccounts],
     rules: leases,
   }),
   flow({
     name: 'system-node-high',
     level: 'node-high',
     precedence: 400,
-    by: 'ByUser',
+    distinguisher: 'ByUser',
     subjects: [groupSubject('system:nodes')],
     rules: nodeHeartbeats,
   }),
@@ -250,7 +250,7 @@ export const flowControlObjects: DesiredObjects = [
     name: 'kubelab-hollow-nodes',
     level: 'node-high',
     precedence: 450,
-    by: 'ByUser',
+    distinguisher: 'ByUser',
     subjects: [groupSubject('kubelab:hollow-nodes')],
     rules: everything,
   }),
@@ -258,7 +258,7 @@ export const flowControlObjects: DesiredObjects = [
     name: 'system-nodes',
     level: 'system',
     precedence: 500,
-    by: 'ByUser',
+    distinguisher: 'ByUser',
     subjects: [groupSubject('system:nodes')],
     rules: everything,
   }),
@@ -266,7 +266,7 @@ export const flowControlObjects: DesiredObjects = [
     name: 'kube-controller-manager',
     level: 'workload-high',
     precedence: 800,
-    by: 'ByNamespace',
+    distinguisher: 'ByNamespace',
     subjects: [controllerManager],
     rules: everything,
   }),
@@ -274,7 +274,7 @@ export const flowControlObjects: DesiredObjects = [
     name: 'kube-scheduler',
     level: 'workload-high',
     precedence: 800,
-    by: 'ByNamespace',
+    distinguisher: 'ByNamespace',
     subjects: [scheduler],
     rules: everything,
   }),
@@ -282,15 +282,15 @@ export const flowControlObjects: DesiredObjects = [
     name: 'kube-system-service-accounts',
     level: 'workload-high',
     precedence: 900,
-    by: 'ByNamespace',
-    subjects: [accounts],
+    distinguisher: 'ByNamespace',
+    subjects: [systemAccounts],
     rules: everything,
   }),
   flow({
     name: 'service-accounts',
     level: 'workload-low',
     precedence: 9_000,
-    by: 'ByUser',
+    distinguisher: 'ByUser',
     subjects: [groupSubject('system:serviceaccounts')],
     rules: everything,
   }),
@@ -298,7 +298,7 @@ export const flowControlObjects: DesiredObjects = [
     name: 'global-default',
     level: 'global-default',
     precedence: 9_900,
-    by: 'ByUser',
+    distinguisher: 'ByUser',
     subjects: everybody,
     rules: everything,
   }),
@@ -306,7 +306,7 @@ export const flowControlObjects: DesiredObjects = [
     name: 'catch-all',
     level: 'catch-all',
     precedence: 10_000,
-    by: 'ByUser',
+    distinguisher: 'ByUser',
     subjects: everybody,
     rules: everything,
   }),

@@ -137,7 +137,7 @@ export class Bootstrap {
     const { world, apiObjects, compactionIntervalMs } = this.#dependencies;
     if (compactionIntervalMs > 0) {
       const compactor = new Compactor(world, apiObjects.storage, compactionIntervalMs);
-      this.#every(compactor.checkEveryMs, () => compactor.check());
+      this.#every(compactor.checkEveryMs, () => compactor.compactIfDue());
     }
   }
 

@@ -50,7 +50,7 @@ export class Compactor {
     this.#lastRound = { atMs: world.clock.monotonicMs(), revision: 0, writtenBytes: 0 };
   }
 
-  /** Interval at which `check` should be called. */
+  /** Interval at which `compactIfDue` should be called. */
   get checkEveryMs(): number {
     return Math.max(checkEveryMsMin, Math.min(this.#intervalMs, earlyIntervalMs));
   }
@@ -59,7 +59,7 @@ export class Compactor {
    * Compacts if the interval is over or the history is large. Rejects with
    * StoreError if the store does not respond.
    */
-  async check(): Promise<void> {
+  async compactIfDue(): Promise<void> {
     const passedMs = this.#world.clock.monotonicMs() - this.#lastRound.atMs;
     const historyBytes = this.#storage.writtenBytes - this.#compactedBytes;
     // Timers may fire slightly early.

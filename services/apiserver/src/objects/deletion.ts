@@ -69,9 +69,9 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
     // The grace period counts from the first delete request. If it has already expired, the kubelet still
     // gets one second.
     const { deletionTimestamp } = metadata;
-    const beganMs =
+    const graceStartedAtMs =
       deletionTimestamp === undefined ? nowMs : Date.parse(deletionTimestamp) - (previousGrace ?? 0) * 1000;
-    const endMs = beganMs + graceSeconds * 1000;
+    const endMs = graceStartedAtMs + graceSeconds * 1000;
     metadata.deletionTimestamp = timestamp(Math.max(endMs, nowMs));
     metadata.deletionGracePeriodSeconds = endMs < nowMs ? Math.min(graceSeconds, 1) : graceSeconds;
     if (metadata.generation !== undefined && old.metadata.deletionTimestamp === undefined)
@@ -100,9 +100,9 @@ export function canBeRemoved(object: KubeObject): boolean {
 export function finalizerErrors(next: KubeObject, old: KubeObject): FieldError[] {
   if (old.metadata.deletionTimestamp === undefined) return [];
   const oldFinalizers = new Set(old.metadata.finalizers ?? []);
-  const added = (next.metadata.finalizers ?? []).filter((finalizer) => !oldFinalizers.has(finalizer));
-  if (added.length === 0) return [];
-  const quotedFinalizers = [...new Set(added)]
+  const addedFinalizers = (next.metadata.finalizers ?? []).filter((finalizer) => !oldFinalizers.has(finalizer));
+  if (addedFinalizers.length === 0) return [];
+  const quotedFinalizers = [...new Set(addedFinalizers)]
     .sort()
     .map((finalizer) => JSON.stringify(finalizer))
     .join(', ');

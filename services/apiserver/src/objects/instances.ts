@@ -64,16 +64,16 @@ export class Instances {
       ],
       failure: [],
     });
-    const alive = responses
+    const liveApiservers = responses
       .flatMap((response) => (response.type === 'range' ? response.kvs : []))
       .flatMap((kv) => parseHeartbeat(textOf(kv.value)))
       .filter((instance) => nowMs - instance.aliveMs < instanceTimeoutMs);
     const labels = { 'endpointslice.kubernetes.io/skip-mirror': 'true' };
     const metadata = { name: 'kubernetes', namespace: 'default', labels };
-    const byPort = new Map<number, string[]>();
-    for (const { address } of alive)
-      byPort.set(address.port, [...(byPort.get(address.port) ?? []), address.host]);
-    const subsets = [...byPort]
+    const hostsByPort = new Map<number, string[]>();
+    for (const { address } of liveApiservers)
+      hostsByPort.set(address.port, [...(hostsByPort.get(address.port) ?? []), address.host]);
+    const subsets = [...hostsByPort]
       .sort(([a], [b]) => a - b)
       .map(([port, hosts]) => ({
         addresses: hosts.sort().map((ip) => ({ ip })),
@@ -99,7 +99,7 @@ export class Instances {
       };
       await this.#systemObjects.keep(endpointSliceKind, slice);
     }
-    await this.#dropDeadSlices(new Set([...byPort.keys()].map((port) => `kubernetes-${port}`)));
+    await this.#dropDeadSlices(new Set([...hostsByPort.keys()].map((port) => `kubernetes-${port}`)));
   }
 
   async #dropDeadSlices(liveNames: ReadonlySet<string>): Promise<void> {

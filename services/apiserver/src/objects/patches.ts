@@ -46,12 +46,12 @@ export function patched(kind: KindInfo, old: KubeObject, patch: PlainPatch): unk
   }
 }
 
-export function decodePatched(kind: KindInfo, changed: unknown, patch: PlainPatch, cluster?: Versioned) {
+export function decodePatched(kind: KindInfo, patchedObject: unknown, patch: PlainPatch, cluster?: Versioned) {
   try {
-    return decodeObject(kind, changed, cluster);
+    return decodeObject(kind, patchedObject, cluster);
   } catch (error) {
-    throw error instanceof ApiError && error.reason !== 'Invalid' && isObject(changed)
-      ? patch.undecodable(error, changed)
+    throw error instanceof ApiError && error.reason !== 'Invalid' && isObject(patchedObject)
+      ? patch.undecodable(error, patchedObject)
       : error;
   }
 }

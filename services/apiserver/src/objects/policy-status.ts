@@ -16,7 +16,7 @@ export function policyStatusController(
   apiObjects: ApiObjects,
   served: Pick<AdmissionOptions, 'customKind' | 'groupVersions'>,
 ): CheckOnChange {
-  const check = (policy: ValidatingAdmissionPolicy) => {
+  const typeCheckPolicy = (policy: ValidatingAdmissionPolicy) => {
     const { name, generation: observedGeneration = 1 } = policy.metadata;
     const expressionWarnings = typeWarnings(policy, served);
     // Sending an empty list also removes the warnings that another manager owns.
@@ -33,7 +33,7 @@ export function policyStatusController(
     for (const { object } of dependencies.storage.cache(admissionPolicyKind).all()) {
       const policy = object as ValidatingAdmissionPolicy;
       const { observedGeneration = 0 } = policy.status ?? {};
-      if ((policy.metadata.generation ?? 1) > observedGeneration) await check(policy);
+      if ((policy.metadata.generation ?? 1) > observedGeneration) await typeCheckPolicy(policy);
     }
   };
   return new CheckOnChange(dependencies, { name: 'policies', kinds: [admissionPolicyKind], run });

@@ -42,14 +42,14 @@ export function checkNamespace({ kind, namespace }: Omit<ObjectRef, 'name'>, { m
  * The actual UID is empty if the object does not exist. The error message includes the etcd key, as in
  * Kubernetes.
  */
-export function checkUid({ kind, namespace, name }: ObjectRef, actual: string, expected = ''): void {
-  if (expected === '' || expected === actual) return;
+export function checkUid({ kind, namespace, name }: ObjectRef, actualUid: string, expected = ''): void {
+  if (expected === '' || expected === actualUid) return;
   const key = ['/registry', kind.custom && kind.group, kind.resource, namespace, name]
     .filter(Boolean)
     .join('/');
   const why =
     `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ` +
-    `Precondition failed: UID in precondition: ${expected}, UID in object meta: ${actual}`;
+    `Precondition failed: UID in precondition: ${expected}, UID in object meta: ${actualUid}`;
   throw statusErrors.conflict(kind, name, why);
 }
 
@@ -79,7 +79,7 @@ function isVersion(text = ''): boolean {
 }
 
 /** Rejects a PUT without a resourceVersion if the kind requires one. Most built-in kinds do not. */
-export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
+export function checkVersionRequired(ref: ObjectRef, sent: KubeObject): void {
   const { custom, group } = ref.kind;
   const isConditional = custom !== undefined || builtInOf(ref.kind)?.requiresResourceVersion;
   if (!isConditional || isVersion(sent.metadata.resourceVersion)) return;
@@ -91,7 +91,7 @@ export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
 
 export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, options: DeleteOptions): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
-  const { uid: actualUid = '', resourceVersion: actual = '' } = old.metadata;
+  const { uid: actualUid = '', resourceVersion: actualVersion = '' } = old.metadata;
   const conflictError = (fieldName: string, expected: string, storedValue: string, likelyCause: string) =>
     ref.kind === namespaceKind || ref.kind === crdKind
       ? statusErrors.conflict(
@@ -106,12 +106,12 @@ export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, option
         );
   if (uid !== undefined && uid !== actualUid)
     throw conflictError('UID', uid, actualUid, 'deleted and then recreated');
-  if (resourceVersion !== undefined && resourceVersion !== actual)
-    throw conflictError('ResourceVersion', resourceVersion, actual, 'modified');
+  if (resourceVersion !== undefined && resourceVersion !== actualVersion)
+    throw conflictError('ResourceVersion', resourceVersion, actualVersion, 'modified');
 }
 
 /** Rejects the creation of an object that has a revision. Kubernetes' storage does that, with code 500. */
-export function checkUnversioned(resourceVersion: string): void {
+export function checkNoResourceVersion(resourceVersion: string): void {
   if (!/^0*[1-9]\d*$/.test(resourceVersion)) return;
   throw apiError('', 'resourceVersion should not be set on objects to be created');
 }

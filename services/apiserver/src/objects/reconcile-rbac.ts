@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { uncovered } from '../auth/escalation.js';
 
-const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
+const autoupdateAnnotation = 'rbac.authorization.kubernetes.io/autoupdate';
 
 /**
  * Adds missing rules to a default role when the apiserver starts. Rules that users added are kept; only
@@ -76,7 +76,7 @@ function without<T>(all: readonly T[], removed: readonly T[]): T[] {
 }
 
 function isProtected({ metadata }: KubeObject): boolean {
-  return metadata.annotations?.[autoupdate] === 'false';
+  return metadata.annotations?.[autoupdateAnnotation] === 'false';
 }
 
 function missingRules(currentRules: readonly PolicyRule[], desired: readonly PolicyRule[]): PolicyRule[] {

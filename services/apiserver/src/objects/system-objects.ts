@@ -123,7 +123,7 @@ export class SystemObjects {
       this.#scope(),
       { kind, namespace, name },
       '',
-      (object) => void Object.assign(object, Object.fromEntries(contents(desired))),
+      (object) => void Object.assign(object, Object.fromEntries(contentEntries(desired))),
     );
   }
 
@@ -184,10 +184,10 @@ export class SystemObjects {
 }
 
 /** All fields except apiVersion, kind and metadata. */
-function contents(object: KubeObject): [string, unknown][] {
+function contentEntries(object: KubeObject): [string, unknown][] {
   return Object.entries(object).filter(([field]) => !['apiVersion', 'kind', 'metadata'].includes(field));
 }
 
 function hasDesiredContent(existing: KubeObject, desired: KubeObject): boolean {
-  return contents(desired).every(([field, value]) => deepEqual(existing[field], value));
+  return contentEntries(desired).every(([field, value]) => deepEqual(existing[field], value));
 }

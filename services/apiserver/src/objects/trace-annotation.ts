@@ -7,9 +7,9 @@ import type { RequestScope } from '../request/scope.js';
  */
 export const traceAnnotation = 'tracing.k8s.io/traceparent';
 
-export function annotateTrace({ annotation }: RequestScope, object: KubeObject): KubeObject {
-  if (annotation !== undefined && object.kind !== 'Event')
-    object.metadata.annotations = { ...object.metadata.annotations, [traceAnnotation]: annotation };
+export function annotateTrace({ traceAnnotationValue }: RequestScope, object: KubeObject): KubeObject {
+  if (traceAnnotationValue !== undefined && object.kind !== 'Event')
+    object.metadata.annotations = { ...object.metadata.annotations, [traceAnnotation]: traceAnnotationValue };
   return object;
 }
 

@@ -111,8 +111,8 @@ async function swaggerWith(
 ): Promise<Document> {
   const builtInSwagger = await builtIn.swagger(turn);
   // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
-  const added = Object.entries(customPart.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
-  const definitions = Object.fromEntries(added);
+  const newDefinitions = Object.entries(customPart.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
+  const definitions = Object.fromEntries(newDefinitions);
   if (form === 'protobuf') {
     const { body } = await builtIn.v2(form, turn);
     return document(Buffer.concat([body, await encodeSwaggerPart({ paths: customPart.paths, definitions }, turn)]));

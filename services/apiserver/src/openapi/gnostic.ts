@@ -113,7 +113,7 @@ function schema(value: unknown): EncodedField[] {
     ...textFields(2, value.format),
     ...textFields(4, value.description),
     ...textFields(19, value.required),
-    ...asArray(value.enum).map((choice) => messageField(20, any(choice))),
+    ...asArray(value.enum).map((choice) => messageField(20, encodeAny(choice))),
     ...(isObject(additionalProperties)
       ? [messageField(21, [messageField(1, schema(additionalProperties))])]
       : []),
@@ -134,11 +134,11 @@ function schema(value: unknown): EncodedField[] {
 function extensions(fieldNumber: number, value: Record<string, unknown>): EncodedField[] {
   return Object.entries(value)
     .filter(([name]) => name.startsWith('x-'))
-    .map(([name, extension]) => namedEntry(fieldNumber, name, any(extension)));
+    .map(([name, extension]) => namedEntry(fieldNumber, name, encodeAny(extension)));
 }
 
 /** Any { yaml = 2 }: the value is written as JSON, which is valid YAML. */
-function any(value: unknown): EncodedField[] {
+function encodeAny(value: unknown): EncodedField[] {
   return [textField(2, `${jsonText(value)}\n`)];
 }
 

@@ -63,12 +63,12 @@ const collectionVerbs = ['list', 'create', 'deletecollection'];
 export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   const root = kind.group === '' ? '/api' : '/apis';
   const base = `${root}/${groupVersionOf(kind)}`;
-  const collection = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
+  const collectionPath = `${base}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
   const verbs = kind.verbs.filter((verb) => operations[verb] !== undefined);
   const context = { dialect, kind, hasName: false, schema: kind.schema, bodyGvk: gvk(kind) };
   const pathEntries: [string, object][] = [
     [
-      collection,
+      collectionPath,
       operationsOf(
         context,
         verbs.filter((verb) => collectionVerbs.includes(verb)),
@@ -77,13 +77,13 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
   ];
   const objectVerbs = verbs.filter((verb) => !collectionVerbs.includes(verb));
   if (objectVerbs.length > 0)
-    pathEntries.push([`${collection}/{name}`, operationsOf({ ...context, hasName: true }, objectVerbs)]);
+    pathEntries.push([`${collectionPath}/{name}`, operationsOf({ ...context, hasName: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
     pathEntries.push([`${base}/${kind.resource}`, operationsOf({ ...context, everywhere: true }, ['list'])]);
   for (const sub of kind.subresources)
     for (const { name: schema, bodyGvk } of subresourceBody(kind, sub))
       pathEntries.push([
-        `${collection}/{name}/${sub.name}`,
+        `${collectionPath}/{name}/${sub.name}`,
         operationsOf({ ...context, hasName: true, schema, bodyGvk }, sub.verbs),
       ]);
   return pathEntries;
@@ -167,15 +167,15 @@ function operation(dependencies: PathDependencies, action: string): object {
       responses: { 200: { description: 'OK', schema: refer(response) } },
     };
   }
-  const content = (types: readonly string[], name: string) =>
+  const buildContent = (types: readonly string[], name: string) =>
     Object.fromEntries(types.map((type) => [type, { schema: refer(name) }]));
   return {
     ...commonFields,
     parameters,
     ...(body === undefined
       ? {}
-      : { requestBody: { content: content(body.types, body.schema), required: body.required } }),
-    responses: { 200: { description: 'OK', content: content(responseTypes, response) } },
+      : { requestBody: { content: buildContent(body.types, body.schema), required: body.required } }),
+    responses: { 200: { description: 'OK', content: buildContent(responseTypes, response) } },
   };
 }
 

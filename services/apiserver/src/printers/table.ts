@@ -9,7 +9,7 @@ import {
   withNulls,
 } from '@kubelab/api';
 import { type Cell, type Column, createdColumn, nameColumn, podRowConditions } from '@kubelab/api/printing';
-import { columnsOfCustom } from './custom-columns.js';
+import { getCustomColumns } from './custom-columns.js';
 import { type MetaVersion, partialMetadata } from './partial.js';
 
 const podColumns = builtInOf(podKind)?.columns;
@@ -95,7 +95,7 @@ function cellsOf(columns: readonly Column[], object: KubeObject, nowMs: number):
 }
 
 export function columnsOf(kind: KindInfo, cluster: Versioned = {}): readonly Column[] {
-  const allColumns = columnsOfCustom(kind) ?? builtInOf(kind)?.columns ?? [nameColumn, createdColumn];
+  const allColumns = getCustomColumns(kind) ?? builtInOf(kind)?.columns ?? [nameColumn, createdColumn];
   const isShown = ({ feature }: Column) => feature === undefined || hasFeature(cluster, feature);
   return allColumns.every(isShown) ? allColumns : allColumns.filter(isShown);
 }

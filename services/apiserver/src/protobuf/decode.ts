@@ -16,11 +16,11 @@ export function decodeProtobuf(body: Uint8Array): Record<string, unknown> {
   if (magic.some((byte, at) => body[at] !== byte))
     throw new ProtobufError('provided data does not appear to be a protobuf message, expected prefix k8s');
   const unknown = [...rawFields(body.subarray(magic.length))];
-  const typeMeta = [...rawFields(bytesOf(unknown, 1))];
-  const [apiVersion, kind] = [textOf(bytesOf(typeMeta, 1)), textOf(bytesOf(typeMeta, 2))];
+  const typeMeta = [...rawFields(bytesField(unknown, 1))];
+  const [apiVersion, kind] = [textOf(bytesField(typeMeta, 1)), textOf(bytesField(typeMeta, 2))];
   const message = messageOf(apiVersion, kind);
   if (message === undefined) throw new ProtobufError(`no kind "${kind}" is registered for "${apiVersion}"`);
-  return { apiVersion, kind, ...decodeMessage(message, bytesOf(unknown, 2), 0) };
+  return { apiVersion, kind, ...decodeMessage(message, bytesField(unknown, 2), 0) };
 }
 
 function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Record<string, unknown> {
@@ -53,7 +53,7 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
 function mapEntry(field: FieldSpec, scope: string, raw: RawField, depth: number): [string, unknown] {
   const entry = [...rawFields(asBytes(raw))];
   const value = entry.find((part) => part.number === 2) ?? { number: 2, value: new Uint8Array(0) };
-  return [textOf(bytesOf(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];
+  return [textOf(bytesField(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];
 }
 
 function decodeValue(type: string, scope: string, raw: RawField, depth: number): unknown {
@@ -82,18 +82,18 @@ const scalars: Readonly<Record<string, (raw: RawField) => unknown>> = {
     if (bytes.byteLength !== 8) throw new ProtobufError('a number of eight bytes was expected');
     return new DataView(bytes.buffer, bytes.byteOffset, 8).getFloat64(0, true);
   },
-  JSON: (raw) => json(bytesOf([...rawFields(asBytes(raw))], 1)),
+  JSON: (raw) => json(bytesField([...rawFields(asBytes(raw))], 1)),
   '[]byte': (raw) => Buffer.from(asBytes(raw)).toString('base64'),
   Time: (raw) => decodeTime(asBytes(raw), 0),
   MicroTime: (raw) => decodeTime(asBytes(raw), 6),
   Duration: (raw) => `${Number(numberOf([...rawFields(asBytes(raw))], 1)) / 1e9}s`,
-  Quantity: (raw) => textOf(bytesOf([...rawFields(asBytes(raw))], 1)),
+  Quantity: (raw) => textOf(bytesField([...rawFields(asBytes(raw))], 1)),
   IntOrString: (raw) => {
     const fields = [...rawFields(asBytes(raw))];
-    return numberOf(fields, 1) === 0n ? Number(numberOf(fields, 2)) : textOf(bytesOf(fields, 3));
+    return numberOf(fields, 1) === 0n ? Number(numberOf(fields, 2)) : textOf(bytesField(fields, 3));
   },
-  FieldsV1: (raw) => json(bytesOf([...rawFields(asBytes(raw))], 1)),
-  RawExtension: (raw) => json(bytesOf([...rawFields(asBytes(raw))], 1)),
+  FieldsV1: (raw) => json(bytesField([...rawFields(asBytes(raw))], 1)),
+  RawExtension: (raw) => json(bytesField([...rawFields(asBytes(raw))], 1)),
   ExtraValue: (raw) => [...rawFields(asBytes(raw))].map((part) => textOf(asBytes(part))),
 };
 
@@ -135,7 +135,7 @@ function asBytes(raw: RawField): Uint8Array {
   throw new ProtobufError(`field ${raw.number} is a number where bytes were expected`);
 }
 
-function bytesOf(fields: readonly RawField[], fieldNumber: number): Uint8Array {
+function bytesField(fields: readonly RawField[], fieldNumber: number): Uint8Array {
   const found = fields.find((field) => field.number === fieldNumber);
   return found === undefined ? new Uint8Array(0) : asBytes(found);
 }

@@ -3,7 +3,7 @@
 
 import { isObject } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
-import { bytesWrittenBy, compiled, requireObject, writeMessage, writer, writeText } from './fields.js';
+import { bytesWrittenBy, fieldEncodingsOf, requireObject, writeMessage, writer, writeText } from './fields.js';
 import { lookUp, type MessageSpec, messageOf } from './tables.js';
 
 const magic = new TextEncoder().encode('k8s\0');
@@ -102,7 +102,7 @@ function writeObject(apiVersion: string, kind: string, object: object): void {
   const spec = messageOf(apiVersion, kind);
   const values: Record<string, unknown> = isObject(object) ? object : {};
   if (spec === undefined) writeWholeList(apiVersion, kind, values);
-  else writeMessage(compiled(spec), values, 0);
+  else writeMessage(fieldEncodingsOf(spec), values, 0);
 }
 
 function writeWholeList(apiVersion: string, kind: string, values: Readonly<Record<string, unknown>>): void {
@@ -113,7 +113,7 @@ function writeWholeList(apiVersion: string, kind: string, values: Readonly<Recor
   const listItems = Array.isArray(values.items) ? values.items : [];
   for (let index = listItems.length - 1; index >= 0; index -= 1) {
     const sizeBefore = writer.size;
-    writeMessage(compiled(item), requireObject(listItems[index], 'items'), 0);
+    writeMessage(fieldEncodingsOf(item), requireObject(listItems[index], 'items'), 0);
     writer.prefix(items, writer.size - sizeBefore);
   }
   if (metadata < items) writeListMeta(apiVersion, values.metadata);
@@ -132,6 +132,6 @@ function writeListMeta(apiVersion: string, metadata: unknown): void {
   const spec = lookUp('ListMeta', 'meta/v1');
   if (spec === undefined) throw new ProtobufError('the type ListMeta is not known');
   const sizeBefore = writer.size;
-  writeMessage(compiled(spec), isObject(metadata) ? metadata : {}, 0);
+  writeMessage(fieldEncodingsOf(spec), isObject(metadata) ? metadata : {}, 0);
   writer.prefix(listNumbers(apiVersion).metadata, writer.size - sizeBefore);
 }

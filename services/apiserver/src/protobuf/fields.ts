@@ -45,12 +45,12 @@ export interface FieldEncoding
 }
 
 /** The fields of a message in descending order, because the writer works backwards. */
-type Compiled = readonly FieldEncoding[];
+type FieldEncodings = readonly FieldEncoding[];
 
-const compiledSpecs = new Map<MessageSpec, Compiled>();
+const encodingsBySpec = new Map<MessageSpec, FieldEncodings>();
 
-export function compiled(spec: MessageSpec): Compiled {
-  const cached = compiledSpecs.get(spec);
+export function fieldEncodingsOf(spec: MessageSpec): FieldEncodings {
+  const cached = encodingsBySpec.get(spec);
   if (cached !== undefined) return cached;
   const fields = [...spec.fields.values()].sort((a, b) => b.number - a.number);
   // A spread would give each field a hidden class of its own, and V8 would look up each property by name.
@@ -59,7 +59,7 @@ export function compiled(spec: MessageSpec): Compiled {
     const hasZeroValue = shape !== 'list' && shape !== 'map' && !pointer && type !== '[]byte';
     return { name: interned(name), number, shape, type, embedded, hasZeroValue, wireType, write };
   });
-  compiledSpecs.set(spec, encodings);
+  encodingsBySpec.set(spec, encodings);
   return encodings;
 }
 
@@ -76,7 +76,7 @@ function encodingOf(type: string, scope: string): Encoding {
   const union = unions[type];
   const write: WriteValue = (value, name, depth) =>
     writeMessage(
-      compiled(message),
+      fieldEncodingsOf(message),
       union === undefined ? requireObject(value ?? {}, name) : union(value),
       depth + 1,
     );
@@ -84,7 +84,7 @@ function encodingOf(type: string, scope: string): Encoding {
 }
 
 export function writeMessage(
-  fields: Compiled,
+  fields: FieldEncodings,
   object: Readonly<Record<string, unknown>>,
   depth: number,
 ): void {

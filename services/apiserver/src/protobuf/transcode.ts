@@ -1,7 +1,7 @@
 import { groupVersionOf, type KindInfo } from '@kubelab/api';
 import {
   bytesWrittenBy,
-  compiled,
+  fieldEncodingsOf,
   type FieldEncoding,
   plainMessage,
   writeField,
@@ -40,7 +40,7 @@ interface Layout {
   /** In the order in which they are written. */
   readonly members: readonly Member[];
   /** By nameHash(). */
-  readonly byName: ReadonlyMap<number, readonly Member[]>;
+  readonly byNameHash: ReadonlyMap<number, readonly Member[]>;
 }
 
 const layouts = new WeakMap<MessageSpec | KindInfo, Layout | undefined>();
@@ -58,7 +58,7 @@ function layoutOfKind(kind: KindInfo): Layout | undefined {
 function layoutOf(spec: MessageSpec): Layout {
   const cached = layouts.get(spec);
   if (cached !== undefined) return cached;
-  const members = compiled(spec).map((field, index): Member => {
+  const members = fieldEncodingsOf(spec).map((field, index): Member => {
     const inner = plainMessage(field.type, spec.scope);
     return {
       field,
@@ -70,12 +70,12 @@ function layoutOf(spec: MessageSpec): Layout {
       zero: field.hasZeroValue ? bytesWrittenBy(() => writeField(field, undefined, 0)) : undefined,
     };
   });
-  const byName = new Map<number, Member[]>();
+  const byNameHash = new Map<number, Member[]>();
   for (const member of members) {
     const hash = nameHash(member.name, 0, member.name.length);
-    byName.set(hash, [...(byName.get(hash) ?? []), member]);
+    byNameHash.set(hash, [...(byNameHash.get(hash) ?? []), member]);
   }
-  const layout = { members, byName };
+  const layout = { members, byNameHash };
   layouts.set(spec, layout);
   return layout;
 }
@@ -108,8 +108,8 @@ function nameHash(bytes: Uint8Array, start: number, end: number): number {
   return ((end - start) << 8) | (bytes[start] ?? 0);
 }
 
-function memberOf({ byName }: Layout, json: Buffer, key: Token): Member | undefined {
-  const candidates = byName.get(nameHash(json, key.start + 1, key.end - 1));
+function memberOf({ byNameHash }: Layout, json: Buffer, key: Token): Member | undefined {
+  const candidates = byNameHash.get(nameHash(json, key.start + 1, key.end - 1));
   if (candidates === undefined) return undefined;
   for (const member of candidates) if (hasText(json, key, member.name)) return member;
   return undefined;

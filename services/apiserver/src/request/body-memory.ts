@@ -8,7 +8,7 @@ export const bodyMemoryMax = 128 * 2 ** 20;
 const uncountedMax = 16 * 2 ** 10;
 
 /** The memory of one request's body. */
-export interface BodyShare {
+export interface BodyReservation {
   /**
    * Counts bytes that were received. Throws TooManyRequests, and releases the reservation, if the memory
    * limit is exceeded.
@@ -30,18 +30,18 @@ export class BodyMemory {
     this.#bytesMax = bytesMax;
   }
 
-  share(): BodyShare {
+  share(): BodyReservation {
     let size = 0;
-    const counted = () => (size > uncountedMax ? size : 0);
+    const countedBytes = () => (size > uncountedMax ? size : 0);
     const resize = (bytes: number) => {
-      this.#used -= counted();
+      this.#used -= countedBytes();
       size = bytes;
-      this.#used += counted();
+      this.#used += countedBytes();
     };
     return {
       take: (bytes) => {
         resize(size + bytes);
-        if (counted() === 0 || this.#used <= this.#bytesMax) return;
+        if (countedBytes() === 0 || this.#used <= this.#bytesMax) return;
         resize(0);
         throw statusErrors.tooManyRequests('Too many large requests, please try again later.', 1);
       },

@@ -7,7 +7,7 @@ import type { UserInfo } from './scope.js';
  */
 export const tracedChangesPerSecondDefault = 20;
 
-const changingMethods = ['POST', 'PUT', 'PATCH', 'DELETE'];
+const writeMethods = ['POST', 'PUT', 'PATCH', 'DELETE'];
 /** Paths that are not traced: clients write Leases and Events all the time, and reviews change nothing. */
 const routinePaths =
   /^\/apis\/(coordination|events|authorization|authentication)\.k8s\.io\/|^\/api\/v1\/(namespaces\/[^/]+\/)?events(\/|$)/;
@@ -58,7 +58,7 @@ export class WriteTraceSampler {
 }
 
 function isUserWrite({ method, path, query, headers, user }: RequestHead): boolean {
-  if (user === undefined || !changingMethods.includes(method)) return false;
+  if (user === undefined || !writeMethods.includes(method)) return false;
   if (query.dryRun !== undefined || routinePaths.test(path)) return false;
   // An impersonated write counts as a user's write, because the dashboard impersonates the signed-in user.
   if (headers['impersonate-user'] !== undefined) return true;

@@ -13,7 +13,7 @@ const batchSize = 8;
  */
 export class RequestBatcher {
   readonly #timers: Pick<Timers, 'setImmediate'>;
-  #currentBatch: { size: number; readonly begun: Promise<void> } | undefined;
+  #currentBatch: { size: number; readonly started: Promise<void> } | undefined;
 
   constructor(timers: Pick<Timers, 'setImmediate'>) {
     this.#timers = timers;
@@ -22,15 +22,15 @@ export class RequestBatcher {
   /** Resolves once the event loop has read from all sockets that have data. */
   join(): Promise<void> {
     if (this.#currentBatch === undefined || this.#currentBatch.size >= batchSize) {
-      const begun = new Promise<void>((resolve) => {
+      const started = new Promise<void>((resolve) => {
         this.#timers.setImmediate(() => {
-          if (this.#currentBatch?.begun === begun) this.#currentBatch = undefined;
+          if (this.#currentBatch?.started === started) this.#currentBatch = undefined;
           resolve();
         });
       });
-      this.#currentBatch = { size: 0, begun };
+      this.#currentBatch = { size: 0, started };
     }
     this.#currentBatch.size += 1;
-    return this.#currentBatch.begun;
+    return this.#currentBatch.started;
   }
 }

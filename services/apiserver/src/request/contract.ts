@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { Traceparent } from '@kubelab/telemetry';
 import type { WireStream } from '@kubelab/wire';
-import type { BodyShare } from './body-memory.js';
+import type { BodyReservation } from './body-memory.js';
 import type { Method, Query } from './request-info.js';
 import type { AcceptedWrite, UserInfo } from './scope.js';
 
@@ -24,7 +24,7 @@ export interface ApiCall {
    * Reads the body, if `body` is still empty. It is called after authorization. Rejects with 413 if the body
    * exceeds `bytesMax`, and with 429 if the memory for bodies is full.
    */
-  readonly readBody?: (bytesMax: number, share: BodyShare) => Promise<Uint8Array>;
+  readonly readBody?: (bytesMax: number, share: BodyReservation) => Promise<Uint8Array>;
   /**
    * The body as it arrives, of any size, for requests that are passed on to another
    * server. It replaces `readBody`.
@@ -102,7 +102,7 @@ export interface ApiReply {
 export type Upgrade =
   | {
       readonly type: 'command';
-      readonly requestedStreams: CommandStreamsWanted;
+      readonly requestedStreams: RequestedStreams;
       /** Messages with their channel, in the format of streams.ts in packages/api. */
       readonly stream: WireStream;
       close(): void;
@@ -126,7 +126,7 @@ export type Upgrade =
       close(): void;
     };
 
-export interface CommandStreamsWanted {
+export interface RequestedStreams {
   readonly stdin: boolean;
   readonly stdout: boolean;
   readonly stderr: boolean;

@@ -25,7 +25,7 @@ export function isIdentityHeader(name: string): boolean {
 }
 
 /** Converts received headers to those of an ApiCall, for all transports. */
-export function callHeaders(received: ReceivedHeaders): Pick<ApiCall, 'headers' | 'repeated'> {
+export function toCallHeaders(received: ReceivedHeaders): Pick<ApiCall, 'headers' | 'repeated'> {
   const headers: Record<string, string> = {};
   const repeated: Record<string, readonly string[]> = {};
   for (const name in received) {

@@ -35,7 +35,7 @@ export function deriveTraceContext(
  * Begins the server span of a request. Its name follows OpenTelemetry: the method and the requested resource.
  * Long-running requests (watch, exec, logs) have no such span; their events have spans of their own.
  */
-export function beginRequest(tracer: Tracer, call: ApiCall, info: RequestInfo): Span | undefined {
+export function startRequestSpan(tracer: Tracer, call: ApiCall, info: RequestInfo): Span | undefined {
   const span = tracer.adopt('HTTP', 'server', call.trace, call.parent);
   if (span === undefined) return undefined;
   const subresource = info.resource && info.subresource !== '' ? `/${info.subresource}` : '';
@@ -88,6 +88,6 @@ export function endRequest(request: TracedRequest, call: ApiCall, reply: ApiRepl
  * The value of the annotation `tracing.k8s.io/traceparent`. A write gets it only if the caller sent a sampled
  * trace context and is not a `system:` user.
  */
-export function annotationOf({ trace, parent, user }: ApiCall): Traceparent | undefined {
+export function traceAnnotationOf({ trace, parent, user }: ApiCall): Traceparent | undefined {
   return isSampled(parent) && !user.name.startsWith('system:') ? trace : undefined;
 }

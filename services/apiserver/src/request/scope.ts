@@ -49,7 +49,7 @@ export interface RequestScope {
    * New value for the annotation `tracing.k8s.io/traceparent` of a written object. If
    * absent, the annotation is unchanged.
    */
-  readonly annotation?: Traceparent | undefined;
+  readonly traceAnnotationValue?: Traceparent | undefined;
   /** Name of the writer in metadata.managedFields. */
   readonly fieldManager: string;
   readonly dryRun: boolean;

@@ -5,14 +5,14 @@ import type { WatchCache } from './watch-cache.js';
 const loadCheckMs = 20;
 
 /**
- * Calls `changed` with undefined once the cache is loaded, and then with each object that was created,
+ * Calls `onChange` with undefined once the cache is loaded, and then with each object that was created,
  * changed or deleted. If the cache misses events and reloads, the sequence starts over with undefined.
  * Returns a function that unsubscribes.
  */
 export function followCache(
   { timers }: Pick<World, 'timers'>,
   cache: WatchCache,
-  changed: (object: KubeObject | undefined) => void,
+  onChange: (object: KubeObject | undefined) => void,
 ): () => void {
   let isStopped = false;
   let unsubscribe = () => {};
@@ -21,14 +21,14 @@ export function followCache(
     while (!isStopped && !cache.loaded) await timers.sleep(loadCheckMs);
     if (isStopped) return;
     unsubscribe = cache.subscribe(cache.revision, {
-      event: ({ current, previous }) => changed((current ?? previous)?.object),
+      event: ({ current, previous }) => onChange((current ?? previous)?.object),
       gone: () => {
         unsubscribe();
         // Subscribe again in the next turn, when the cache has finished loading its new state.
         timers.setImmediate(() => void follow());
       },
     });
-    changed(undefined);
+    onChange(undefined);
   };
   void follow();
   return () => {

@@ -29,8 +29,8 @@ export class RevisionWaiters {
   /** Resolves with true once `revision` is reached, and with false after `waitMs` or an abort. */
   wait(revision: number, waitMs: number, signal: AbortSignal | undefined): Promise<boolean> {
     const { timers } = this.#world;
-    let cancel = () => {};
-    const arrived = new Promise<boolean>((resolve, reject) => {
+    let cleanUp = () => {};
+    const waitResult = new Promise<boolean>((resolve, reject) => {
       const waiter: Waiter = {
         revision,
         settle: (error) => (error === undefined ? resolve(true) : reject(error)),
@@ -42,7 +42,7 @@ export class RevisionWaiters {
       const timeout = timers.setTimeout(() => resolve(false), waitMs);
       const onAbort = () => resolve(false);
       signal?.addEventListener('abort', onAbort, { once: true });
-      cancel = () => {
+      cleanUp = () => {
         progressTimer.cancel();
         timeout.cancel();
         signal?.removeEventListener('abort', onAbort);
@@ -50,7 +50,7 @@ export class RevisionWaiters {
         if (this.#waiters.length === 0) this.#feed.waitingListeners.delete(this.#cache);
       };
     });
-    return arrived.finally(() => cancel());
+    return waitResult.finally(() => cleanUp());
   }
 
   reached(revision: number): void {

@@ -7,7 +7,7 @@ import type { StoredObject } from './stored-object.js';
 export class SortedObjects {
   readonly #byKey = new Map<string, StoredObject>();
   readonly #sorted: StoredObject[] = [];
-  #copy: readonly StoredObject[] | undefined;
+  #snapshot: readonly StoredObject[] | undefined;
 
   get size(): number {
     return this.#sorted.length;
@@ -25,12 +25,12 @@ export class SortedObjects {
    * Returns the same array until an object changes, so callers can cache results that they derive from it.
    */
   all(): readonly StoredObject[] {
-    this.#copy ??= [...this.#sorted];
-    return this.#copy;
+    this.#snapshot ??= [...this.#sorted];
+    return this.#snapshot;
   }
 
   set(stored: StoredObject): void {
-    this.#copy = undefined;
+    this.#snapshot = undefined;
     const { key } = stored;
     const index = this.#position(key);
     const replaces = this.#byKey.has(key);
@@ -41,13 +41,13 @@ export class SortedObjects {
 
   delete(key: string): boolean {
     if (!this.#byKey.delete(key)) return false;
-    this.#copy = undefined;
+    this.#snapshot = undefined;
     this.#sorted.splice(this.#position(key), 1);
     return true;
   }
 
   clear(): void {
-    this.#copy = undefined;
+    this.#snapshot = undefined;
     this.#byKey.clear();
     this.#sorted.length = 0;
   }

@@ -201,7 +201,7 @@ export class Storage {
 
   /** Begins long work. The caller awaits the returned function between steps, to let other requests run. */
   beginWork(): () => Promise<void> {
-    return this.#turns.begin();
+    return this.#turns.registerTask();
   }
 
   get ready(): boolean {
@@ -288,7 +288,7 @@ export class Storage {
    * Returns a copy of the object from the cache. The copy may be stale. Returns undefined if the kind is not
    * loaded or the cache does not contain the object.
    */
-  cached(kind: KindInfo, namespace: string, name: string): KubeObject | undefined {
+  cachedCopy(kind: KindInfo, namespace: string, name: string): KubeObject | undefined {
     const cache = this.#caches.get(kind.schema);
     if (cache?.loaded !== true || cache.kind !== kind) return undefined;
     return cache.get(objectKeyText(kind, namespace, name))?.copy();

@@ -11,10 +11,10 @@ export interface FeedListener {
    * Called when the feed starts or restarts to report writes to this listener. The listener must read the
    * existing state again.
    */
-  begin(): void;
+  reload(): void;
   event(type: 'put' | 'delete', key: string, kv: KeyValue): void;
   /** Called when the feed's revision has increased, but only on listeners in the feed's `waitingListeners` set. */
-  advanced(): void;
+  onRevisionAdvanced(): void;
 }
 
 /**
@@ -71,7 +71,7 @@ export class StoreFeed {
   listen(prefix: string, listener: FeedListener): void {
     const listeners = this.#listeners.get(prefix) ?? new Set();
     this.#listeners.set(prefix, listeners.add(listener));
-    if (this.#watch !== undefined) listener.begin();
+    if (this.#watch !== undefined) listener.reload();
   }
 
   unlisten(prefix: string, listener: FeedListener): void {
@@ -111,7 +111,7 @@ export class StoreFeed {
     this.#watch = watch;
     // Listeners read the state after this point, so it is at least as new as `header.revision`.
     // The watch reports later changes.
-    for (const listeners of this.#listeners.values()) for (const listener of listeners) listener.begin();
+    for (const listeners of this.#listeners.values()) for (const listener of listeners) listener.reload();
     this.#advance(header.revision);
     try {
       for await (const { header: responseHeader, events } of watch) {
@@ -133,7 +133,7 @@ export class StoreFeed {
 
   #advance(revision: number): void {
     if (revision > this.#revision) this.#revision = revision;
-    for (const listener of [...this.waitingListeners]) listener.advanced();
+    for (const listener of [...this.waitingListeners]) listener.onRevisionAdvanced();
   }
 }
 

@@ -35,7 +35,7 @@ export async function readBack(kind: KindInfo, value: Uint8Array, revision: numb
 }
 
 /** The response to a dry run: the object as a client would read it after the write. */
-export async function asIfStored(kind: KindInfo, object: KubeObject): Promise<KubeObject> {
+export async function simulateStorage(kind: KindInfo, object: KubeObject): Promise<KubeObject> {
   if (kind.custom === undefined) return object;
   const result = await readBack(kind, encodeStored(kind, await convertToStored(kind, object)), 0);
   result.metadata.resourceVersion = object.metadata.resourceVersion;

@@ -58,11 +58,11 @@ function insertResourceVersion(
   revision: number,
   allocate: (size: number) => Buffer,
 ): Buffer {
-  const added = `"resourceVersion":"${revision}",`;
-  const json = allocate(bytes.byteLength + added.length);
+  const versionField = `"resourceVersion":"${revision}",`;
+  const json = allocate(bytes.byteLength + versionField.length);
   bytes.copy(json, 0, 0, offset);
-  json.write(added, offset, 'latin1');
-  bytes.copy(json, offset + added.length, offset);
+  json.write(versionField, offset, 'latin1');
+  bytes.copy(json, offset + versionField.length, offset);
   return json;
 }
 

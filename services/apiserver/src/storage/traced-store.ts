@@ -17,8 +17,8 @@ export function tracedStore(store: Store, tracer: Tracer): Store {
       if (firstOperation !== undefined && 'key' in firstOperation)
         span.set('kubelab.store.key', Buffer.from(firstOperation.key).toString());
       try {
-        const context: StoreCallOptions = { ...options, trace: span.traceparent };
-        const response = await store.txn(request, context);
+        const tracedOptions: StoreCallOptions = { ...options, trace: span.traceparent };
+        const response = await store.txn(request, tracedOptions);
         span.set('kubelab.store.revision', response.header.revision);
         span.end(response.succeeded ? undefined : 'a condition did not hold');
         return response;

@@ -21,7 +21,7 @@ export class TurnQueue {
   }
 
   /** Registers a task. The task awaits the returned function before each step. */
-  begin(): () => Promise<void> {
+  registerTask(): () => Promise<void> {
     this.#startedCount += 1;
     const order = this.#startedCount;
     return () =>

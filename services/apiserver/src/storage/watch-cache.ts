@@ -17,7 +17,7 @@ import { type StoredObject, tryDecode, UndecodableError } from './stored-object.
 const reloadDelayMs = 200;
 const freshWaitMs = 3_000;
 /** A conversion webhook may take 30 s to respond. */
-const convertedWaitMs = 32_000;
+const conversionTimeoutMs = 32_000;
 /** Maximum of events that arrive while a kind is loaded or converted. If more arrive, the cache reloads. */
 const pendingMax = 20_000;
 
@@ -181,8 +181,8 @@ export class WatchCache implements FeedListener {
     if (this.#loaded && this.revision >= revision) return;
     if (this.#stopped) throw initializingError();
     this.start();
-    if (this.#conversionError !== undefined) this.begin();
-    const waitMs = this.kind.custom?.convert === undefined ? freshWaitMs : convertedWaitMs;
+    if (this.#conversionError !== undefined) this.reload();
+    const waitMs = this.kind.custom?.convert === undefined ? freshWaitMs : conversionTimeoutMs;
     if (await this.#waiters.wait(revision, waitMs, signal)) return;
     if (!this.#loaded) throw initializingError();
     throw statusErrors.tooLargeResourceVersion(revision, this.revision);
@@ -193,7 +193,7 @@ export class WatchCache implements FeedListener {
    * progress.
    */
   failsToConvert(): boolean {
-    if (this.#conversionError !== undefined) this.begin();
+    if (this.#conversionError !== undefined) this.reload();
     return this.#hasFailed;
   }
 
@@ -218,7 +218,7 @@ export class WatchCache implements FeedListener {
    * Loads the state again. The events between the old and the new state are unknown, so existing
    * watches will have to start again.
    */
-  begin(): void {
+  reload(): void {
     this.#revision = this.revision;
     this.#pending = [];
     this.#unconverted = [];
@@ -231,7 +231,7 @@ export class WatchCache implements FeedListener {
     if (this.#conversionError !== undefined) return;
     if (this.#pending === undefined) this.#receiveEvent({ type, key, kv });
     else if (this.#pending.length < pendingMax) this.#pending.push({ type, key, kv });
-    else this.begin();
+    else this.reload();
   }
 
   #receiveEvent(event: PendingEvent): void {
@@ -246,7 +246,7 @@ export class WatchCache implements FeedListener {
       return;
     }
     this.#unconverted.push(event);
-    if (this.#unconverted.length > pendingMax) this.begin();
+    if (this.#unconverted.length > pendingMax) this.reload();
     else if (this.#unconverted.length === 1) void this.#convertEvents(this.#loadCount);
   }
 
@@ -272,7 +272,7 @@ export class WatchCache implements FeedListener {
         if (value !== undefined) this.#decodeAndApply(type, key, value);
       }
     }
-    this.advanced();
+    this.onRevisionAdvanced();
   }
 
   #fail(error: ApiError): void {
@@ -287,7 +287,7 @@ export class WatchCache implements FeedListener {
     for (const subscriber of [...this.#subscribers]) subscriber.ended?.();
   }
 
-  advanced(): void {
+  onRevisionAdvanced(): void {
     if (this.#loaded) this.#waiters.reached(this.revision);
   }
 
@@ -335,7 +335,7 @@ export class WatchCache implements FeedListener {
     this.#pending = undefined;
     for (const { type, key, kv } of pending)
       if (kv.modRevision > revision) this.#receiveEvent({ type, key, kv });
-    this.advanced();
+    this.onRevisionAdvanced();
   }
 
   /** Decodes a change of the store and applies it. */
@@ -386,11 +386,11 @@ export class WatchCache implements FeedListener {
 
   /** The objects that clients seldom read and that are not packed yet: earlier versions, and all Events. */
   coldObjects(): StoredObject[] {
-    const cold: StoredObject[] = [];
-    for (const { previous } of this.#window.events) if (previous?.isPacked === false) cold.push(previous);
+    const candidates: StoredObject[] = [];
+    for (const { previous } of this.#window.events) if (previous?.isPacked === false) candidates.push(previous);
     if (this.kind.kind === eventKind.kind && this.kind.custom === undefined)
-      for (const stored of this.#objects.values()) if (!stored.isPacked) cold.push(stored);
-    return cold;
+      for (const stored of this.#objects.values()) if (!stored.isPacked) candidates.push(stored);
+    return candidates;
   }
 
   /**

@@ -79,11 +79,11 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
   const { headers, repeated } = responseHeaders(response, links);
   const decoder = links === undefined ? undefined : htmlDecoder(call, headers);
   if (links === undefined || decoder === undefined)
-    return { code: response.statusCode ?? 502, headers, repeated, body: chunks(response, target) };
+    return { code: response.statusCode ?? 502, headers, repeated, body: streamChunks(response, target) };
   // The length of the rewritten page is not known.
   const { 'content-length': _length, 'content-encoding': _encoding, ...pageHeaders } = headers;
   const page = new HtmlLinkRewriter((link) => proxiedLink(link, links));
-  const body = rewriteLinks(chunks(decoder(response), target), page);
+  const body = rewriteLinks(streamChunks(decoder(response), target), page);
   return { code: response.statusCode ?? 502, headers: pageHeaders, repeated, body };
 }
 
@@ -144,12 +144,12 @@ async function* rewriteLinks(
   body: AsyncIterable<StreamChunk>,
   page: HtmlLinkRewriter,
 ): AsyncGenerator<StreamChunk> {
-  const chunk = (text: string) => ({ bytes: Buffer.from(text, 'latin1'), trace: undefined });
-  for await (const { bytes } of body) yield chunk(page.push(Buffer.from(bytes).toString('latin1')));
-  yield chunk(page.end());
+  const toChunk = (text: string) => ({ bytes: Buffer.from(text, 'latin1'), trace: undefined });
+  for await (const { bytes } of body) yield toChunk(page.push(Buffer.from(bytes).toString('latin1')));
+  yield toChunk(page.end());
 }
 
-async function* chunks(
+async function* streamChunks(
   body: AsyncIterable<Uint8Array> & { destroy?: () => void },
   target: ProxyTarget,
 ): AsyncGenerator<StreamChunk> {
@@ -187,7 +187,7 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
       headers: requestHeaders(call, target),
       createConnection: () =>
         openConnection(target, {
-          connected: () => timer.cancel(),
+          onConnect: () => timer.cancel(),
           onError: (error) => request.destroy(error),
         }),
     });
@@ -207,11 +207,11 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
 
 function openConnection(
   target: ProxyTarget,
-  { connected, onError }: { readonly connected: () => void; readonly onError: (error: Error) => void },
+  { onConnect, onError }: { readonly onConnect: () => void; readonly onError: (error: Error) => void },
 ): Duplex {
   const { stream, host, port, scheme } = target;
   const plain = stream === undefined ? connect({ host, port }) : new WireDuplex(stream);
-  plain.once('connect', connected);
+  plain.once('connect', onConnect);
   if (scheme === 'http') return plain;
   // Like in Kubernetes, the certificate is not verified, because servers in pods
   // usually have self-signed ones.

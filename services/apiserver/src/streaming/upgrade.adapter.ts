@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import type { ByteTransport } from '@kubelab/wire/spdy';
 import type { World } from '@kubelab/world';
 import type { ApiReply, Upgrade } from '../request/contract.js';
-import { commandOverSpdy } from './spdy/command.js';
+import { relayCommandOverSpdy } from './spdy/command.js';
 import { portForwardOverSpdy } from './spdy/port-forward.js';
 import {
   acceptWebSocket,
@@ -95,7 +95,7 @@ type StreamUpgrade = Exclude<Upgrade, { type: 'connection' }>;
 
 function overSpdy(world: World, transport: ByteTransport, upgrade: StreamUpgrade): Promise<void> {
   if (upgrade.type === 'portForward') return portForwardOverSpdy(transport, upgrade);
-  return commandOverSpdy(world, transport, upgrade);
+  return relayCommandOverSpdy(world, transport, upgrade);
 }
 
 /** SPDY frames within the messages of a WebSocket. */

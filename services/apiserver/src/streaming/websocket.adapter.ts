@@ -50,7 +50,7 @@ export function acceptWebSocket(
   socket: Duplex,
   head: Buffer,
   protocol: string,
-  accepted: (ws: WebSocket) => void,
+  onAccepted: (ws: WebSocket) => void,
 ): void {
   const server = new WebSocketServer({
     noServer: true,
@@ -58,7 +58,7 @@ export function acceptWebSocket(
     maxPayload: messageBytesMax,
     handleProtocols: () => protocol,
   });
-  server.handleUpgrade(request, socket, head, accepted);
+  server.handleUpgrade(request, socket, head, onAccepted);
 }
 
 /**

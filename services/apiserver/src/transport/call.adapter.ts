@@ -4,7 +4,7 @@ import { type ApiRequestHead, apiRequestContent } from '@kubelab/telemetry/conte
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { RequestBatcher } from '../request/cohorts.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { callHeaders, type ReceivedHeaders } from '../request/headers.js';
+import { toCallHeaders, type ReceivedHeaders } from '../request/headers.js';
 import { deriveTraceContext } from '../request/request-span.js';
 import {
   authenticateRequest,
@@ -37,7 +37,7 @@ export interface ReceivedRequest {
 /** Authenticates the user of a request, and returns the handler's reply. */
 export async function replyTo(
   options: HttpsOptions,
-  cohorts: RequestBatcher,
+  batcher: RequestBatcher,
   request: ReceivedRequest,
 ): Promise<ApiReply> {
   const { method, body } = request;
@@ -46,8 +46,8 @@ export async function replyTo(
   // Authenticate before waiting for the next batch of concurrent requests: a socket that closes meanwhile
   // loses its certificate.
   const user = await authenticateRequest(options, request.socket, request.headers);
-  await cohorts.join();
-  const { headers, repeated } = callHeaders(request.handlerHeaders);
+  await batcher.join();
+  const { headers, repeated } = toCallHeaders(request.handlerHeaders);
   const requestHead = { method, path, query, headers, user };
   const { trace, parent } = deriveTraceContext(headers.traceparent, options, requestHead);
   const onResponse = recordRequest(options, requestHead, trace);

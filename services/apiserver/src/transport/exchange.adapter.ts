@@ -12,7 +12,7 @@ import { watchContent } from '@kubelab/telemetry/contents';
 import { type Address, requestUrl, type TlsMaterial, type World } from '@kubelab/world';
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
-import type { BodyShare } from '../request/body-memory.js';
+import type { BodyReservation } from '../request/body-memory.js';
 import type { WriteTraceSampler } from '../request/change-traces.js';
 import type { ApiCall, ApiHandler, ApiReply, StreamChunk } from '../request/contract.js';
 import type { Method } from '../request/request-info.js';
@@ -136,7 +136,7 @@ export async function readBody(
   { world }: { readonly world: Pick<World, 'timers'> },
   request: Readable,
   bytesMax: number,
-  share: BodyShare,
+  share: BodyReservation,
 ): Promise<Uint8Array> {
   const whole = receivedBody(request, bytesMax);
   if (whole !== undefined) {
@@ -167,9 +167,9 @@ export async function readBody(
         if (size > 8 * bodyBytesMax) request.destroy();
       }
     });
-    const broken = () => reject(rejection ?? statusErrors.badRequest('the body of the request is incomplete'));
-    request.on('end', settle).on('close', () => request.readableEnded || broken());
-    if (request.destroyed) broken();
+    const rejectIncomplete = () => reject(rejection ?? statusErrors.badRequest('the body of the request is incomplete'));
+    request.on('end', settle).on('close', () => request.readableEnded || rejectIncomplete());
+    if (request.destroyed) rejectIncomplete();
   });
   try {
     await withRequestTimeout(world, requestTimeoutMs, received);

@@ -15,7 +15,7 @@ export function useManualChunking(response: ServerResponse): void {
 }
 
 /** Frames a chunk of a chunked body (RFC 9112, section 7.1). */
-export function chunkOf(bytes: Uint8Array): Uint8Array {
+export function encodeChunk(bytes: Uint8Array): Uint8Array {
   const cached = framed.get(bytes);
   if (cached !== undefined) return cached;
   const sizeLine = Buffer.from(`${bytes.byteLength.toString(16)}${lineEnd}`);

@@ -55,8 +55,8 @@ export function serveHttp2(
   {
     headerBytesMax,
     streams,
-    cohorts,
-  }: Pick<Http2Request, 'streams' | 'cohorts'> & { readonly headerBytesMax: number },
+    batcher,
+  }: Pick<Http2Request, 'streams' | 'batcher'> & { readonly headerBytesMax: number },
 ): Http2Server {
   const settings = { maxConcurrentStreams: streamsMax, maxHeaderListSize: headerBytesMax };
   const limits = { maxSessionMemory: sessionMegabytesMax, maxHeaderListPairs: headersMax };
@@ -78,7 +78,7 @@ export function serveHttp2(
   http2.on('stream', (stream, headers, flags, rawHeaders: readonly string[] = []) => {
     stream.on('error', () => stream.destroy());
     const hasBody = (flags & constants.NGHTTP2_FLAG_END_STREAM) === 0;
-    serve(options, stream, { headers, rawHeaders, hasBody, streams, cohorts }).catch((error: unknown) => {
+    serve(options, stream, { headers, rawHeaders, hasBody, streams, batcher }).catch((error: unknown) => {
       options.log.warn({ error }, 'a request could not be answered');
       // Unlike close(), which ends the body first, destroy() signals to the client that the body is
       // incomplete.
@@ -111,7 +111,7 @@ interface Http2Request {
   readonly rawHeaders: readonly string[];
   readonly hasBody: boolean;
   readonly streams: OpenStreams;
-  readonly cohorts: RequestBatcher;
+  readonly batcher: RequestBatcher;
 }
 
 /** Serves a request: authenticates the user, calls the handler and sends the response. */
@@ -129,7 +129,7 @@ async function serve(
   const target = splitTarget(url);
   const socket = stream.session?.socket;
   if (socket === undefined) return; // The client has disconnected.
-  const response = await replyTo(options, received.cohorts, {
+  const response = await replyTo(options, received.batcher, {
     method,
     target,
     socket,
@@ -174,13 +174,13 @@ async function send(
 ): Promise<void> {
   const { headers, body } = await encodeReply(reply, encodings);
   if (stream.destroyed) return discard(body);
-  const allowed = Object.entries(headers)
+  const endToEndHeaders = Object.entries(headers)
     .filter(([name]) => !hopByHop.has(name))
     .map(([name, value]) => [name, joinHeaderValues(name, value)]);
   const isEmpty = method === 'HEAD' || (body instanceof Uint8Array && body.byteLength === 0);
   // Nothing may be written after an empty response, not even an empty body: Node.js would reset the stream,
   // and Go's clients treat a reset after the headers as a failure.
-  stream.respond({ ':status': reply.code, ...Object.fromEntries(allowed) }, { endStream: isEmpty });
+  stream.respond({ ':status': reply.code, ...Object.fromEntries(endToEndHeaders) }, { endStream: isEmpty });
   if (isEmpty) void discard(body);
   else {
     if (body instanceof Uint8Array) stream.end(body);

@@ -27,7 +27,7 @@ import {
   splitTarget,
   writeStreamedBody,
 } from './exchange.adapter.js';
-import { chunkOf, lastChunk, useManualChunking } from './framed.adapter.js';
+import { encodeChunk, lastChunk, useManualChunking } from './framed.adapter.js';
 import { serveHttp2 } from './http2.adapter.js';
 import { OpenStreams } from './open-streams.js';
 
@@ -62,8 +62,8 @@ export async function serveHttps(
     ALPNProtocols: ['h2', 'http/1.1'],
   });
   const streams = new OpenStreams();
-  const cohorts = new RequestBatcher(options.world.timers);
-  const http2 = serveHttp2(server, options, { headerBytesMax, streams, cohorts });
+  const batcher = new RequestBatcher(options.world.timers);
+  const http2 = serveHttp2(server, options, { headerBytesMax, streams, batcher });
   // The server no longer tracks connections after their upgrade, so they are closed separately.
   const upgraded = new Set<Duplex>();
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> | undefined => {
@@ -79,13 +79,13 @@ export async function serveHttps(
     socket.setKeepAlive(true, keepAliveMs);
     upgraded.add(socket);
     socket.on('close', () => upgraded.delete(socket));
-    const client = { request, socket, head, protocol: upgradeProtocol(request) };
-    return serve(options, { request, response, streams, cohorts }, client);
+    const upgradeRequest = { request, socket, head, protocol: upgradeProtocol(request) };
+    return serve(options, { request, response, streams, batcher }, upgradeRequest);
   };
   serveHttpSafely(server, {
     request: (request, response) => {
       response.on('finish', () => server.listening || closeIdle(server));
-      return serve(options, { request, response, streams, cohorts });
+      return serve(options, { request, response, streams, batcher });
     },
     upgrade,
     onError: (error) => options.log.warn({ error }, 'a request could not be answered'),
@@ -93,16 +93,16 @@ export async function serveHttps(
   server.maxConnections = connectionsMax;
   server.keepAliveTimeout = 60_000;
   await listen(server, address);
-  const bound = server.address();
-  const port = typeof bound === 'object' && bound !== null ? bound.port : address.port;
+  const boundAddress = server.address();
+  const port = typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : address.port;
   return {
     address: { host: address.host, port },
     close: async () => {
       for (const socket of upgraded) socket.destroy();
-      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      const serverClosed = new Promise<void>((resolve) => server.close(() => resolve()));
       streams.abortAll();
       http2.finish();
-      await waitForResponses(options.world, closed);
+      await waitForResponses(options.world, serverClosed);
       server.closeAllConnections();
       http2.close();
     },
@@ -118,12 +118,12 @@ function closeIdle(server: Server): void {
 }
 
 /** Waits until all clients have their responses, but at most shutdownGraceMs. */
-async function waitForResponses(world: World, closed: Promise<void>): Promise<void> {
+async function waitForResponses(world: World, serverClosed: Promise<void>): Promise<void> {
   let timer: Timer | undefined;
   const timeout = new Promise<void>((resolve) => {
     timer = world.timers.setTimeout(resolve, timingsOf(world).shutdownGraceMs);
   });
-  await Promise.race([closed, timeout]);
+  await Promise.race([serverClosed, timeout]);
   timer?.cancel();
 }
 
@@ -141,43 +141,43 @@ interface Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly streams: OpenStreams;
-  readonly cohorts: RequestBatcher;
+  readonly batcher: RequestBatcher;
 }
 
 /** Serves a request by HTTP/1.1: authenticates the user, calls the handler and sends the response. */
 async function serve(
   options: HttpsOptions,
-  { request, response, streams, cohorts }: Exchange,
-  client?: UpgradeRequest,
+  { request, response, streams, batcher }: Exchange,
+  upgradeRequest?: UpgradeRequest,
 ): Promise<void> {
   const disconnect =
-    client === undefined ? abortOnDisconnect(request.socket, response) : new AbortController();
+    upgradeRequest === undefined ? abortOnDisconnect(request.socket, response) : new AbortController();
   // An upgraded connection outlives its response, so its socket is observed.
-  client?.socket.on('close', () => disconnect.abort());
+  upgradeRequest?.socket.on('close', () => disconnect.abort());
   const target = splitTarget(request.url ?? '/');
-  const reply = await replyTo(options, cohorts, {
+  const reply = await replyTo(options, batcher, {
     method: request.method ?? 'GET',
     target,
     socket: request.socket,
     headers: request.headers,
     handlerHeaders: receivedHeaders(request),
-    body: client === undefined && hasBody(request) ? request : undefined,
+    body: upgradeRequest === undefined && hasBody(request) ? request : undefined,
     signal: disconnect.signal,
-    upgrade: client?.protocol,
+    upgrade: upgradeRequest?.protocol,
   });
   if (reply.lost === true) return void request.socket.destroy();
-  if (client !== undefined && hasMessages(client, reply)) {
-    if (client.socket instanceof TLSSocket) response.detachSocket(client.socket);
-    return messagesOverWebSocket(client, reply);
+  if (upgradeRequest !== undefined && hasMessages(upgradeRequest, reply)) {
+    if (upgradeRequest.socket instanceof TLSSocket) response.detachSocket(upgradeRequest.socket);
+    return messagesOverWebSocket(upgradeRequest, reply);
   }
-  if (client === undefined || reply.upgrade === undefined) {
+  if (upgradeRequest === undefined || reply.upgrade === undefined) {
     const onEnd = streams.add(disconnect, reply, target.query);
     return send(options, request, response, reply).finally(onEnd);
   }
-  if (client.socket instanceof TLSSocket) response.detachSocket(client.socket);
-  const errorReply = await serveUpgrade(options.world, client, reply.upgrade);
+  if (upgradeRequest.socket instanceof TLSSocket) response.detachSocket(upgradeRequest.socket);
+  const errorReply = await serveUpgrade(options.world, upgradeRequest, reply.upgrade);
   if (errorReply === undefined) return;
-  if (client.socket instanceof TLSSocket) response.assignSocket(client.socket);
+  if (upgradeRequest.socket instanceof TLSSocket) response.assignSocket(upgradeRequest.socket);
   return send(options, request, response, errorReply);
 }
 
@@ -219,11 +219,11 @@ async function send(
     return;
   }
   // HTTP/1.0 has no chunks: the body ends with the connection.
-  const chunked = reply.finite !== true && response.chunkedEncoding;
-  if (chunked) useManualChunking(response);
+  const isChunked = reply.finite !== true && response.chunkedEncoding;
+  if (isChunked) useManualChunking(response);
   // Write to the socket directly: a ServerResponse holds its writes back until the next tick, so no watcher
   // would get an event before it is queued for all of them. A pipelined response has no socket yet.
-  const to = (chunked ? response.socket : undefined) ?? response;
-  await writeStreamedBody(options, to, { ...reply, body }, chunked ? chunkOf : undefined);
-  response.end(chunked ? lastChunk : undefined);
+  const to = (isChunked ? response.socket : undefined) ?? response;
+  await writeStreamedBody(options, to, { ...reply, body }, isChunked ? encodeChunk : undefined);
+  response.end(isChunked ? lastChunk : undefined);
 }

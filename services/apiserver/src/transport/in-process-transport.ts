@@ -3,7 +3,7 @@ import { childTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ApiCall, ApiHandler } from '../request/contract.js';
 import { gather } from '../request/gather.js';
-import { callHeaders } from '../request/headers.js';
+import { toCallHeaders } from '../request/headers.js';
 import type { UserInfo } from '../request/scope.js';
 
 const noBytes = new Uint8Array(0);
@@ -23,7 +23,7 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
         value === undefined ? [] : [[name, [value]]],
       ),
     ),
-    ...callHeaders({ 'content-type': 'application/json', ...request.headers }),
+    ...toCallHeaders({ 'content-type': 'application/json', ...request.headers }),
     body: request.body ?? noBytes,
     user,
     trace: childTraceparent(request.trace, world.random),
@@ -32,14 +32,14 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
   });
   return {
     request: async (request) => {
-      const { code, headers, body, finite } = await handler(toApiCall(request, abortable(request.signal).signal));
+      const { code, headers, body, finite } = await handler(toApiCall(request, linkedAbortController(request.signal).signal));
       if (body instanceof Uint8Array) return { code, headers, body } satisfies ApiResponse;
       return { code, headers, body: await gather(body, finite === true ? undefined : streamedBytesMax) };
     },
     stream: async (request) => {
-      const control = abortable(request.signal);
-      const { code, headers, body } = await handler(toApiCall(request, control.signal));
-      const chunks =
+      const controller = linkedAbortController(request.signal);
+      const { code, headers, body } = await handler(toApiCall(request, controller.signal));
+      const iterateChunks =
         body instanceof Uint8Array
           ? async function* () {
               yield { bytes: body, trace: undefined };
@@ -48,8 +48,8 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
       const stream: ApiStream = {
         code,
         headers,
-        cancel: () => control.abort(),
-        [Symbol.asyncIterator]: chunks,
+        cancel: () => controller.abort(),
+        [Symbol.asyncIterator]: iterateChunks,
       };
       return stream;
     },
@@ -58,9 +58,9 @@ export function createInProcessTransport(world: World, handler: ApiHandler, user
 }
 
 /** Aborts with the caller's signal, and can also be aborted separately. */
-function abortable(signal: AbortSignal | undefined): AbortController {
-  const control = new AbortController();
-  if (signal?.aborted === true) control.abort();
-  signal?.addEventListener('abort', () => control.abort(), { once: true });
-  return control;
+function linkedAbortController(signal: AbortSignal | undefined): AbortController {
+  const controller = new AbortController();
+  if (signal?.aborted === true) controller.abort();
+  signal?.addEventListener('abort', () => controller.abort(), { once: true });
+  return controller;
 }

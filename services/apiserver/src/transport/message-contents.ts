@@ -5,7 +5,7 @@ import type { MessageContent, WriteDifference } from '@kubelab/telemetry';
 import {
   apiRequestContent,
   apiResponseContent,
-  changesOf,
+  describeChanges,
   parseRequestHead,
   watchContent,
 } from '@kubelab/telemetry/contents';
@@ -87,5 +87,5 @@ function differenceOf(write: AcceptedWrite): WriteDifference {
 function changesIn({ kind, before, object, value }: AcceptedWrite): string[] {
   if (before === undefined) return ['created'];
   if (value === undefined) return ['deleted'];
-  return changesOf(withoutSecrets(kind, before), withoutSecrets(kind, object, before));
+  return describeChanges(withoutSecrets(kind, before), withoutSecrets(kind, object, before));
 }

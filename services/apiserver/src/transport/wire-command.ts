@@ -18,14 +18,14 @@ export async function relayCommand(client: WireStream, { code, body, upgrade }: 
     client.send({ head: { code }, payload: body instanceof Uint8Array ? body : noBytes });
     if (upgrade?.type !== 'command' || client.signal.aborted) return;
     client.signal.addEventListener('abort', () => upgrade.close(), { once: true });
-    const output = copy(upgrade.stream, client);
-    await Promise.race([output, copy(client, upgrade.stream).then(() => output)]);
+    const output = copyMessages(upgrade.stream, client);
+    await Promise.race([output, copyMessages(client, upgrade.stream).then(() => output)]);
   } finally {
     upgrade?.close();
   }
 }
 
-async function copy(from: WireStream, to: WireStream): Promise<void> {
+async function copyMessages(from: WireStream, to: WireStream): Promise<void> {
   for await (const { head, payload } of from) {
     if (!to.send({ head, payload })) return;
     await to.writable();

@@ -13,7 +13,7 @@ import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
 import { gather } from '../request/gather.js';
-import { callHeaders } from '../request/headers.js';
+import { toCallHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
 import { deriveTraceContext, type TraceDependencies } from '../request/request-span.js';
 import type { UserInfo } from '../request/scope.js';
@@ -131,7 +131,7 @@ function toApiCall(options: TraceDependencies, message: Message, context: Reques
     query: parsed,
     remoteHost: context.remote?.replace(/:\d+$/, ''),
     user,
-    ...callHeaders(headers),
+    ...toCallHeaders(headers),
   };
   return {
     ...requestHead,

@@ -62,8 +62,8 @@ export function certificateErrorText(socket: TLSSocket, { name, caPem }: Expecte
 function validityError({ validFrom, validTo }: X509Certificate): string | undefined {
   const [nowMs, fromMs, toMs] = [Date.now(), Date.parse(validFrom), Date.parse(validTo)];
   if (nowMs >= fromMs && nowMs <= toMs) return undefined;
-  const bound = nowMs < fromMs ? `before ${timestamp(fromMs)}` : `after ${timestamp(toMs)}`;
-  return `certificate has expired or is not yet valid: current time ${timestamp(nowMs)} is ${bound}`;
+  const violatedBound = nowMs < fromMs ? `before ${timestamp(fromMs)}` : `after ${timestamp(toMs)}`;
+  return `certificate has expired or is not yet valid: current time ${timestamp(nowMs)} is ${violatedBound}`;
 }
 
 function hostnameError(leaf: X509Certificate, name: string): string | undefined {

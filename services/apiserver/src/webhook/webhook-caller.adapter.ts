@@ -43,10 +43,10 @@ export class WebhookConnections {
   readonly #pools = new Set<Pool>();
   readonly #openConnection: OpenConnection;
   /** Resumes API requests in one batch if their webhook responses arrive at the same time. */
-  readonly #cohorts: RequestBatcher;
+  readonly #batcher: RequestBatcher;
 
   constructor(timers: Timers, openConnection = openDirectly) {
-    this.#cohorts = new RequestBatcher(timers);
+    this.#batcher = new RequestBatcher(timers);
     this.#openConnection = openConnection;
   }
 
@@ -57,7 +57,7 @@ export class WebhookConnections {
       const pool = this.#poolFor(url, target);
       try {
         const reply = await post(pool.agent, url, body, endMs - performance.now());
-        await this.#cohorts.join();
+        await this.#batcher.join();
         return reply;
       } catch (error) {
         // The other connections probably lead to the same dead server.

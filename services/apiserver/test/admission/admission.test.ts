@@ -1,5 +1,5 @@
 import t from 'tap';
-import { commonName, inAllStringTypes, organization, createCsr, tlv } from '../auth/certificate-requests.js';
+import { commonNameAttribute, inAllStringTypes, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { type ApiResult, eventually, readyServer } from '../harness.js';
 
 const v1 = '/api/v1/namespaces/default';
@@ -123,9 +123,9 @@ t.test('admission', async (t) => {
   });
 
   t.test('the Priority plugin applies the default class, and rejects invalid priorities', async (t) => {
-    const classes = '/apis/scheduling.k8s.io/v1/priorityclasses';
+    const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
     const low = { metadata: { name: 'low' }, value: -5, globalDefault: true, preemptionPolicy: 'Never' };
-    await create(classes, low);
+    await create(priorityClassesPath, low);
     await eventually('the default class', async () => {
       const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
       return (
@@ -133,7 +133,7 @@ t.test('admission', async (t) => {
       );
     });
     t.equal(
-      codeAndMessage(await call('POST', classes, { body: { ...low, metadata: { name: 'again' } } })),
+      codeAndMessage(await call('POST', priorityClassesPath, { body: { ...low, metadata: { name: 'again' } } })),
       '403 priorityclasses.scheduling.k8s.io "again" is forbidden: PriorityClass low is already marked as default. Only one default can exist',
     );
     const rejectionOf = async (spec: object) =>
@@ -146,7 +146,7 @@ t.test('admission', async (t) => {
       await rejectionOf({ priority: 7 }),
       '403 pods "x" is forbidden: the integer value of priority (7) must not be provided in pod spec; priority admission controller computed -5 from the given PriorityClass name',
     );
-    await call('DELETE', `${classes}/low`);
+    await call('DELETE', `${priorityClassesPath}/low`);
     await eventually('no default class', async () => {
       const response = await call('POST', podsPath(), { body: makePod('x'), query: dryRun });
       return response.at('spec.priority') === 0;
@@ -295,7 +295,7 @@ t.test('admission', async (t) => {
       ['kubelab:history', /^403 .* with the user name kubelab:history is not allowed$/],
       ['dashboard-user', /^(?!403)/],
     ] as const)
-      t.match(await sendRequest(createCsr([[groupAttribute('developers')], [commonName(name)]]).pem), expected);
+      t.match(await sendRequest(createCsr([[groupAttribute('developers')], [commonNameAttribute(name)]]).pem), expected);
     const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
     t.match(await sendRequest(malformed), /^422 .* cannot read the certificate request/);
     // 0x1a is the DER tag of a VisibleString, which is not accepted in a subject.

@@ -124,7 +124,7 @@ function problemOf(test: Json): string | undefined {
   const result = test.value ?? pick(test, 'typedResult.result');
   const expectedValue = result === undefined ? true : parseValue(result);
   try {
-    const program = new CelEnvironment({ variables, allowsMixed: true }).compile(String(test.expr));
+    const program = new CelEnvironment({ variables, allowsMixedTypes: true }).compile(String(test.expr));
     if (test.checkOnly === true) return undefined;
     const value = program.evaluate((name) => bindings.get(name), { limit: 1_000_000 });
     if (fails) return 'expected an error';

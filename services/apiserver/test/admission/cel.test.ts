@@ -7,7 +7,7 @@ import { compileRules } from '../../src/crd/cel/rules.js';
 
 const stringSchema: Schema = { type: 'string' };
 const integer: Schema = { type: 'integer' };
-const byName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
+const listKeyedByName: Schema = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 
 /** The fields that the rules below refer to. */
 const fields: Record<string, Schema> = {
@@ -34,7 +34,7 @@ const fields: Record<string, Schema> = {
   nl: { type: 'array', nullable: true, items: integer },
   no: { type: 'object', nullable: true, properties: { a: stringSchema } },
   refs: { type: 'array', items: { type: 'object', properties: { p: stringSchema, namespace: stringSchema } } },
-  items: { type: 'array', ...byName, items: { type: 'object', properties: { name: stringSchema, v: integer } } },
+  items: { type: 'array', ...listKeyedByName, items: { type: 'object', properties: { name: stringSchema, v: integer } } },
 };
 
 type Rule = NonNullable<Schema['x-kubernetes-validations']>[number];
@@ -52,11 +52,11 @@ function rulesFor(rule: string, overrides: Partial<Rule> = {}) {
  * Compiles the rule and validates `spec` with it. Returns the errors, or an empty string if the rule passes.
  */
 function errorText(rule: string, spec: unknown, oldSpec?: unknown, overrides?: Partial<Rule>): string {
-  const compiled = rulesFor(rule, overrides);
-  if (compiled.errors.length > 0)
-    return compiled.errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
+  const compiledRules = rulesFor(rule, overrides);
+  if (compiledRules.errors.length > 0)
+    return compiledRules.errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
   const oldObject = oldSpec === undefined ? undefined : { spec: oldSpec };
-  const errors = compiled.validate({ spec }, oldObject);
+  const errors = compiledRules.validate({ spec }, oldObject);
   return errors.map(({ field, message }) => `${field}: ${message}`).join('; ');
 }
 
@@ -340,8 +340,8 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
     type: 'object',
     properties: { l: { type: 'array', items: item, ...overrides } },
   });
-  const compiled = compileRules(listSchema(byName), 'schema');
-  t.strictSame(compiled.errors, []);
+  const compiledRules = compileRules(listSchema(listKeyedByName), 'schema');
+  t.strictSame(compiledRules.errors, []);
   const oldObject = {
     l: [
       { name: 'a', v: 1 },
@@ -349,7 +349,7 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
     ],
   };
   t.strictSame(
-    compiled.validate(
+    compiledRules.validate(
       {
         l: [
           { name: 'b', v: 2 },
@@ -360,7 +360,7 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
     ),
     [],
   );
-  t.match(compiled.validate({ l: [{ name: 'b', v: 3 }] }, oldObject), [
+  t.match(compiledRules.validate({ l: [{ name: 'b', v: 3 }] }, oldObject), [
     { field: 'l[0]', message: 'Invalid value: "object": v stays' },
   ]);
   t.match(compileRules(listSchema({}), 'schema').errors, [
@@ -397,18 +397,18 @@ t.test('all rules of an object share one cost limit', async (t) => {
     properties: { l: { type: 'array', items: integer } },
     'x-kubernetes-validations': [{ rule: 'self.l.all(x, self.l.all(y, x + y >= 0))' }],
   };
-  const compiled = compileRules(
+  const compiledRules = compileRules(
     { type: 'object', properties: { all: { type: 'array', items: item } } },
     'schema',
   );
   const l = Array.from({ length: 300 }, (_, index) => index);
-  const errors = compiled.validate({ all: Array.from({ length: 100 }, () => ({ l })) }, undefined);
+  const errors = compiledRules.validate({ all: Array.from({ length: 100 }, () => ({ l })) }, undefined);
   t.equal(errors.length, 1);
   t.match(errors[0]?.message, /running out of cost budget/);
 });
 
 t.test('rules that could take too long are refused', async (t) => {
-  const costs = (listSchema: Schema, rule: string) => {
+  const costErrorsOf = (listSchema: Schema, rule: string) => {
     const spec: Schema = {
       type: 'object',
       properties: { l: { type: 'array', ...listSchema } },
@@ -421,31 +421,31 @@ t.test('rules that could take too long are refused', async (t) => {
   const advice =
     '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
   const nested = 'self.l.all(x, self.l.all(y, x == y))';
-  t.strictSame(costs({ items: stringSchema }, nested), [
+  t.strictSame(costErrorsOf({ items: stringSchema }, nested), [
     `${rulePath}.rule: Forbidden: estimated rule cost exceeds budget by factor of more than 100x ${advice}`,
     `${rulePath}.rule: Forbidden: contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema`,
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
-  t.strictSame(costs({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nested), []);
+  t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 10 }, maxItems: 100 }, nested), []);
   const either = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
-  t.strictSame(costs(either, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
+  t.strictSame(costErrorsOf(either, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
   for (const parse of ['quantity', 'ip', 'cidr'])
     t.strictSame(
-      costs({ items: stringSchema, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`),
+      costErrorsOf({ items: stringSchema, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`),
       [],
       parse,
     );
   t.strictSame(
-    costs({ items: integer }, 'self.l.all(x, x > 0)'),
+    costErrorsOf({ items: integer }, 'self.l.all(x, x > 0)'),
     [],
     'a simple loop over a list without maxItems is accepted',
   );
   // Istio's ServiceEntry has such a rule. Kubernetes assumes that the elements of a computed list are short.
-  const computed = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';
-  t.strictSame(costs({ items: { ...stringSchema, maxLength: 64 }, maxItems: 256 }, computed), []);
-  t.match(costs({ items: stringSchema, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
+  const computedListRule = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';
+  t.strictSame(costErrorsOf({ items: { ...stringSchema, maxLength: 64 }, maxItems: 256 }, computedListRule), []);
+  t.match(costErrorsOf({ items: stringSchema, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
   const item: Schema = { ...stringSchema, maxLength: 100 };
-  t.match(costs({ items: item, maxItems: 1000 }, nested), [/ exceeds budget by factor of [\d.]+x /]);
+  t.match(costErrorsOf({ items: item, maxItems: 1000 }, nested), [/ exceeds budget by factor of [\d.]+x /]);
 });
 
 t.test('exponentially growing expressions and long strings use bounded time and memory', async (t) => {

@@ -6,7 +6,7 @@ const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';
-const createRule = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
+const ruleForCreates = { apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE'] };
 const hpas = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
 const label = (key: string, value: string) =>
   `Object{metadata: Object.metadata{labels: {"${key}": ${value}}}}`;
@@ -122,7 +122,7 @@ const policyCases: readonly PolicyCase[] = [
         does: 'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
         matchConstraints: {
           resourceRules: [
-            { ...createRule, apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['*'] },
+            { ...ruleForCreates, apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['*'] },
           ],
         },
       },
@@ -158,7 +158,7 @@ const policyCases: readonly PolicyCase[] = [
   },
 ];
 
-const creatorFor =
+const makeObjectCreator =
   ({ call }: TestServer) =>
   async (path: string, body: object) => {
     const response = await call('POST', path, { body });
@@ -168,7 +168,7 @@ const creatorFor =
 t.test('mutating policies apply through their bindings', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  const createObject = creatorFor(server);
+  const createObject = makeObjectCreator(server);
   hooks.handlers.set('/copies', ({ object }) =>
     patchOf([{ op: 'add', path: '/data/hook', value: `saw ${String(pick(object, 'data.copy'))}` }]),
   );
@@ -183,7 +183,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
         patchType: 'ApplyConfiguration',
         applyConfiguration: { expression },
       }));
-      const matchConstraints = { resourceRules: [{ ...createRule, resources: ['configmaps'] }] };
+      const matchConstraints = { resourceRules: [{ ...ruleForCreates, resources: ['configmaps'] }] };
       const spec = { matchConstraints, reinvocationPolicy: 'Never', mutations, ...overrides };
       await createObject(`${registration}/mutatingadmissionpolicies`, { metadata: { name }, spec });
       const matchResources = { objectSelector: { matchLabels: { row: String(caseIndex) } } };
@@ -214,12 +214,12 @@ t.test('mutating policies apply through their bindings', async (t) => {
 
 t.test('invalid policies are rejected', async (t) => {
   const { server } = await withHooks();
-  const apply = (expression: string) => ({
+  const applyConfigMutation = (expression: string) => ({
     patchType: 'ApplyConfiguration',
     applyConfiguration: { expression },
   });
   const podConstraints = (operations: string[]) => ({
-    resourceRules: [{ ...createRule, operations, resources: ['pods'] }],
+    resourceRules: [{ ...ruleForCreates, operations, resources: ['pods'] }],
   });
   const undeclared =
     "ERROR: <input>:1:7: undeclared reference to 'Object' (in container '')\n | Object{}\n | ......^";
@@ -235,12 +235,12 @@ t.test('invalid policies are rejected', async (t) => {
       'spec.mutations[0].jsonPatch: Required value: must be specified when patchType is JSONPatch',
     ],
     [
-      { mutations: [{ ...apply('Object{}'), jsonPatch: { expression: '[]' } }] },
+      { mutations: [{ ...applyConfigMutation('Object{}'), jsonPatch: { expression: '[]' } }] },
       'spec.mutations[0].jsonPatch: Invalid value: "{jsonPatch}": must not be specified when patchType is ApplyConfiguration',
     ],
-    [{ mutations: [apply(' ')] }, 'spec.mutations[0].applyConfiguration.expression: Required value'],
+    [{ mutations: [applyConfigMutation(' ')] }, 'spec.mutations[0].applyConfiguration.expression: Required value'],
     [
-      { mutations: [apply('1')] },
+      { mutations: [applyConfigMutation('1')] },
       'spec.mutations[0].applyConfiguration.expression: Invalid value: "1": must evaluate to Object but got int',
     ],
     [
@@ -252,7 +252,7 @@ t.test('invalid policies are rejected', async (t) => {
     const spec = {
       matchConstraints: podConstraints(['CREATE']),
       reinvocationPolicy: 'Never',
-      mutations: [apply('Object{}')],
+      mutations: [applyConfigMutation('Object{}')],
       ...overrides,
     };
     const body = { metadata: { name: 'wrong' }, spec };
@@ -267,7 +267,7 @@ t.test('invalid policies are rejected', async (t) => {
 t.test('a policy for v1 of a custom resource also mutates updates through v2', async (t) => {
   const { server } = await withHooks();
   const { call } = server;
-  const createObject = creatorFor(server);
+  const createObject = makeObjectCreator(server);
   const tags = { type: 'array', items: { type: 'string' } };
   const spec = { type: 'object', properties: { size: { type: 'integer' }, tags } };
   const schema = { openAPIV3Schema: { type: 'object', properties: { spec } } };

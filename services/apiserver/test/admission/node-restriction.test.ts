@@ -144,8 +144,8 @@ t.test('a kubelet may write its own objects only', async (t) => {
   });
 
   t.test('a kubelet may request tokens only for its own pods', async (t) => {
-    const accounts = '/api/v1/namespaces/default/serviceaccounts';
-    await call('POST', accounts, { body: { metadata: { name: 'runner' } } });
+    const accountsPath = '/api/v1/namespaces/default/serviceaccounts';
+    await call('POST', accountsPath, { body: { metadata: { name: 'runner' } } });
     const sources = [
       { serviceAccountToken: { path: 'token' } },
       { serviceAccountToken: { path: 'vault', audience: 'vault' } },
@@ -167,7 +167,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     const requestToken = (ref?: object, audiences: readonly string[] = []) => {
       const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', ...ref };
       const body = { spec: ref === undefined ? {} : { audiences, boundObjectRef } };
-      return call('POST', `${accounts}/runner/token`, { ...asNode1, body });
+      return call('POST', `${accountsPath}/runner/token`, { ...asNode1, body });
     };
     await eventually(
       'the pods are known',
@@ -198,7 +198,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
     );
     t.equal((await requestToken(localPod, ['vault', 'elsewhere'])).code, 403);
     t.match(
-      await message(call('POST', `${accounts}/other/token`, { ...asNode1, body: { spec: {} } })),
+      await message(call('POST', `${accountsPath}/other/token`, { ...asNode1, body: { spec: {} } })),
       /no relationship found between node 'node-1' and this object$/,
     );
   });

@@ -13,7 +13,7 @@ import { type ApiResult, eventually, pick, readyServer } from '../harness.js';
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const registration = '/apis/admissionregistration.k8s.io/v1';
 const policies = `${registration}/validatingadmissionpolicies`;
-const bindings = `${registration}/validatingadmissionpolicybindings`;
+const bindingsPath = `${registration}/validatingadmissionpolicybindings`;
 const maps = '/api/v1/namespaces/default/configmaps';
 const matchRules = (resources: string[], operations: string[] = ['CREATE', 'UPDATE']) => ({
   resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations, resources }],
@@ -244,7 +244,7 @@ t.test('policies and bindings', async (t) => {
     const response = await call('POST', path, { body });
     t.equal(response.code, 201, codeAndMessage(response));
   };
-  const configMap = (name: string, data: object = {}, labels: object = {}) => ({
+  const makeConfigMap = (name: string, data: object = {}, labels: object = {}) => ({
     metadata: { name, labels },
     data,
   });
@@ -258,17 +258,17 @@ t.test('policies and bindings', async (t) => {
       metadata: { name: 'good' },
       spec: { matchConstraints: matchRules(['configmaps']), validations },
     });
-    t.equal((await call('POST', maps, { body: configMap('free', { bad: 'x' }), query: dryRun })).code, 201);
+    t.equal((await call('POST', maps, { body: makeConfigMap('free', { bad: 'x' }), query: dryRun })).code, 201);
     const spec = { policyName: 'good', validationActions: ['Warn'] };
-    await create(bindings, { metadata: { name: 'warns' }, spec });
+    await create(bindingsPath, { metadata: { name: 'warns' }, spec });
     const warned =
       "Validation failed for ValidatingAdmissionPolicy 'good' with binding 'warns': no bad things";
     await eventually('it warns', async () => {
-      const response = await call('POST', maps, { body: configMap('warned', { bad: 'x' }), query: dryRun });
+      const response = await call('POST', maps, { body: makeConfigMap('warned', { bad: 'x' }), query: dryRun });
       t.equal(response.code, 201);
       return (response.headers.warning ?? '').includes(warned);
     });
-    await create(bindings, {
+    await create(bindingsPath, {
       metadata: { name: 'denies' },
       spec: {
         ...spec,
@@ -277,7 +277,7 @@ t.test('policies and bindings', async (t) => {
       },
     });
     await eventually('it denies', async () => {
-      const body = configMap('denied', { bad: 'x' }, { strict: 'yes' });
+      const body = makeConfigMap('denied', { bad: 'x' }, { strict: 'yes' });
       const response = await call('POST', maps, { body, query: dryRun });
       if (response.code === 201) return false;
       t.equal(
@@ -287,7 +287,7 @@ t.test('policies and bindings', async (t) => {
       t.match(response.at('details.causes'), [{ message: /no bad things/ }]);
       return true;
     });
-    const labelled = await call('POST', maps, { body: configMap('lax', { bad: 'x' }), query: dryRun });
+    const labelled = await call('POST', maps, { body: makeConfigMap('lax', { bad: 'x' }), query: dryRun });
     t.equal(labelled.code, 201, 'the binding narrows the policy');
   });
 
@@ -304,7 +304,7 @@ t.test('policies and bindings', async (t) => {
     };
     await create(policies, { metadata: { name: 'few' }, spec });
     const paramRef = { name: 'limits', parameterNotFoundAction: 'Deny' };
-    await create(bindings, {
+    await create(bindingsPath, {
       metadata: { name: 'few' },
       spec: { policyName: 'few', validationActions: ['Deny'], paramRef },
     });
@@ -319,7 +319,7 @@ t.test('policies and bindings', async (t) => {
         'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction',
       ),
     );
-    await create(maps, configMap('limits', { max: '1' }));
+    await create(maps, makeConfigMap('limits', { max: '1' }));
     await eventually('too many', async () =>
       (await dryRunCreateSecret()).endsWith('denied request: at most 1 in default'),
     );
@@ -337,7 +337,7 @@ t.test('policies and bindings', async (t) => {
       metadata: { name: 'rights' },
       spec: { matchConstraints: matchRules(['endpoints']), validations },
     });
-    await create(bindings, {
+    await create(bindingsPath, {
       metadata: { name: 'rights' },
       spec: { policyName: 'rights', validationActions: ['Deny'] },
     });

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { type ApiResult, eventually, pick, readyServer, type TestServer } from '../harness.js';
 
-const base = '/api/v1/namespaces/default';
+const namespacePath = '/api/v1/namespaces/default';
 const makeContainer = (requests: object = {}, limits: object = {}) => ({
   name: 'c',
   image: 'i:1',
@@ -25,14 +25,14 @@ async function createQuota(
 ): Promise<void> {
   const [server] = servers;
   if (server === undefined) throw new Error('no server');
-  const path = `${base}/resourcequotas`;
+  const path = `${namespacePath}/resourcequotas`;
   const createdQuota = await server.call('POST', path, { body: { metadata: { name }, spec } });
   const status = { hard: pick(spec, 'hard'), used };
   await server.call('PUT', `${path}/${name}/status`, { body: { ...(createdQuota.json as object), status } });
   for (const server of servers)
     await eventually('admission has seen the quota', async () => {
       const body = makePod('probe', { cpu: '1', memory: '1' }, { cpu: '1', memory: '1' });
-      const probe = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
+      const probe = await server.call('POST', `${namespacePath}/pods`, { body, query: { dryRun: 'All' } });
       const { code } = await server.call('GET', `${path}/${name}`, { query: { resourceVersion: '0' } });
       return (
         code === 200 && probe.at('message') !== `pods "probe" is forbidden: status unknown for quota: ${name}`
@@ -41,7 +41,7 @@ async function createQuota(
 }
 
 const used = async (server: TestServer, name: string) =>
-  (await server.call('GET', `${base}/resourcequotas/${name}`)).at('status.used');
+  (await server.call('GET', `${namespacePath}/resourcequotas/${name}`)).at('status.used');
 
 t.test("quotas charge resources, and their errors match Kubernetes' messages", async (t) => {
   const server = await readyServer();
@@ -67,19 +67,19 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
       'services.nodeports': '0',
     },
   );
-  const post = (resource: string, body: object, query = {}) => call('POST', `${base}/${resource}`, { body, query });
+  const post = (resource: string, body: object, query = {}) => call('POST', `${namespacePath}/${resource}`, { body, query });
 
   t.equal(
     codeAndMessage(await post('pods', makePod('silent'))),
     '403 pods "silent" is forbidden: failed quota: q: must specify limits.memory for: c; requests.cpu for: c',
   );
-  const amounts = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
-  t.equal((await post('pods', makePod('trial', ...amounts), { dryRun: 'All' })).code, 201);
+  const requestsAndLimits = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
+  t.equal((await post('pods', makePod('trial', ...requestsAndLimits), { dryRun: 'All' })).code, 201);
   t.match(await used(server, 'q'), { pods: '0' }, 'a dry run is not charged');
-  t.equal((await post('pods', makePod('a', ...amounts))).code, 201);
+  t.equal((await post('pods', makePod('a', ...requestsAndLimits))).code, 201);
   t.match(await used(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
   t.equal(
-    codeAndMessage(await post('pods', makePod('b', ...amounts))),
+    codeAndMessage(await post('pods', makePod('b', ...requestsAndLimits))),
     '403 pods "b" is forbidden: exceeded quota: q, requested: limits.memory=600Mi,requests.cpu=600m, used: limits.memory=600Mi,requests.cpu=600m, limited: limits.memory=1Gi,requests.cpu=1',
   );
   t.equal(
@@ -99,12 +99,12 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
   ];
   const service = await post('services', { metadata: { name: 's' }, spec: { ports } });
   t.equal(service.code, 201);
-  const changed = await call('PATCH', `${base}/services/s`, {
+  const patchResponse = await call('PATCH', `${namespacePath}/services/s`, {
     body: { spec: { type: 'NodePort' } },
     headers: { 'content-type': 'application/merge-patch+json' },
   });
   t.equal(
-    codeAndMessage(changed),
+    codeAndMessage(patchResponse),
     '403 services "s" is forbidden: exceeded quota: q, requested: services.nodeports=2, used: services.nodeports=0, limited: services.nodeports=1',
   );
   await createQuota([server], 'uncounted', { hard: { secrets: '1' } }, {});
@@ -122,7 +122,7 @@ t.test('a quota with scopes applies only to matching pods', async (t) => {
   await createQuota([server], 'short', { ...onePod, scopes: ['Terminating'] }, { pods: '1' });
   await createQuota([server], 'critical', { ...onePod, scopeSelector: { matchExpressions } }, { pods: '1' });
   const post = async (body: object) => {
-    const response = await server.call('POST', `${base}/pods`, { body, query: { dryRun: 'All' } });
+    const response = await server.call('POST', `${namespacePath}/pods`, { body, query: { dryRun: 'All' } });
     return response.code === 201 ? 'made' : /exceeded quota: (\w+)/.exec(String(response.at('message')))?.[1];
   };
   t.equal(await post(makePod('a')), 'made');
@@ -137,20 +137,20 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   t.teardown(() => firstServer.stop());
   const servers = [firstServer, secondServer];
   await createQuota(servers, 'q', { hard: { pods: '20' } }, { pods: '0' });
-  let counting = true;
-  const podsPath = `${base}/pods`;
+  let isControllerRunning = true;
+  const podsPath = `${namespacePath}/pods`;
   // Simulates the ResourceQuota controller: reads the quota, counts the pods, and writes the status with the
   // resourceVersion that it read.
   const runController = async () => {
-    while (counting) {
-      const quotaResponse = await secondServer.call('GET', `${base}/resourcequotas/q`);
+    while (isControllerRunning) {
+      const quotaResponse = await secondServer.call('GET', `${namespacePath}/resourcequotas/q`);
       const items = (await secondServer.call('GET', podsPath)).at('items');
       const status = {
         hard: { pods: '20' },
         used: { pods: String(Array.isArray(items) ? items.length : -1) },
       };
       const body = { ...(quotaResponse.json as object), status };
-      await secondServer.call('PUT', `${base}/resourcequotas/q/status`, { body });
+      await secondServer.call('PUT', `${namespacePath}/resourcequotas/q/status`, { body });
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   };
@@ -161,7 +161,7 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
       return server.call('POST', podsPath, { body: makePod(`p-${index}`) });
     }),
   );
-  counting = false;
+  isControllerRunning = false;
   await controllerDone;
   const codes = responses.map((response) => response.code);
   t.equal(codes.filter((code) => code === 201).length, 20);

@@ -7,8 +7,8 @@ import { admin, eventually, readyServer } from '../harness.js';
 
 const server = await readyServer();
 t.teardown(() => server.stop());
-const core = '/api/v1/namespaces/default';
-const admission = '/apis/admissionregistration.k8s.io/v1';
+const namespacePath = '/api/v1/namespaces/default';
+const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
 
 /**
  * Sends a request and returns one string: the status code, any warnings, and the error message or response
@@ -45,7 +45,7 @@ const waitForResponse = (expected: string, request: () => Promise<string>) =>
   eventually(expected, async () => (await request()).includes(expected));
 const podYaml = (spec: string, metadata = 'name: a') =>
   `metadata: {${metadata}}, spec: {containers: [{name: c, image: i}], ${spec}}`;
-const tryPod = (spec: string, metadata?: string) => send('POST', `${core}/pods?dry`, podYaml(spec, metadata));
+const tryPod = (spec: string, metadata?: string) => send('POST', `${namespacePath}/pods?dry`, podYaml(spec, metadata));
 const mirror = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
 
 t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
@@ -85,14 +85,14 @@ t.test('a RuntimeClass compares overheads by value, and drops redundant tolerati
 
 t.test('mountable secrets also limit init and ephemeral containers', async (t) => {
   await create(
-    `${core}/serviceaccounts`,
+    `${namespacePath}/serviceaccounts`,
     "metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}",
   );
   const containersYaml = '[{name: e, image: i, envFrom: [{secretRef: {name: a}}]}]';
   t.match(await tryPod(`serviceAccountName: a, initContainers: ${containersYaml}`), 'init container e with envFrom');
-  await create(`${core}/pods`, podYaml('serviceAccountName: a', 'name: b'));
+  await create(`${namespacePath}/pods`, podYaml('serviceAccountName: a', 'name: b'));
   t.match(
-    await send('PATCH', `${core}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${containersYaml}}`),
+    await send('PATCH', `${namespacePath}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${containersYaml}}`),
     /^500 ephemeral container e/,
   );
   t.match(
@@ -102,8 +102,8 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
 });
 
 t.test('subresources reject input that would have no effect', async (t) => {
-  await create(`${core}/pods`, podYaml('nodeName: a', mirror));
-  const mirrorPodPath = `${core}/pods/static`;
+  await create(`${namespacePath}/pods`, podYaml('nodeName: a', mirror));
+  const mirrorPodPath = `${namespacePath}/pods/static`;
   t.match(await send('PATCH', `${mirrorPodPath}/resize`), 'static pods cannot be resized');
   t.match(
     await send('PATCH', `${mirrorPodPath}/resize`, 'spec: {containers: [{name: d}]}'),
@@ -120,19 +120,19 @@ t.test('subresources reject input that would have no effect', async (t) => {
     /^422/,
   );
   t.match(
-    await send('POST', `${core}/serviceaccounts/default/token`, 'metadata: {uid: a}, spec: {}'),
+    await send('POST', `${namespacePath}/serviceaccounts/default/token`, 'metadata: {uid: a}, spec: {}'),
     /^409/,
   );
 });
 
 t.test('a LimitRange counts sidecars, and does not block the deletion of a PVC', async (t) => {
-  const claimsPath = `${core}/persistentvolumeclaims`;
+  const claimsPath = `${namespacePath}/persistentvolumeclaims`;
   await create(
     claimsPath,
     'metadata: {name: a}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2}}}',
   );
   await create(
-    `${core}/limitranges`,
+    `${namespacePath}/limitranges`,
     `metadata: {name: a}, spec: {limits: [{type: Container, default: {cpu: 2}}, {type: Pod, max: {cpu: 3}},
       {type: PersistentVolumeClaim, max: {storage: 1}}]}`,
   );
@@ -148,7 +148,7 @@ t.test('a TLS Secret with a mismatched key pair gets a warning', async (t) => {
   const createTlsSecret = (certificate = '', key = '') =>
     send(
       'POST',
-      `${core}/secrets?dry`,
+      `${namespacePath}/secrets?dry`,
       `metadata: {name: a}, type: kubernetes.io/tls, data: {tls.crt: ${btoa(certificate)}, tls.key: ${btoa(key)}}`,
     );
   t.match(await createTlsSecret(adminIdentity?.certPem, adminIdentity?.keyPem), /^201 {/);
@@ -181,16 +181,16 @@ t.test('parameters need read permission, and a missing parameter denies even wit
     matchConstraints: {resourceRules: [{apiGroups: [''], apiVersions: [v1], resources: [configmaps], operations: [CREATE]}]}}`;
   const binding =
     'metadata: {name: a}, spec: {policyName: a, validationActions: [Warn], paramRef: {name: a, parameterNotFoundAction: Deny}}';
-  const [policies, bindings] = [
-    `${admission}/validatingadmissionpolicies`,
-    `${admission}/validatingadmissionpolicybindings`,
+  const [policies, bindingsPath] = [
+    `${admissionApiPath}/validatingadmissionpolicies`,
+    `${admissionApiPath}/validatingadmissionpolicybindings`,
   ];
   await waitForResponse('must have "get" permission', () => send('POST', policies, policy, ada));
   await create(policies, policy);
-  t.match(await send('POST', bindings, binding, ada), 'on the object referenced by paramRef');
-  await create(bindings, binding);
+  t.match(await send('POST', bindingsPath, binding, ada), 'on the object referenced by paramRef');
+  await create(bindingsPath, binding);
   await waitForResponse('denied request: failed to configure binding', () =>
-    send('POST', `${core}/configmaps?dry`, 'metadata: {name: a}'),
+    send('POST', `${namespacePath}/configmaps?dry`, 'metadata: {name: a}'),
   );
 });
 
@@ -199,7 +199,7 @@ t.test('a new policy may use only the parameters and variables that it declares'
   const tryPolicy = (expression: string, fields = '') =>
     send(
       'POST',
-      `${admission}/validatingadmissionpolicies?dry`,
+      `${admissionApiPath}/validatingadmissionpolicies?dry`,
       `metadata: {name: names}, spec: {matchConstraints: {resourceRules: [${rule}]},
       validations: [{expression: '${expression} == 1'}], ${fields}}`,
     );

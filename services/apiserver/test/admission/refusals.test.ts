@@ -12,7 +12,7 @@ const plugins = new Map([
 const server = await readyServer(undefined, undefined, undefined, { admission: { plugins } });
 t.teardown(() => server.stop());
 
-const core = '/api/v1/namespaces/default';
+const namespacePath = '/api/v1/namespaces/default';
 const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
 const container = { name: 'main', image: 'busybox' };
 const headers = { 'content-type': 'application/merge-patch+json' };
@@ -32,7 +32,7 @@ t.test('a terminating namespace accepts no new objects', async (t) => {
 
 t.test('privileged containers can be forbidden', async (t) => {
   const initContainers = [{ ...container, name: 'init', securityContext: { privileged: true } }];
-  const rejection = await create(`${core}/pods`, 'privileged', {
+  const rejection = await create(`${namespacePath}/pods`, 'privileged', {
     spec: { containers: [container], initContainers },
   });
   t.equal(rejection.code, 422);
@@ -48,18 +48,18 @@ t.test('owner references need permission to delete the object, or to finalize it
   });
   const user = { name: 'ann', groups: ['system:authenticated'] };
   const owner = { apiVersion: 'v1', kind: 'Secret', name: 'owner', uid: '1' };
-  const createOwned = (name: string, reference: object) =>
-    server.call('POST', `${core}/configmaps`, {
+  const createOwnedConfigMap = (name: string, reference: object) =>
+    server.call('POST', `${namespacePath}/configmaps`, {
       user,
       body: { metadata: { name, ownerReferences: [reference] } },
     });
-  await eventually('the role applies', async () => (await createOwned('owned', owner)).code === 201);
-  t.match(await createOwned('blocking', { ...owner, blockOwnerDeletion: true }), {
+  await eventually('the role applies', async () => (await createOwnedConfigMap('owned', owner)).code === 201);
+  t.match(await createOwnedConfigMap('blocking', { ...owner, blockOwnerDeletion: true }), {
     code: 403,
     text: 'cannot set blockOwnerDeletion',
   });
   const body = { metadata: { ownerReferences: [{ ...owner, uid: '2' }] } };
-  t.match(await server.call('PATCH', `${core}/configmaps/owned`, { user, headers, body }), {
+  t.match(await server.call('PATCH', `${namespacePath}/configmaps/owned`, { user, headers, body }), {
     code: 403,
     text: 'cannot set an ownerRef',
   });
@@ -71,19 +71,19 @@ t.test('a pod with two disruption budgets cannot be evicted', async (t) => {
       spec: { selector: {}, minAvailable: 1 },
     });
   }
-  await create(`${core}/pods`, 'guarded', { spec: { containers: [container] } });
+  await create(`${namespacePath}/pods`, 'guarded', { spec: { containers: [container] } });
   const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
-  await server.call('PATCH', `${core}/pods/guarded/status`, { headers, body: { status } });
-  const rejection = await create(`${core}/pods/guarded/eviction`, 'guarded', {
+  await server.call('PATCH', `${namespacePath}/pods/guarded/status`, { headers, body: { status } });
+  const rejection = await create(`${namespacePath}/pods/guarded/eviction`, 'guarded', {
     apiVersion: 'policy/v1',
     kind: 'Eviction',
   });
   t.match(rejection, { code: 500, text: 'more than one PodDisruptionBudget' });
-  t.equal((await server.call('GET', `${core}/pods/guarded`)).code, 200);
+  t.equal((await server.call('GET', `${namespacePath}/pods/guarded`)).code, 200);
 });
 
 t.test('an apply with a uid does not recreate a deleted object', async (t) => {
-  const rejection = await server.call('PATCH', `${core}/configmaps/deleted`, {
+  const rejection = await server.call('PATCH', `${namespacePath}/configmaps/deleted`, {
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'test' },
     body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'deleted', uid: '1' } },

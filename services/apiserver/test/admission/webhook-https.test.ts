@@ -133,7 +133,7 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   t.teardown(() => server.stop());
   const { call } = server;
   const caBundle = readFileSync(pkiPath('ca.crt')).toString('base64');
-  const configure = async (kind: string, path: string) => {
+  const registerWebhook = async (kind: string, path: string) => {
     const rules = [
       { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] },
     ];
@@ -143,8 +143,8 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
     const created = await call('POST', `/apis/admissionregistration.k8s.io/v1/${kind}`, { body });
     t.equal(created.code, 201, String(created.at('message')));
   };
-  await configure('mutatingwebhookconfigurations', 'label');
-  await configure('validatingwebhookconfigurations', 'check');
+  await registerWebhook('mutatingwebhookconfigurations', 'label');
+  await registerWebhook('validatingwebhookconfigurations', 'check');
   const maps = '/api/v1/namespaces/default/configmaps';
   const createConfigMap = (name: string, labels: object) =>
     call('POST', maps, { body: { metadata: { name, labels } }, query: { dryRun: 'All' } });

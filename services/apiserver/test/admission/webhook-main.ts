@@ -6,7 +6,7 @@ import { createServer } from 'node:https';
  * CERT`. /label adds an annotation to new objects, and /check rejects objects with the label `refuse`. The
  * first line of its output is its port.
  */
-const [, , keyPath = '', cert = ''] = process.argv;
+const [, , keyPath = '', certPath = ''] = process.argv;
 
 const patch = [{ op: 'add', path: '/metadata/annotations', value: { 'hooks.example.com/seen': 'yes' } }];
 
@@ -23,7 +23,7 @@ function review(path: string, request: { uid: string; object?: { metadata?: { la
   return { uid, allowed: !isRefused, status: { code: 418, message: 'it asked for it' } };
 }
 
-const server = createServer({ key: readFileSync(keyPath), cert: readFileSync(cert) }, (httpRequest, response) => {
+const server = createServer({ key: readFileSync(keyPath), cert: readFileSync(certPath) }, (httpRequest, response) => {
   const pieces: Buffer[] = [];
   httpRequest.on('data', (piece: Buffer) => pieces.push(piece));
   httpRequest.on('end', () => {

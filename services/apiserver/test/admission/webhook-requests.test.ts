@@ -1,7 +1,7 @@
 import t from 'tap';
 import { type ApiResult, eventually, pick, type TestServer } from '../harness.js';
 import {
-  configure,
+  configureWebhooks,
   codeAndMessage,
   hook,
   mutating,
@@ -22,7 +22,7 @@ const registration = '/apis/admissionregistration.k8s.io/v1';
 t.test('webhooks receive CONNECT requests with their options', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  await configure(server, validating, [
+  await configureWebhooks(server, validating, [
     hook('connects', {
       rules: rules(['pods/*', 'nodes/proxy'], ['CONNECT']),
       matchConditions: [{ name: 'm', expression: 'request.operation == "CONNECT"' }],
@@ -99,7 +99,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   ];
   for (const response of createResponses) t.equal(response.code, 201, codeAndMessage(response));
   const matchAll = { rules: rules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
-  await configure(server, validating, [hook('sees', matchAll)]);
+  await configureWebhooks(server, validating, [hook('sees', matchAll)]);
   await call('POST', mutating, {
     body: { metadata: { name: 'test' }, webhooks: [hook('changes', matchAll)] },
   });
@@ -185,7 +185,7 @@ t.test("webhooks receive the client's create, update and delete options", async 
   const { server, hooks } = await withHooks();
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';
-  await configure(server, validating, [hook('options')]);
+  await configureWebhooks(server, validating, [hook('options')]);
   await call('POST', maps, {
     body: { metadata: { name: 'a' } },
     query: { fieldManager: 'me', fieldValidation: 'Strict' },
@@ -218,7 +218,7 @@ t.test('matchPolicy Equivalent converts to the version of the rule', async (t) =
   const rulesForVersion = (version: string) => [
     { apiGroups: ['autoscaling'], apiVersions: [version], operations: ['*'], resources: ['*'] },
   ];
-  await configure(server, validating, [
+  await configureWebhooks(server, validating, [
     hook('equivalent', { rules: rulesForVersion('v1'), matchPolicy: 'Equivalent' }),
     hook('exact', { rules: rulesForVersion('v1'), matchPolicy: 'Exact' }),
     hook('unknown', { rules: rulesForVersion('v2beta2'), matchPolicy: 'Equivalent' }),

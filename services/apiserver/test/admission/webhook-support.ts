@@ -7,9 +7,9 @@ import { type ApiResult, eventually, readyServer, type TestServer } from '../har
  * call and returns the response that the test has set.
  */
 export const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
-const configurations = '/apis/admissionregistration.k8s.io/v1';
-export const validating = `${configurations}/validatingwebhookconfigurations`;
-export const mutating = `${configurations}/mutatingwebhookconfigurations`;
+const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
+export const validating = `${admissionApiPath}/validatingwebhookconfigurations`;
+export const mutating = `${admissionApiPath}/mutatingwebhookconfigurations`;
 export const maps = '/api/v1/namespaces/default/configmaps';
 
 interface RecordedCall {
@@ -95,7 +95,7 @@ async function waitForProbe(
   hooks.calls.length = 0;
 }
 
-export async function configure(
+export async function configureWebhooks(
   server: TestServer,
   path: string,
   webhooks: readonly object[],

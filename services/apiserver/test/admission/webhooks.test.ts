@@ -1,7 +1,7 @@
 import t from 'tap';
 import { eventually, pick, readyServer } from '../harness.js';
 import {
-  configure,
+  configureWebhooks,
   codeAndMessage,
   hook,
   maps,
@@ -15,7 +15,7 @@ import {
 t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  await configure(server, validating, [hook('check', { timeoutSeconds: 3 })]);
+  await configureWebhooks(server, validating, [hook('check', { timeoutSeconds: 3 })]);
   hooks.handlers.set('/check', ({ object }) =>
     pick(object, 'data.bad') === undefined
       ? { allowed: true, warnings: ['looked at it'] }
@@ -39,9 +39,9 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
     dryRun: false,
     options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' },
   });
-  const bad = await call('POST', maps, { body: { metadata: { name: 'bad' }, data: { bad: 'x' } } });
-  t.equal(codeAndMessage(bad), '403 admission webhook "check.example.com" denied the request: no bad things');
-  t.equal(bad.at('reason'), 'Forbidden');
+  const deniedResponse = await call('POST', maps, { body: { metadata: { name: 'bad' }, data: { bad: 'x' } } });
+  t.equal(codeAndMessage(deniedResponse), '403 admission webhook "check.example.com" denied the request: no bad things');
+  t.equal(deniedResponse.at('reason'), 'Forbidden');
   t.equal((await call('GET', `${maps}/bad`)).code, 404);
   hooks.handlers.set('/check', () => ({ allowed: false }));
   const gone = await call('DELETE', `${maps}/good`);
@@ -55,7 +55,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
 
 t.test("an invalid webhook response gets Kubernetes' error message", async (t) => {
   const { server, hooks } = await withHooks();
-  await configure(server, mutating, [hook('a')]);
+  await configureWebhooks(server, mutating, [hook('a')]);
   const cases = [
     ['', '0-length response with status code: 200'],
     ["{'a': 1}", "invalid character '\\'' looking for beginning of object key string"],
@@ -84,7 +84,7 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
 t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are supported", async (t) => {
   const { server, hooks } = await withHooks();
   const later = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
-  await configure(server, mutating, [hook('a'), hook('b', later)]);
+  await configureWebhooks(server, mutating, [hook('a'), hook('b', later)]);
   hooks.handlers.set('/a', () => patchOf([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
   hooks.handlers.set('/b', () =>
     JSON.stringify({ response: patchOf([{ op: 'add', path: '/metadata/name', value: 'renamed' }]) }),
@@ -100,7 +100,7 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     const labels = { team: name };
     await call('POST', '/api/v1/namespaces', { body: { metadata: { name, labels } } });
   }
-  await configure(server, validating, [
+  await configureWebhooks(server, validating, [
     hook('creates', { rules: rules(['configmaps'], ['CREATE']) }),
     hook('others', { rules: rules(['secrets', 'configmaps/status']) }),
     hook('everything', { rules: rules(['*/*']) }),
@@ -114,7 +114,7 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
       ],
     }),
   ]);
-  const calledWebhooks = async (namespace: string, extraFields: object) => {
+  const createAndListCalls = async (namespace: string, extraFields: object) => {
     hooks.calls.length = 0;
     const response = await call('POST', `/api/v1/namespaces/${namespace}/configmaps`, {
       body: { metadata: { name: `m-${Math.trunc(server.world.clock.monotonicMs() * 1000)}` }, ...extraFields },
@@ -122,9 +122,9 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     t.equal(response.code, 201, codeAndMessage(response));
     return hooks.calledPaths().sort();
   };
-  t.strictSame(await calledWebhooks('outside', {}), ['/creates', '/everything']);
-  t.strictSame(await calledWebhooks('inside', {}), ['/creates', '/everything', '/team']);
-  t.strictSame(await calledWebhooks('outside', { data: { a: '1', b: '2' } }), [
+  t.strictSame(await createAndListCalls('outside', {}), ['/creates', '/everything']);
+  t.strictSame(await createAndListCalls('inside', {}), ['/creates', '/everything', '/team']);
+  t.strictSame(await createAndListCalls('outside', { data: { a: '1', b: '2' } }), [
     '/condition',
     '/creates',
     '/everything',
@@ -146,10 +146,10 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
 
 t.test('failurePolicy applies if a match condition fails', async (t) => {
   const { server, hooks } = await withHooks();
-  const conditions = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
-  await configure(server, validating, [
-    hook('lenient', { ...conditions('object.none'), failurePolicy: 'Ignore' }),
-    hook('strict', conditions('object.metadata.name == "b" && object.none')),
+  const withCondition = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
+  await configureWebhooks(server, validating, [
+    hook('lenient', { ...withCondition('object.none'), failurePolicy: 'Ignore' }),
+    hook('strict', withCondition('object.metadata.name == "b" && object.none')),
   ]);
   const createConfigMap = (name: string) => server.call('POST', maps, { body: { metadata: { name } } });
   t.equal((await createConfigMap('a')).code, 201);
@@ -163,7 +163,7 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
 t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
-  await configure(server, validating, [hook('strict')]);
+  await configureWebhooks(server, validating, [hook('strict')]);
   const createConfigMap = (name: string) => call('POST', maps, { body: { metadata: { name } } });
   const cases: readonly [string, () => Error | string, RegExp][] = [
     [
@@ -192,14 +192,14 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   }
   const metadata = (await call('GET', `${validating}/test`)).at('metadata');
   const body = { metadata, webhooks: [hook('strict', { failurePolicy: 'Ignore' })] };
-  const changed = await call('PUT', `${validating}/test`, { body });
-  t.equal(changed.code, 200, codeAndMessage(changed));
+  const updateResponse = await call('PUT', `${validating}/test`, { body });
+  t.equal(updateResponse.code, 200, codeAndMessage(updateResponse));
   await eventually('passed over', async () => (await createConfigMap('m')).code === 201);
 });
 
 t.test('a webhook without side effects is called for a dry run, with dryRun set', async (t) => {
   const { server, hooks } = await withHooks();
-  await configure(server, validating, [hook('pure')]);
+  await configureWebhooks(server, validating, [hook('pure')]);
   const createConfigMap = () =>
     server.call('POST', maps, { body: { metadata: { name: 'dry' } }, query: { dryRun: 'All' } });
   t.equal((await createConfigMap()).code, 201);
@@ -211,7 +211,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
   const { call } = server;
   const podsPath = '/api/v1/namespaces/default/pods';
   const onPodCreate = { rules: rules(['pods'], ['CREATE']) };
-  await configure(server, mutating, [
+  await configureWebhooks(server, mutating, [
     hook('first', { ...onPodCreate, reinvocationPolicy: 'IfNeeded' }),
     hook('second', onPodCreate),
   ]);
@@ -260,7 +260,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   });
   const service = { namespace: 'default', name: 'hook', path: '/check' };
   const caBundle = btoa(server.caPem);
-  await configure(server, validating, [hook('x', { clientConfig: { service, caBundle } })]);
+  await configureWebhooks(server, validating, [hook('x', { clientConfig: { service, caBundle } })]);
   t.equal((await call('POST', maps, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
@@ -308,7 +308,7 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     200,
     'a built-in RuntimeClass is deleted, so the next apiserver must recreate it',
   );
-  await configure(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
+  await configureWebhooks(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
   hooks.handlers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabs}/a`)).code, 500);
   const later = await readyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });

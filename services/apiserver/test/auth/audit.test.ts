@@ -65,17 +65,17 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
   };
   const wire = connectApiserver(context, { addresses: [apiserver.address], tls });
   const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
-  const https = httpsTransport({ url, tls: { ca: tls.caPem }, userAgent: 'test', broken: (error) => error });
+  const https = httpsTransport({ url, tls: { ca: tls.caPem }, userAgent: 'test', toConnectionError: (error) => error });
   for (const [transport, username, userAgent] of [
     [wire, admin.name, 'kube-scheduler/'],
     [https, 'system:anonymous', 'test'],
   ] as const) {
     const { headers } = await transport.request({ method: 'GET', path: '/livez/ping' });
     await transport.request({ method: 'GET', path: '/api', headers: { authorization: 'Bearer wrong' } });
-    const common = { auditID: headers['audit-id'], user: { username }, userAgent, sourceIPs: ['127.0.0.1'] };
+    const commonFields = { auditID: headers['audit-id'], user: { username }, userAgent, sourceIPs: ['127.0.0.1'] };
     t.match(events.splice(0), [
-      { ...common, stage: 'RequestReceived' },
-      { ...common, stage: 'ResponseComplete', responseStatus: { code: 200 } },
+      { ...commonFields, stage: 'RequestReceived' },
+      { ...commonFields, stage: 'ResponseComplete', responseStatus: { code: 200 } },
       { stage: 'ResponseStarted', responseStatus: { code: 401 } },
     ]);
     await transport.close();
@@ -91,15 +91,15 @@ t.test('a full log is rotated, and only its own old backups are deleted', async 
     backupsMax: 2,
     ageMsMax: 3_600_000,
   });
-  const contents = () =>
+  const readLogFiles = () =>
     readdirSync(folder)
       .sort()
       .map((name) => readFileSync(`${folder}/${name}`, 'utf8'));
   await Promise.all([log.write('a\n'), log.write('b\n')]);
   await log.write('c\n');
-  t.strictSame(contents(), ['a\nb\n', 'notes', 'c\n']);
+  t.strictSame(readLogFiles(), ['a\nb\n', 'notes', 'c\n']);
   for (const line of ['long line\n', 'd\n']) await log.write(line);
   rmSync(`${folder}/audit.log`);
   await log.write('e\n');
-  t.strictSame(contents(), ['c\n', 'long line\n', 'notes', 'e\n']);
+  t.strictSame(readLogFiles(), ['c\n', 'long line\n', 'notes', 'e\n']);
 });

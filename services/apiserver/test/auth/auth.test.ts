@@ -62,16 +62,16 @@ t.test('authorization', async (t) => {
       namespaced.at('message'),
       'pods "x" is forbidden: User "somebody" cannot get resource "pods" in API group "" in the namespace "default"',
     );
-    const clusterScoped = await call('GET', '/api/v1/nodes', { user: somebody });
+    const nodesResponse = await call('GET', '/api/v1/nodes', { user: somebody });
     t.equal(
-      clusterScoped.at('message'),
+      nodesResponse.at('message'),
       'nodes is forbidden: User "somebody" cannot list resource "nodes" in API group "" at the cluster scope',
     );
     const metricsResponse = await call('GET', '/metrics', { user: somebody });
     t.equal(metricsResponse.at('message'), 'forbidden: User "somebody" cannot get path "/metrics"');
-    const command = await call('POST', '/api/v1/namespaces/default/pods/x/exec', { user: somebody });
+    const execResponse = await call('POST', '/api/v1/namespaces/default/pods/x/exec', { user: somebody });
     t.equal(
-      command.at('message'),
+      execResponse.at('message'),
       'pods "x" is forbidden: User "somebody" cannot create resource "pods/exec" in API group "" in the namespace "default"',
     );
     const node = user('system:node:node-1', 'system:nodes');
@@ -121,8 +121,8 @@ t.test('authorization', async (t) => {
   t.test('users cannot grant permissions that they do not have', async (t) => {
     const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'admin' };
     const subjects = [{ kind: 'User', name: 'boss', apiGroup: 'rbac.authorization.k8s.io' }];
-    const bindings = `${rbac}/namespaces/default/rolebindings`;
-    await call('POST', bindings, { body: { metadata: { name: 'boss' }, roleRef, subjects } });
+    const bindingsPath = `${rbac}/namespaces/default/rolebindings`;
+    await call('POST', bindingsPath, { body: { metadata: { name: 'boss' }, roleRef, subjects } });
     const asBoss = { user: user('boss') };
     const roles = `${rbac}/namespaces/default/roles`;
     await eventually('the binding is known', async () => (await call('GET', roles, asBoss)).code === 200);
@@ -139,20 +139,20 @@ t.test('authorization', async (t) => {
         'RBAC permissions not currently held:\n{APIGroups:[""], Resources:["nodes"], Verbs:["get" "list"]}',
     );
     const clusterAdminRef = { ...roleRef, name: 'cluster-admin' };
-    const bound = await call('POST', bindings, {
+    const bindResponse = await call('POST', bindingsPath, {
       ...asBoss,
       body: { metadata: { name: 'x' }, roleRef: clusterAdminRef, subjects },
     });
-    t.equal(bound.code, 403);
+    t.equal(bindResponse.code, 403);
     t.match(
-      bound.at('message'),
+      bindResponse.at('message'),
       '{APIGroups:["*"], Resources:["*"], Verbs:["*"]}\n{NonResourceURLs:["*"], Verbs:["*"]}',
     );
-    const absent = await call('POST', bindings, {
+    const missingRoleResponse = await call('POST', bindingsPath, {
       ...asBoss,
       body: { metadata: { name: 'x' }, roleRef: { ...roleRef, name: 'absent' }, subjects },
     });
-    t.equal(absent.code, 404, 'a missing role cannot be checked');
+    t.equal(missingRoleResponse.code, 404, 'a missing role cannot be checked');
   });
 
   t.test('the verbs escalate and bind allow granting permissions that one does not have', async (t) => {
@@ -232,10 +232,10 @@ t.test('authorization', async (t) => {
     const made = await call('POST', `${rbac}/clusterroles`, {
       body: { metadata: { name: 'gathering' }, aggregationRule },
     });
-    const writeClusterRole = (changed: object) =>
+    const writeClusterRole = (overrides: object) =>
       call('PUT', `${rbac}/clusterroles/gathering`, {
         ...manager,
-        body: { ...(typeof made.json === 'object' ? made.json : {}), ...changed },
+        body: { ...(typeof made.json === 'object' ? made.json : {}), ...overrides },
       });
     const escalatedRules = [...rules, { apiGroups: ['*'], resources: ['*'], verbs: ['*'] }];
     t.equal((await writeClusterRole({ rules: escalatedRules })).code, 403);
@@ -304,9 +304,9 @@ t.test('authorization', async (t) => {
         ),
         { username: 'ann', groups: [...groups, 'system:authenticated'] },
       );
-    const account = { 'impersonate-user': 'system:serviceaccount:default:robot' };
+    const serviceAccountHeaders = { 'impersonate-user': 'system:serviceaccount:default:robot' };
     const robotGroups = ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'];
-    t.strictSame((await impersonate(account)).at('status.userInfo.groups'), robotGroups);
+    t.strictSame((await impersonate(serviceAccountHeaders)).at('status.userInfo.groups'), robotGroups);
     const extraHeaders = { 'impersonate-uid': '7', 'impersonate-extra-acme.com%2Fteam': 'x' };
     t.match((await impersonate({ 'impersonate-user': 'ann', ...extraHeaders })).at('status.userInfo'), {
       uid: '7',
@@ -345,9 +345,9 @@ t.test('authorization', async (t) => {
     const group = await call('GET', '/apis/authentication.k8s.io');
     t.match(group.at('versions'), [{ version: 'v1' }]);
     for (const version of ['v1beta1', 'v1alpha1']) {
-      const base = `/apis/authentication.k8s.io/${version}`;
-      t.equal((await call('GET', base)).code, 404);
-      t.equal((await call('POST', `${base}/selfsubjectreviews`, { body: {} })).code, 404);
+      const versionPath = `/apis/authentication.k8s.io/${version}`;
+      t.equal((await call('GET', versionPath)).code, 404);
+      t.equal((await call('POST', `${versionPath}/selfsubjectreviews`, { body: {} })).code, 404);
       t.notMatch((await call('GET', '/openapi/v2')).text, `${version}.SelfSubjectReview`);
     }
   });
@@ -355,18 +355,18 @@ t.test('authorization', async (t) => {
   t.test('self reviews describe the requesting user', async (t) => {
     const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
     const resourceAttributes = { verb: 'get', resource: 'pods', namespace: 'default' };
-    const authorize = (who: UserInfo, attributes: object = resourceAttributes) =>
+    const reviewAccess = (who: UserInfo, attributes: object = resourceAttributes) =>
       call('POST', path, { user: who, body: { spec: { resourceAttributes: attributes } } });
-    t.equal((await authorize(user('somebody'))).at('status.allowed'), false);
-    t.equal((await authorize(user('chief', 'system:masters'))).at('status.allowed'), true);
+    t.equal((await reviewAccess(user('somebody'))).at('status.allowed'), false);
+    t.equal((await reviewAccess(user('chief', 'system:masters'))).at('status.allowed'), true);
     const listNodesAttributes = { verb: 'list', resource: 'nodes' };
-    t.strictSame((await authorize(user('system:kube-scheduler'), listNodesAttributes)).at('status'), {
+    t.strictSame((await reviewAccess(user('system:kube-scheduler'), listNodesAttributes)).at('status'), {
       allowed: true,
       reason:
         'RBAC: allowed by ClusterRoleBinding "system:kube-scheduler" of ClusterRole "system:kube-scheduler" to User "system:kube-scheduler"',
     });
-    const both = { resourceAttributes: listNodesAttributes, nonResourceAttributes: { path: '/', verb: 'get' } };
-    t.equal((await call('POST', path, { body: { spec: both } })).code, 422);
+    const conflictingSpec = { resourceAttributes: listNodesAttributes, nonResourceAttributes: { path: '/', verb: 'get' } };
+    t.equal((await call('POST', path, { body: { spec: conflictingSpec } })).code, 422);
     t.equal((await call('POST', path, { body: { spec: {} } })).code, 422);
     const rules = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews';
     const rulesOf = (who: UserInfo) =>

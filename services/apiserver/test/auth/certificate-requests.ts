@@ -29,7 +29,7 @@ export function inAllStringTypes(text: string): Readonly<Record<string, Buffer>>
 export const organization = (value: Uint8Array) =>
   tlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x0a]), value);
 
-export const commonName = (name: string) =>
+export const commonNameAttribute = (name: string) =>
   tlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x03]), tlv(0x0c, Buffer.from(name)));
 
 /** Creates a signed request (RFC 2986) with these sets of attributes as its subject. */

@@ -3,7 +3,7 @@ import { generateSigningKeyPem, serviceAccountKeys } from '@kubelab/pki/tokens';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { anonymous, authenticate, bearerToken, type Credentials } from '../../src/auth/authenticate.js';
+import { anonymousUser, authenticate, bearerToken, type Credentials } from '../../src/auth/authenticate.js';
 import { defaultTokenConfig } from '../../src/auth/tokens/index.js';
 import { readStaticTokens } from '../../src/auth/tokens/static-tokens.js';
 import { WriteTraceSampler } from '../../src/request/change-traces.js';
@@ -84,7 +84,7 @@ t.test('the request handler never sees the bearer token', async (t) => {
     tracer,
     changes: new WriteTraceSampler(server.world.clock, 0),
     log,
-    authenticate: async () => anonymous,
+    authenticate: async () => anonymousUser,
     handler: async (call) => {
       handledCalls.push(call);
       return { code: 200, headers: {}, body: new Uint8Array(0) };
@@ -120,9 +120,9 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
     [{ authorization: 'Bearer good' }, bob],
     [{ authorization: 'bearer good' }, bob],
     [{ authorization: 'Bearer bad' }, undefined],
-    [{ authorization: 'Bearer ' }, anonymous],
-    [{ authorization: 'Basic x' }, anonymous],
-    [{}, anonymous],
+    [{ authorization: 'Bearer ' }, anonymousUser],
+    [{ authorization: 'Basic x' }, anonymousUser],
+    [{}, anonymousUser],
     [{ certificate: 'invalid' }, undefined],
     [{ certificate: 'invalid', authorization: 'Bearer good' }, bob],
   ];

@@ -4,10 +4,10 @@ import { createAuthority, signRequest } from '@kubelab/pki';
 import t from 'tap';
 import { parseRule } from '../../src/auth/roles/rules.js';
 import { startServerWithVersion } from '../harness.js';
-import { commonName, createCsr } from './certificate-requests.js';
+import { commonNameAttribute, createCsr } from './certificate-requests.js';
 
-const core = '/api/v1/namespaces/default';
-const certificates = '/apis/certificates.k8s.io/v1';
+const namespacePath = '/api/v1/namespaces/default';
+const certificatesPath = '/apis/certificates.k8s.io/v1';
 const signerName = 'example.com/pods';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
@@ -56,7 +56,7 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
     );
     const listAs = async (resource: string, name: string, group = '') =>
       (
-        await call('GET', `${core}/${resource}`, {
+        await call('GET', `${namespacePath}/${resource}`, {
           user,
           headers: { 'impersonate-user': name, 'impersonate-group': group },
         })
@@ -76,7 +76,7 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
     const user = { ...account, extra: { 'authentication.kubernetes.io/node-name': ['a'] } };
     for (const [node, code] of Object.entries({ a: 200, b: 403 }))
       t.has(
-        await call('GET', `${core}/services`, {
+        await call('GET', `${namespacePath}/services`, {
           user,
           headers: { 'impersonate-user': `system:node:${node}` },
         }),
@@ -90,24 +90,24 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       spec: { signerName, trustBundle: authority.certPem },
     };
     t.match(
-      (await call('POST', `${certificates}/clustertrustbundles`, { body, user: writer })).text,
+      (await call('POST', `${certificatesPath}/clustertrustbundles`, { body, user: writer })).text,
       'not permitted to attest',
     );
-    t.equal((await call('POST', `${certificates}/clustertrustbundles`, { body, user: signer })).code, 201);
+    t.equal((await call('POST', `${certificatesPath}/clustertrustbundles`, { body, user: signer })).code, 201);
   });
 
   t.test('a kubelet requests a certificate for its own pod, and the signer issues it once', async (t) => {
-    const requestsPath = `${certificates}/namespaces/default/podcertificaterequests`;
+    const requestsPath = `${certificatesPath}/namespaces/default/podcertificaterequests`;
     const sources = [{ podCertificate: { signerName, keyType: 'ECDSAP256', keyPath: 'key' } }];
     const nodeAndAccount = { nodeName: 'a', serviceAccountName: 'web' };
-    const { pem } = createCsr([[commonName('web')]]);
+    const { pem } = createCsr([[commonNameAttribute('web')]]);
     const spec = {
       ...nodeAndAccount,
       signerName,
       podName: 'web',
       nodeUID: await create('/api/v1/nodes', 'a'),
-      serviceAccountUID: await create(`${core}/serviceaccounts`, 'web'),
-      podUID: await create(`${core}/pods`, 'web', {
+      serviceAccountUID: await create(`${namespacePath}/serviceaccounts`, 'web'),
+      podUID: await create(`${namespacePath}/pods`, 'web', {
         spec: {
           ...nodeAndAccount,
           containers: [{ name: 'c', image: 'i' }],
@@ -161,7 +161,7 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
       );
     };
     t.match(await issue(pem, writer), 'not permitted to sign');
-    t.match(await issue(createCsr([[commonName('web')]]).pem), 'not issued to the requested public key');
+    t.match(await issue(createCsr([[commonNameAttribute('web')]]).pem), 'not issued to the requested public key');
     t.match(await issue(pem, signer, 60_000), 'must be >= 1 hour');
     t.equal(await issue(pem), undefined);
     t.match(await issue(pem), 'immutable after');

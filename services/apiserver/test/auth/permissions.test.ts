@@ -277,24 +277,24 @@ t.test('permissions in a new cluster', async (t) => {
   await post(inTeam('pods'), pod);
   await post(inTeam('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
 
-  const authorize = async ({ who, verb, target }: Pick<PermissionCase, 'who' | 'verb' | 'target'>) => {
+  const reviewAccess = async ({ who, verb, target }: Pick<PermissionCase, 'who' | 'verb' | 'target'>) => {
     const spec = { ...identities[who], ...specOf(verb, target) };
     return post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
   };
   const nodeProbe = { who: 'node1', verb: 'get', target: '-/secrets@team#volume-secret' };
   await eventually(
     'the objects are known',
-    async () => (await authorize(nodeProbe)).at('status.allowed') === true,
+    async () => (await reviewAccess(nodeProbe)).at('status.allowed') === true,
   );
   const bindingProbe = { who: 'admin', verb: 'create', target: '-/secrets@team' };
   await eventually(
     'the bindings are known',
-    async () => (await authorize(bindingProbe)).at('status.allowed') === true,
+    async () => (await reviewAccess(bindingProbe)).at('status.allowed') === true,
   );
 
   t.ok(permissionCases.length >= 400, `${permissionCases.length} rows`);
   for (const row of permissionCases) {
-    const response = await authorize(row);
+    const response = await reviewAccess(row);
     t.equal(
       response.at('status.allowed'),
       row.allowed,
@@ -310,9 +310,9 @@ t.test('cluster-admin is the only wildcard role, and it is bound only to system:
     )
     .map((role) => role.metadata.name);
   t.strictSame(wildcardRoles, ['cluster-admin']);
-  const bound = bootstrapBindings({}).filter((binding) => wildcardRoles.includes(binding.roleRef.name));
+  const wildcardBindings = bootstrapBindings({}).filter((binding) => wildcardRoles.includes(binding.roleRef.name));
   t.strictSame(
-    bound.flatMap((binding) => binding.subjects?.map((subject) => subject.name)),
+    wildcardBindings.flatMap((binding) => binding.subjects?.map((subject) => subject.name)),
     ['system:masters'],
   );
   t.end();

@@ -10,7 +10,7 @@ import { eventually, readyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
-const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
+const autoupdateAnnotation = 'rbac.authorization.kubernetes.io/autoupdate';
 
 /** Each rule has the form "verbs | API groups | resources | resource names", where "-" is the core group. */
 const role = (lines: readonly string[], annotations: Record<string, string> = {}): ClusterRole => ({
@@ -20,7 +20,7 @@ const role = (lines: readonly string[], annotations: Record<string, string> = {}
   rules: lines.map(parseRule),
 });
 
-const binding = (name: string, users: readonly string[], annotations: Record<string, string> = {}) =>
+const makeBinding = (name: string, users: readonly string[], annotations: Record<string, string> = {}) =>
   ({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRoleBinding',
@@ -56,19 +56,19 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
   ]);
   const wider = role(['* | - | *']);
   t.equal(reconciledRole(wider, defaultRole), wider, 'a wider rule covers the wanted rules');
-  const guarded = role([], { [autoupdate]: 'false' });
+  const guarded = role([], { [autoupdateAnnotation]: 'false' });
   t.equal(reconciledRole(guarded, defaultRole), guarded);
   t.strictSame(
-    reconciledBinding(binding('view', ['ann']), binding('view', ['bob']))?.subjects?.map(({ name }) => name),
+    reconciledBinding(makeBinding('view', ['ann']), makeBinding('view', ['bob']))?.subjects?.map(({ name }) => name),
     ['ann', 'bob'],
   );
   t.equal(
-    reconciledBinding(binding('edit', []), binding('view', [])),
+    reconciledBinding(makeBinding('edit', []), makeBinding('view', [])),
     undefined,
     'a binding with a changed roleRef must be recreated',
   );
-  const protectedBinding = binding('edit', [], { [autoupdate]: 'false' });
-  t.equal(reconciledBinding(protectedBinding, binding('view', [])), protectedBinding);
+  const protectedBinding = makeBinding('edit', [], { [autoupdateAnnotation]: 'false' });
+  t.equal(reconciledBinding(protectedBinding, makeBinding('view', [])), protectedBinding);
   t.end();
 });
 
@@ -80,24 +80,24 @@ t.test('permissions that an earlier release granted are revoked, and no others',
     reconciledRole(oldRole, defaultRole, withdrawn).rules,
     ['get | - | secrets', 'create | a | b'].map(parseRule),
   );
-  const guarded = role(['create get update | a | b'], { [autoupdate]: 'false' });
+  const guarded = role(['create get update | a | b'], { [autoupdateAnnotation]: 'false' });
   t.equal(reconciledRole(guarded, defaultRole, withdrawn), guarded);
 
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const firstServer = await readyServer(store);
-  const chaos = { kind: 'User', name: 'kubelab:chaos-0', apiGroup: 'rbac.authorization.k8s.io' };
-  const bind = (body: object) =>
-    firstServer.call('POST', `${rbac}/clusterrolebindings`, { body: { ...binding('admin', []), ...body } });
+  const chaosSubject = { kind: 'User', name: 'kubelab:chaos-0', apiGroup: 'rbac.authorization.k8s.io' };
+  const createBinding = (body: object) =>
+    firstServer.call('POST', `${rbac}/clusterrolebindings`, { body: { ...makeBinding('admin', []), ...body } });
   const labels = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
-  t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos] })).code, 201);
+  t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject] })).code, 201);
   const secondServer = await readyServer(store, 'apiserver-1');
   const get = async (name: string) => secondServer.call('GET', `${rbac}/clusterrolebindings/${name}`);
   t.equal((await get('admin')).code, 404, 'the default binding for chaos-0 is deleted');
   t.equal((await get('kubelab:scenarios')).code, 200);
-  const ann = { ...chaos, name: 'ann' };
-  t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos, ann] })).code, 201);
+  const annSubject = { ...chaosSubject, name: 'ann' };
+  t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject, annSubject] })).code, 201);
   const third = await readyServer(store, 'apiserver-2');
-  t.strictSame((await get('admin')).at('subjects'), [ann]);
+  t.strictSame((await get('admin')).at('subjects'), [annSubject]);
   for (const server of [third, secondServer, firstServer]) await server.stop();
 });
 
@@ -113,7 +113,7 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   });
   await call('PATCH', `${rbac}/clusterroles/system:kube-dns`, {
     headers: merge,
-    body: { metadata: { annotations: { [autoupdate]: 'false' } }, rules: [] },
+    body: { metadata: { annotations: { [autoupdateAnnotation]: 'false' } }, rules: [] },
   });
   await call('DELETE', `${rbac}/clusterrolebindings/system:discovery`);
   await call('PATCH', `${rbac}/clusterrolebindings/system:basic-user`, {

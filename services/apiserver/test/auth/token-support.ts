@@ -53,16 +53,16 @@ export function sendRequest(
 export const whoamiPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 export const whoami = (server: TestServer, token?: string) =>
   sendRequest(server, whoamiPath, { method: 'POST', body: {}, ...(token === undefined ? {} : { token }) });
-export const accounts = '/api/v1/namespaces/default/serviceaccounts';
+export const serviceAccountsPath = '/api/v1/namespaces/default/serviceaccounts';
 
 /** Returns the uid of the new ServiceAccount. */
 export async function createServiceAccount(server: TestServer, name: string): Promise<string> {
-  const response = await server.call('POST', accounts, { body: { metadata: { name } } });
+  const response = await server.call('POST', serviceAccountsPath, { body: { metadata: { name } } });
   return String(response.at('metadata.uid'));
 }
 
 export async function requestToken(server: TestServer, name: string, spec: object = {}): Promise<string> {
-  const response = await server.call('POST', `${accounts}/${name}/token`, { body: { spec } });
+  const response = await server.call('POST', `${serviceAccountsPath}/${name}/token`, { body: { spec } });
   if (response.code !== 201) throw new Error(response.text);
   return String(response.at('status.token'));
 }

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/pki/tokens';
 import t from 'tap';
 import { eventually, readyServer } from '../harness.js';
-import { accounts, createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
+import { serviceAccountsPath, createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
 
 t.test('tokens of service accounts', async (t) => {
   const server = await readyServer();
@@ -17,7 +17,7 @@ t.test('tokens of service accounts', async (t) => {
   const uid = await createServiceAccount(server, 'robot');
 
   t.test('TokenRequest returns a token for the account that is valid for this API', async (t) => {
-    const createResponse = await call('POST', `${accounts}/robot/token`, {
+    const createResponse = await call('POST', `${serviceAccountsPath}/robot/token`, {
       body: { spec: { expirationSeconds: 1200 } },
     });
     t.equal(createResponse.code, 201);
@@ -54,7 +54,7 @@ t.test('tokens of service accounts', async (t) => {
 
   t.test("invalid arguments get Kubernetes' error messages", async (t) => {
     const tryTokenRequest = async (spec: object, metadata: object = {}) => {
-      const response = await call('POST', `${accounts}/robot/token`, { body: { metadata, spec } });
+      const response = await call('POST', `${serviceAccountsPath}/robot/token`, { body: { metadata, spec } });
       return [response.code, response.at('message')];
     };
     const invalid = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value';
@@ -68,22 +68,22 @@ t.test('tokens of service accounts', async (t) => {
     ]);
     t.equal((await tryTokenRequest({}, { name: 'other' }))[0], 422);
     t.equal((await tryTokenRequest({}, { namespace: 'other' }))[0], 422);
-    const boundTo = (kind: string, name: string, overrides: object = {}) => ({
+    const specBoundTo = (kind: string, name: string, overrides: object = {}) => ({
       boundObjectRef: { apiVersion: 'v1', kind, name, ...overrides },
     });
-    t.strictSame(await tryTokenRequest(boundTo('Pod', 'absent')), [404, 'pods "absent" not found']);
-    t.strictSame(await tryTokenRequest(boundTo('ConfigMap', 'x')), [
+    t.strictSame(await tryTokenRequest(specBoundTo('Pod', 'absent')), [404, 'pods "absent" not found']);
+    t.strictSame(await tryTokenRequest(specBoundTo('ConfigMap', 'x')), [
       400,
       'cannot bind token to object of type /v1, Kind=ConfigMap',
     ]);
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'here' } } });
-    t.strictSame(await tryTokenRequest(boundTo('Secret', 'here', { uid: 'other' })), [
+    t.strictSame(await tryTokenRequest(specBoundTo('Secret', 'here', { uid: 'other' })), [
       409,
       'Operation cannot be fulfilled on Secret "here": the UID in the bound object reference (other) does not match ' +
         'the UID in record. The object might have been deleted and then recreated',
     ]);
-    t.equal((await call('POST', `${accounts}/absent/token`, { body: { spec: {} } })).code, 404);
-    t.equal((await call('GET', `${accounts}/robot/token`)).code, 405);
+    t.equal((await call('POST', `${serviceAccountsPath}/absent/token`, { body: { spec: {} } })).code, 404);
+    t.equal((await call('GET', `${serviceAccountsPath}/robot/token`)).code, 405);
   });
 
   t.test('a pod-bound token becomes invalid when the pod is deleted', async (t) => {
@@ -109,7 +109,7 @@ t.test('tokens of service accounts', async (t) => {
     t.equal(claims.exp - claims.iat, 365 * 86_400, 'extended for clients that never reload the token');
     t.equal(claims['kubernetes.io'].warnafter - claims.iat, 3607);
     await createServiceAccount(server, 'second');
-    const wrongAccountResponse = await call('POST', `${accounts}/second/token`, {
+    const wrongAccountResponse = await call('POST', `${serviceAccountsPath}/second/token`, {
       body: { spec: { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'p' } } },
     });
     t.equal(
@@ -126,11 +126,11 @@ t.test('tokens of service accounts', async (t) => {
     await createServiceAccount(server, 'passing');
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'leash' } } });
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'short' } } });
-    const bound = (kind: string, name: string) =>
+    const requestBoundToken = (kind: string, name: string) =>
       requestToken(server, 'passing', { boundObjectRef: { apiVersion: 'v1', kind, name } });
     const [secret, nodeToken, unbound] = [
-      await bound('Secret', 'leash'),
-      await bound('Node', 'short'),
+      await requestBoundToken('Secret', 'leash'),
+      await requestBoundToken('Node', 'short'),
       await requestToken(server, 'passing'),
     ];
     for (const token of [secret, nodeToken, unbound]) t.equal((await whoami(server, token)).code, 201);
@@ -138,7 +138,7 @@ t.test('tokens of service accounts', async (t) => {
     await eventually('the secret is gone', async () => (await whoami(server, secret)).code === 401);
     await call('DELETE', '/api/v1/nodes/short');
     await eventually('the node is gone', async () => (await whoami(server, nodeToken)).code === 401);
-    await call('DELETE', `${accounts}/passing`);
+    await call('DELETE', `${serviceAccountsPath}/passing`);
     await eventually('the account is gone', async () => (await whoami(server, unbound)).code === 401);
     await createServiceAccount(server, 'passing');
     t.equal((await whoami(server, unbound)).code, 401, 'a new account does not revive the token');
@@ -159,12 +159,12 @@ t.test('tokens of service accounts', async (t) => {
       signToken(key, issuer, { ...claims, ...overrides });
     const good = signed();
     t.equal((await whoami(server, good)).code, 201);
-    const [jwtHeader = '', body = '', signature = ''] = good.split('.');
+    const [jwtHeader = '', jwtPayload = '', signature = ''] = good.split('.');
     const base64url = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
     const publicPem = String(signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
-    const symmetric = `${base64url({ alg: 'HS256', kid: signingKey.kid })}.${body}`;
+    const symmetric = `${base64url({ alg: 'HS256', kid: signingKey.kid })}.${jwtPayload}`;
     const hmac = createHmac('sha256', publicPem).update(symmetric).digest('base64url');
-    const elevated = base64url({ ...JSON.parse(Buffer.from(body, 'base64url').toString()), sub: 'root' });
+    const elevated = base64url({ ...JSON.parse(Buffer.from(jwtPayload, 'base64url').toString()), sub: 'root' });
     const table: readonly (readonly [string, string])[] = [
       ['expired', signed({ expires: nowSeconds - 1 })],
       ['not valid yet', signed({ issuedAt: nowSeconds + 300 })],
@@ -174,8 +174,8 @@ t.test('tokens of service accounts', async (t) => {
       ['signed with another key', signed({}, readSigningKey(generateSigningKeyPem()))],
       ['for an unknown account', signed({ serviceAccount: { name: 'ghost', uid } })],
       ['with the wrong account uid', signed({ serviceAccount: { name: 'robot', uid: 'other' } })],
-      ['unsigned', `${jwtHeader}.${body}.`],
-      ['without an algorithm', `${base64url({ alg: 'none' })}.${body}.`],
+      ['unsigned', `${jwtHeader}.${jwtPayload}.`],
+      ['without an algorithm', `${base64url({ alg: 'none' })}.${jwtPayload}.`],
       ['signed with the public key', `${symmetric}.${hmac}`],
       ['with other claims', `${jwtHeader}.${elevated}.${signature}`],
       ['cut off', good.slice(0, -8)],

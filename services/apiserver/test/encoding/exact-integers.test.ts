@@ -21,7 +21,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const columns = [{ name: 'Id', type: 'integer', jsonPath: '.spec.id' }];
   const schema = { openAPIV3Schema: { type: 'object', properties } };
   const version = { name: 'v1', served: true, storage: true, schema, additionalPrinterColumns: columns };
-  const body = {
+  const crd = {
     metadata: { name: 'things.e.com' },
     spec: { group: 'e.com', scope: 'Namespaced', names, versions: [version] },
   };
@@ -34,7 +34,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     options: CallOptions = {},
   ) => server.call(method, to, { body: Buffer.from(text), headers: { 'content-type': type }, ...options });
   const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-  const definition = JSON.stringify(body).replaceAll('"LARGE"', large);
+  const definition = JSON.stringify(crd).replaceAll('"LARGE"', large);
   const made = await send('POST', definitions, 'application/json', definition);
   t.equal(made.code, 201, made.text);
   await eventually('served', async () => (await server.call('GET', thingsPath)).code === 200);
@@ -82,24 +82,24 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     t.equal(response.code, code, `${patch} ${response.text}`);
     t.match((await server.call('GET', `${thingsPath}/a`)).text, `"id":${expected}`, patch);
   }
-  const apply = { query: { fieldManager: 'm', force: 'true' } };
-  const applied = await send(
+  const applyOptions = { query: { fieldManager: 'm', force: 'true' } };
+  const firstApply = await send(
     'PATCH',
     `${thingsPath}/b`,
     'application/apply-patch+yaml',
     yaml.replace(large, largeIntPlusOne),
-    apply,
+    applyOptions,
   );
-  t.match(applied.text, `"id":${largeIntPlusOne}`);
-  const revision = applied.at('metadata.resourceVersion');
-  const again = await send(
+  t.match(firstApply.text, `"id":${largeIntPlusOne}`);
+  const revision = firstApply.at('metadata.resourceVersion');
+  const secondApply = await send(
     'PATCH',
     `${thingsPath}/b`,
     'application/apply-patch+yaml',
     yaml.replace(large, largeIntPlusOne),
-    apply,
+    applyOptions,
   );
-  t.equal(again.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');
+  t.equal(secondApply.at('metadata.resourceVersion'), revision, 'an equal write changes nothing');
 
   const secondServer = await readyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => secondServer.stop());

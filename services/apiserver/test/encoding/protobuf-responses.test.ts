@@ -20,7 +20,7 @@ import { samples } from '../samples.js';
 const type = 'application/vnd.kubernetes.protobuf';
 /** The Accept header that client-go sends for built-in kinds. */
 const accept = `${type},application/json`;
-const asMetadata = 'as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
+const metadataParameters = 'as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 const hexOfText = (value: string) => Buffer.from(value).toString('hex');
@@ -195,7 +195,7 @@ t.test('a server responds in protobuf', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';
-  const body = (name: string, data = {}) => ({
+  const makeConfigMap = (name: string, data = {}) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name },
@@ -206,7 +206,7 @@ t.test('a server responds in protobuf', async (t) => {
   await t.test(
     'get, create, update, patch, delete and lists give the same results as with JSON',
     async (t) => {
-      const sent = encodeProtobuf(body('a', { x: '1' }));
+      const sent = encodeProtobuf(makeConfigMap('a', { x: '1' }));
       const made = await call('POST', maps, { body: sent, headers: { accept, 'content-type': type } });
       t.equal(made.code, 201);
       t.equal(made.headers['content-type'], type);
@@ -214,7 +214,7 @@ t.test('a server responds in protobuf', async (t) => {
       t.strictSame(withoutZeros(decodeProtobuf(made.bytes)), withoutZeros(json.json));
       const got = await call('GET', `${maps}/a`, { headers });
       t.strictSame(withoutZeros(decodeProtobuf(got.bytes)), withoutZeros(json.json));
-      const put = await call('PUT', `${maps}/a`, { body: body('a', { x: '2' }), headers });
+      const put = await call('PUT', `${maps}/a`, { body: makeConfigMap('a', { x: '2' }), headers });
       t.strictSame(decodeProtobuf(put.bytes).data, { x: '2' });
       const patch = { accept, 'content-type': 'application/merge-patch+json' };
       const patched = await call('PATCH', `${maps}/a`, { body: { data: { y: '3' } }, headers: patch });
@@ -261,8 +261,8 @@ t.test('a server responds in protobuf', async (t) => {
   });
 
   await t.test('clients can request PartialObjectMetadata', async (t) => {
-    await call('POST', maps, { body: body('meta', { big: 'x'.repeat(100) }) });
-    const single = await call('GET', `${maps}/meta`, { headers: { accept: `${type};${asMetadata}` } });
+    await call('POST', maps, { body: makeConfigMap('meta', { big: 'x'.repeat(100) }) });
+    const single = await call('GET', `${maps}/meta`, { headers: { accept: `${type};${metadataParameters}` } });
     const object = decodeProtobuf(single.bytes);
     t.strictSame([object.kind, object.apiVersion], ['PartialObjectMetadata', 'meta.k8s.io/v1']);
     t.equal(pick(object, 'metadata.name'), 'meta');
@@ -311,8 +311,8 @@ t.test('a server responds in protobuf', async (t) => {
       headers,
       signal: stop.signal,
     });
-    await call('POST', configMaps, { body: body('w', { x: '1' }) });
-    await call('PUT', `${configMaps}/w`, { body: body('w', { x: '2' }) });
+    await call('POST', configMaps, { body: makeConfigMap('w', { x: '1' }) });
+    await call('PUT', `${configMaps}/w`, { body: makeConfigMap('w', { x: '2' }) });
     await call('DELETE', `${configMaps}/w`);
     const receivedEvents: unknown[][] = [];
     for await (const { type: event, object } of frames(stream)) {
@@ -334,7 +334,7 @@ t.test('a server responds in protobuf', async (t) => {
         allowWatchBookmarks: 'true',
         timeoutSeconds: '1',
       },
-      headers: { accept: `${type};${asMetadata}` },
+      headers: { accept: `${type};${metadataParameters}` },
       signal: new AbortController().signal,
     });
     for await (const { type: event, object } of frames(late)) {
@@ -348,7 +348,7 @@ t.test('a server responds in protobuf', async (t) => {
   await t.test('a streamed list has the same content', async (t) => {
     const namespaced = '/api/v1/namespaces/kube-public/configmaps';
     for (let index = 0; index < 30; index += 1)
-      await call('POST', namespaced, { body: body(`long-${index}`, { big: 'y'.repeat(10_000) }) });
+      await call('POST', namespaced, { body: makeConfigMap(`long-${index}`, { big: 'y'.repeat(10_000) }) });
     const response = await call('GET', namespaced, { headers });
     const json = await call('GET', namespaced);
     t.ok(response.bytes.byteLength > 300_000);
@@ -388,7 +388,7 @@ t.test('a server responds in protobuf', async (t) => {
     t.equal((await call('GET', customPath, { headers: { accept: type } })).code, 406);
     const sent = { 'content-type': type };
     t.equal((await call('POST', customPath, { body: encodeProtobuf(object), headers: sent })).code, 415);
-    const metadata = await call('GET', `${customPath}/x`, { headers: { accept: `${type};${asMetadata}` } });
+    const metadata = await call('GET', `${customPath}/x`, { headers: { accept: `${type};${metadataParameters}` } });
     t.equal(pick(decodeProtobuf(metadata.bytes), 'metadata.name'), 'x');
   });
 });

@@ -31,7 +31,7 @@ const encodeField = (number: number, value: string | Buffer | number): Buffer =>
 };
 const message = (...fields: Buffer[]) => Buffer.concat(fields);
 /** Wraps a message in Kubernetes' envelope: the magic prefix and a runtime.Unknown. */
-const body = (apiVersion: string, kind: string, raw: Buffer) =>
+const wrapInEnvelope = (apiVersion: string, kind: string, raw: Buffer) =>
   message(Buffer.from('k8s\0'), encodeField(1, message(encodeField(1, apiVersion), encodeField(2, kind))), encodeField(2, raw));
 
 t.test('a protobuf body is decoded to the same object as its JSON', async (t) => {
@@ -40,7 +40,7 @@ t.test('a protobuf body is decoded to the same object as its JSON', async (t) =>
     message(encodeField(1, 'web'), encodeField(2, ''), encodeField(8, ''), encodeField(11, message(encodeField(1, 'a'), encodeField(2, 'b')))),
   );
   const data = message(encodeField(1, 'key'), encodeField(2, Buffer.from([1, 2, 3])));
-  t.strictSame(decodeProtobuf(body('v1', 'Secret', message(metadata, encodeField(2, data), encodeField(3, 'Opaque')))), {
+  t.strictSame(decodeProtobuf(wrapInEnvelope('v1', 'Secret', message(metadata, encodeField(2, data), encodeField(3, 'Opaque')))), {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'web', labels: { a: 'b' } },
@@ -52,22 +52,22 @@ t.test('a protobuf body is decoded to the same object as its JSON', async (t) =>
 t.test('Go pointer fields keep zero values, and embedded structs are inlined in their parent', async (t) => {
   const volume = message(encodeField(1, 'v'), encodeField(2, encodeField(2, '')));
   const spec = encodeField(2, encodeField(1, volume));
-  const pod = decodeProtobuf(body('v1', 'Pod', spec));
+  const pod = decodeProtobuf(wrapInEnvelope('v1', 'Pod', spec));
   t.strictSame(pod.spec, { volumes: [{ name: 'v', emptyDir: {} }] });
-  const deployment = decodeProtobuf(body('apps/v1', 'Deployment', encodeField(2, encodeField(1, 0))));
+  const deployment = decodeProtobuf(wrapInEnvelope('apps/v1', 'Deployment', encodeField(2, encodeField(1, 0))));
   t.strictSame(deployment.spec, { replicas: 0 });
 });
 
 t.test('invalid messages are refused', async (t) => {
   t.throws(() => decodeProtobuf(Buffer.from('{}')), ProtobufError);
-  t.throws(() => decodeProtobuf(body('v1', 'Nothing', Buffer.alloc(0))), ProtobufError);
-  t.throws(() => decodeProtobuf(body('v1', 'Pod', Buffer.from([0x0a, 0xff, 0x01]))), ProtobufError);
+  t.throws(() => decodeProtobuf(wrapInEnvelope('v1', 'Nothing', Buffer.alloc(0))), ProtobufError);
+  t.throws(() => decodeProtobuf(wrapInEnvelope('v1', 'Pod', Buffer.from([0x0a, 0xff, 0x01]))), ProtobufError);
 });
 
 t.test('every served kind has a protobuf message that begins with its metadata', async (t) => {
   const metadata = encodeField(1, encodeField(1, 'x'));
   for (const kind of [...kinds, ...viewKinds]) {
-    const decoded = decodeProtobuf(body(groupVersionOf(kind), kind.kind, metadata));
+    const decoded = decodeProtobuf(wrapInEnvelope(groupVersionOf(kind), kind.kind, metadata));
     t.strictSame(decoded, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: 'x' } });
   }
 });
@@ -83,7 +83,7 @@ t.test('union types of schemas are decoded to their JSON form', async (t) => {
   );
   const version = message(encodeField(1, 'v1'), encodeField(4, encodeField(1, schema)));
   const definition = decodeProtobuf(
-    body('apiextensions.k8s.io/v1', 'CustomResourceDefinition', encodeField(2, encodeField(7, version))),
+    wrapInEnvelope('apiextensions.k8s.io/v1', 'CustomResourceDefinition', encodeField(2, encodeField(7, version))),
   );
   const openAPIV3Schema = {
     type: 'object',

@@ -8,11 +8,11 @@ t.test('component statuses and bindings', async (t) => {
   t.teardown(() => server.stop());
   const { call, world } = server;
   const statuses = '/api/v1/componentstatuses';
-  const conditionOf = async (name: string) => (await call('GET', `${statuses}/${name}`)).at('conditions.0');
+  const readCondition = async (name: string) => (await call('GET', `${statuses}/${name}`)).at('conditions.0');
 
   t.test('ComponentStatuses report health from the leader Leases and from etcd', async (t) => {
-    t.match(await conditionOf('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
-    t.match(await conditionOf('scheduler'), { status: 'Unknown', error: 'nobody leads' });
+    t.match(await readCondition('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
+    t.match(await readCondition('scheduler'), { status: 'Unknown', error: 'nobody leads' });
     const renewTime = new Date(world.clock.nowMs()).toISOString().replace('Z', '000Z');
     const lease = (name: string, overrides: object) => ({
       metadata: { name },
@@ -24,8 +24,8 @@ t.test('component statuses and bindings', async (t) => {
       const made = await call('POST', leases, { body });
       t.equal(made.code, 201, codeAndMessage(made));
     }
-    t.match(await conditionOf('scheduler'), { status: 'True', message: 'ok' });
-    t.match(await conditionOf('controller-manager'), {
+    t.match(await readCondition('scheduler'), { status: 'True', message: 'ok' });
+    t.match(await readCondition('controller-manager'), {
       status: 'Unknown',
       error: /^the lease of kube-controller-manager-0 ran out \d+ s ago$/,
     });
@@ -67,17 +67,17 @@ t.test('component statuses and bindings', async (t) => {
       (await call('POST', podsPath, { body: { metadata: { name: 'p' }, spec: { containers } } })).code,
       201,
     );
-    const bindings = '/api/v1/namespaces/default/bindings';
+    const bindingsPath = '/api/v1/namespaces/default/bindings';
     const target = { kind: 'Node', name: 'node-1' };
-    const nameless = await call('POST', bindings, { body: { target } });
+    const nameless = await call('POST', bindingsPath, { body: { target } });
     t.equal(nameless.code, 400, codeAndMessage(nameless));
-    const bound = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
-    t.equal(bound.code, 201, codeAndMessage(bound));
+    const firstBinding = await call('POST', bindingsPath, { body: { metadata: { name: 'p' }, target } });
+    t.equal(firstBinding.code, 201, codeAndMessage(firstBinding));
     t.equal((await call('GET', `${podsPath}/p`)).at('spec.nodeName'), 'node-1');
-    const again = await call('POST', bindings, { body: { metadata: { name: 'p' }, target } });
-    t.match(codeAndMessage(again), /^409 .*pod p is already assigned to node "node-1"/);
+    const secondBinding = await call('POST', bindingsPath, { body: { metadata: { name: 'p' }, target } });
+    t.match(codeAndMessage(secondBinding), /^409 .*pod p is already assigned to node "node-1"/);
     const nameMismatch = await call('POST', `${podsPath}/p/binding`, { body: { metadata: { name: 'q' }, target } });
     t.match(codeAndMessage(nameMismatch), /^400 .*name in URL does not match name in Binding object/);
-    t.equal((await call('GET', bindings)).code, 405);
+    t.equal((await call('GET', bindingsPath)).code, 405);
   });
 });

@@ -13,13 +13,13 @@ t.test('deletecollection stops at a rejected object, except in a terminating nam
   const countConfigMaps = async () => propertiesOf((await call('GET', maps)).at('items')).length;
   await create('/api/v1/namespaces', 'team');
   for (let number = 100; number < 170; number += 1) await create(maps, `map-${number}`);
-  const admission = '/apis/admissionregistration.k8s.io/v1';
+  const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
   const rule = { apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'], operations: ['DELETE'] };
-  await create(`${admission}/validatingadmissionpolicies`, 'keep', {
+  await create(`${admissionApiPath}/validatingadmissionpolicies`, 'keep', {
     matchConstraints: { resourceRules: [rule] },
     validations: [{ expression: "oldObject.metadata.name != 'map-102'" }],
   });
-  await create(`${admission}/validatingadmissionpolicybindings`, 'keep', {
+  await create(`${admissionApiPath}/validatingadmissionpolicybindings`, 'keep', {
     policyName: 'keep',
     validationActions: ['Deny'],
   });

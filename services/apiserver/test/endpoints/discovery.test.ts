@@ -4,7 +4,7 @@ import t from 'tap';
 import { type ApiResult, pick, readyServer } from '../harness.js';
 import { publishedResources } from './discovery-facts.js';
 
-const aggregated = (version: string) =>
+const aggregatedMediaType = (version: string) =>
   `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
 
 function asArray(value: unknown): readonly unknown[] {
@@ -55,9 +55,9 @@ t.test('discovery and schema', async (t) => {
 
   t.test('a request with the current ETag gets 304', async (t) => {
     const cases: readonly (readonly [string, string])[] = [
-      ['/api', aggregated('v2')],
-      ['/apis', aggregated('v2')],
-      ['/apis', aggregated('v2beta1')],
+      ['/api', aggregatedMediaType('v2')],
+      ['/apis', aggregatedMediaType('v2')],
+      ['/apis', aggregatedMediaType('v2beta1')],
       ['/openapi/v2', 'application/json'],
       ['/openapi/v3', 'application/json'],
       ['/openapi/v3/apis/apps/v1', 'application/json'],
@@ -67,12 +67,12 @@ t.test('discovery and schema', async (t) => {
       t.equal(firstResponse.code, 200, path);
       const etag = firstResponse.headers.etag ?? '';
       t.match(etag, /^"[0-9A-F]{64,}"$/);
-      const again = await call('GET', path, { headers: { accept, 'if-none-match': etag } });
-      t.strictSame([again.code, again.text, again.headers.etag], [304, '', etag]);
+      const conditionalResponse = await call('GET', path, { headers: { accept, 'if-none-match': etag } });
+      t.strictSame([conditionalResponse.code, conditionalResponse.text, conditionalResponse.headers.etag], [304, '', etag]);
       t.equal((await call('GET', path, { headers: { accept, 'if-none-match': '"other"' } })).code, 200);
     }
-    const { headers } = await call('GET', '/apis', { headers: { accept: aggregated('v2') } });
-    t.match(headers, { vary: 'Accept', 'content-type': aggregated('v2') });
+    const { headers } = await call('GET', '/apis', { headers: { accept: aggregatedMediaType('v2') } });
+    t.match(headers, { vary: 'Accept', 'content-type': aggregatedMediaType('v2') });
   });
 
   t.test('storage versions are hashed as in Kubernetes', async (t) => {
@@ -102,9 +102,9 @@ t.test('discovery and schema', async (t) => {
       const name = `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
       documents.set(name, (await call('GET', `/openapi/v3/${name}`)).at('paths'));
       for (const kind of served.kinds) {
-        const collection = `/${name}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
+        const collectionPath = `/${name}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
         for (const paths of [documents.get(name), v2.at('paths')]) {
-          const actions = [collection, `${collection}/{name}`].flatMap((path) =>
+          const actions = [collectionPath, `${collectionPath}/{name}`].flatMap((path) =>
             Object.values(propertiesOf(propertiesOf(paths)[path])).map((operation) =>
               pick(operation, 'x-kubernetes-action'),
             ),
@@ -188,9 +188,9 @@ t.test('discovery and schema', async (t) => {
       (await call('GET', '/readyz', { query: { verbose: '' } })).text,
       /^\[\+\]ping ok\n[\s\S]*readyz check passed\n$/,
     );
-    server.store.away = true;
+    server.store.isUnavailable = true;
     t.teardown(() => {
-      server.store.away = false;
+      server.store.isUnavailable = false;
     });
     for (;;) {
       const [code, report] = await fetchHealth('/readyz', { exclude: 'etcd' });

@@ -8,9 +8,9 @@ import { admin, readyServer } from '../harness.js';
 t.test('authentication attempts are counted by their result', async (t) => {
   const metrics = new Metrics();
   const gates = new GateMetrics({ clock: { nowMs: () => 0, monotonicMs: () => 0 } }, metrics);
-  t.equal(await gates.authenticated(Promise.resolve(admin)), admin);
-  t.equal(await gates.authenticated(Promise.resolve(undefined)), undefined);
-  await t.rejects(gates.authenticated(Promise.reject(new Error('away'))), /away/);
+  t.equal(await gates.countAuthentication(Promise.resolve(admin)), admin);
+  t.equal(await gates.countAuthentication(Promise.resolve(undefined)), undefined);
+  await t.rejects(gates.countAuthentication(Promise.reject(new Error('away'))), /away/);
   for (const result of ['success', 'failure', 'error'])
     t.match(metrics.text(), `authentication_attempts{result="${result}"} 1\n`);
 });

@@ -82,7 +82,7 @@ const familiesOf = (response: ApiResult) => {
 const messageOf = (response: ApiResult) =>
   String(response.at('message')).replace(/^Service "[^"]*" is invalid: /, '');
 
-async function check(t: Test, { call }: TestServer, cases: readonly FamilyCase[]): Promise<void> {
+async function checkCases(t: Test, { call }: TestServer, cases: readonly FamilyCase[]): Promise<void> {
   for (const [index, [spec, expected]] of cases.entries()) {
     const body = { metadata: { name: `s${index}` }, spec: { ports: [{ port: 80 }], ...spec } };
     const response = await call('POST', servicesPath, { body });
@@ -93,15 +93,15 @@ async function check(t: Test, { call }: TestServer, cases: readonly FamilyCase[]
     // Skip the PUT if the spec sets ipFamilies: sending a single family again would release the second
     // family.
     if ('ipFamilies' in spec) continue;
-    const again = await call('PUT', `${servicesPath}/s${index}`, { body });
-    t.strictSame(again.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
+    const putResponse = await call('PUT', `${servicesPath}/s${index}`, { body });
+    t.strictSame(putResponse.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
   }
 }
 
 t.test('with one service range, Services have the IP families of a single-stack cluster', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  await check(t, server, singleStack);
+  await checkCases(t, server, singleStack);
 
   await t.test('a stored Service with only `clusterIP` keeps its address', async (t) => {
     const { call, store } = server;
@@ -115,8 +115,8 @@ t.test('with one service range, Services have the IP families of a single-stack 
     const value = Buffer.from(JSON.stringify(stored));
     await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
     const body = { metadata: { labels: { a: 'b' } } };
-    const changed = await call('PATCH', `${servicesPath}/old`, { body, headers: merge });
-    t.equal(changed.at('spec.clusterIP'), createResponse.at('spec.clusterIP'), changed.text);
+    const patchResponse = await call('PATCH', `${servicesPath}/old`, { body, headers: merge });
+    t.equal(patchResponse.at('spec.clusterIP'), createResponse.at('spec.clusterIP'), patchResponse.text);
   });
 });
 
@@ -132,7 +132,7 @@ t.test('in a dual-stack cluster', async (t) => {
       body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
     });
 
-  await t.test('Services get the IP families that they request', (t) => check(t, server, dualStack));
+  await t.test('Services get the IP families that they request', (t) => checkCases(t, server, dualStack));
 
   await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
     const createResponse = await createService('one', {});
@@ -167,8 +167,8 @@ t.test('in a dual-stack cluster', async (t) => {
     await createService('named', { ipFamilyPolicy: 'RequireDualStack' });
     const asExternalName = await patch('named', external);
     t.strictSame(familiesOf(asExternalName), [undefined, undefined, 0], asExternalName.text);
-    const back = await patch('named', { type: 'ClusterIP', externalName: null });
-    t.strictSame(familiesOf(back), ['SingleStack', ['IPv4'], 1], back.text);
+    const asClusterIp = await patch('named', { type: 'ClusterIP', externalName: null });
+    t.strictSame(familiesOf(asClusterIp), ['SingleStack', ['IPv4'], 1], asClusterIp.text);
   });
 
   await t.test('a Service keeps both cluster IPs when the cluster becomes single-stack', async (t) => {
@@ -177,8 +177,8 @@ t.test('in a dual-stack cluster', async (t) => {
     t.teardown(() => later.stop());
     const path = `${servicesPath}/prefers`;
     const body = { spec: { selector: { app: 'b' } } };
-    const changed = await later.call('PATCH', path, { body, headers: merge });
-    t.strictSame(changed.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), changed.text);
+    const patchResponse = await later.call('PATCH', path, { body, headers: merge });
+    t.strictSame(patchResponse.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), patchResponse.text);
   });
 });
 

@@ -15,7 +15,7 @@ import {
 import { samples } from '../samples.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
-const apply = { 'content-type': 'application/apply-patch+yaml' };
+const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 const served = [...kinds, ...viewKinds];
 
@@ -71,11 +71,11 @@ t.test('every kind', async (t) => {
       if (sample === undefined) throw new Error(`no sample of ${keyOf(kind)}`);
       const namespace = kind.namespaced ? 'default' : undefined;
       const { name = 'sample', headers, cells, status: sampleStatus, ...body } = sample;
-      const collection = objectPath(kind, namespace);
+      const collectionPath = objectPath(kind, namespace);
       const path = objectPath(kind, namespace, name);
 
-      const startRevision = String((await call('GET', collection)).at('metadata.resourceVersion'));
-      const createResponse = await call('POST', collection, {
+      const startRevision = String((await call('GET', collectionPath)).at('metadata.resourceVersion'));
+      const createResponse = await call('POST', collectionPath, {
         body: { metadata: { name }, ...body },
         query: { fieldValidation: 'Strict' },
       });
@@ -109,10 +109,10 @@ t.test('every kind', async (t) => {
         kind: kind.kind,
         metadata: { name, annotations: { a: 'b' } },
       };
-      const applied = await call('PATCH', path, { body: intent, headers: apply, query });
-      t.equal(errorOf(applied), '', 'apply');
+      const applyResponse = await call('PATCH', path, { body: intent, headers: applyHeaders, query });
+      t.equal(errorOf(applyResponse), '', 'apply');
       t.equal(
-        applied.at('metadata.generation'),
+        applyResponse.at('metadata.generation'),
         ['Deployment', 'EndpointSlice'].includes(kind.kind) ? 2 : createResponse.at('metadata.generation'),
         'a new generation only for the annotations of a Deployment or the labels of an EndpointSlice',
       );
@@ -128,11 +128,11 @@ t.test('every kind', async (t) => {
         t.match(ignored.at('status'), sampleStatus, 'status is written through /status alone');
       }
 
-      const listed = await call('GET', collection, { query: { labelSelector: 'patched=yes' } });
+      const listed = await call('GET', collectionPath, { query: { labelSelector: 'patched=yes' } });
       t.match(listed.json, { kind: kind.listKind, apiVersion: groupVersionOf(kind) });
       t.equal(listed.at('items.0.metadata.name'), name);
       const printed = (
-        await call('GET', collection, { headers: table, query: { labelSelector: 'patched=yes' } })
+        await call('GET', collectionPath, { headers: table, query: { labelSelector: 'patched=yes' } })
       ).json;
       if (!isTable(printed)) throw new Error('no table');
       const columns = printed.columnDefinitions.map((column) => ({
@@ -166,7 +166,7 @@ t.test('every kind', async (t) => {
       }
       t.equal((await call('GET', path)).code, 404);
       t.strictSame(
-        await watchUntilDeleted(server, collection, startRevision, name),
+        await watchUntilDeleted(server, collectionPath, startRevision, name),
         { types: ['ADDED', 'MODIFIED', 'DELETED'], versions: [groupVersionOf(kind)] },
         'watch',
       );

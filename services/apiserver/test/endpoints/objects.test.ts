@@ -3,7 +3,7 @@ import t from 'tap';
 import { type ApiResult, readyServer } from '../harness.js';
 
 const podsPath = '/api/v1/namespaces/default/pods';
-const configMaps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const servicesPath = '/api/v1/namespaces/default/services';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 
@@ -36,7 +36,7 @@ t.test('objects', async (t) => {
   const merge = { 'content-type': 'application/merge-patch+json' };
 
   t.test('create sets the server-generated fields, and rejects a duplicate name', async (t) => {
-    const createResponse = await call('POST', configMaps, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
+    const createResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
     t.equal(createResponse.code, 201);
     t.match(createResponse.json, {
       apiVersion: 'v1',
@@ -46,20 +46,20 @@ t.test('objects', async (t) => {
     t.match(createResponse.at('metadata.uid'), /^[0-9a-f-]{36}$/);
     t.match(createResponse.at('metadata.creationTimestamp'), /Z$/);
     t.match(createResponse.at('metadata.resourceVersion'), /^\d+$/);
-    const again = await call('POST', configMaps, { body: { metadata: { name: 'a' } } });
-    t.match(statusOf(again), {
+    const duplicateResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'a' } } });
+    t.match(statusOf(duplicateResponse), {
       code: 409,
       reason: 'AlreadyExists',
       message: 'configmaps "a" already exists',
     });
-    const generated = await call('POST', configMaps, { body: { metadata: { generateName: 'gen-' } } });
+    const generated = await call('POST', configMapsPath, { body: { metadata: { generateName: 'gen-' } } });
     t.match(generated.at('metadata.name'), /^gen-[a-z0-9]{5}$/);
   });
 
   t.test('a no-op update or patch keeps the resourceVersion', async (t) => {
-    const originalResponse = await call('GET', `${configMaps}/a`);
-    const put = await call('PUT', `${configMaps}/a`, { body: originalResponse.json });
-    const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { x: '1' } }, headers: merge });
+    const originalResponse = await call('GET', `${configMapsPath}/a`);
+    const put = await call('PUT', `${configMapsPath}/a`, { body: originalResponse.json });
+    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { x: '1' } }, headers: merge });
     const originalVersion = originalResponse.at('metadata.resourceVersion');
     t.strictSame(
       [put, patched].map((response) => response.at('metadata.resourceVersion')),
@@ -69,9 +69,9 @@ t.test('objects', async (t) => {
 
   t.test('a write with an old resourceVersion is a conflict; without one it always succeeds', async (t) => {
     const body = { metadata: { name: 'a', resourceVersion: '1' }, data: { x: '2' } };
-    const staleUpdate = await call('PUT', `${configMaps}/a`, { body });
+    const staleUpdate = await call('PUT', `${configMapsPath}/a`, { body });
     t.match(statusOf(staleUpdate), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
-    const unconditional = await call('PUT', `${configMaps}/a`, {
+    const unconditional = await call('PUT', `${configMapsPath}/a`, {
       body: { metadata: { name: 'a' }, data: { x: '2' } },
     });
     t.equal(unconditional.at('data.x'), '2');
@@ -83,9 +83,9 @@ t.test('objects', async (t) => {
       const key = Buffer.from(request.success[0]?.type === 'put' ? request.success[0].key : []).toString();
       if (raced || key !== '/registry/core/configmaps/default/a') return;
       raced = true;
-      await call('PATCH', `${configMaps}/a`, { body: { data: { other: '1' } }, headers: merge });
+      await call('PATCH', `${configMapsPath}/a`, { body: { data: { other: '1' } }, headers: merge });
     };
-    const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { mine: '1' } }, headers: merge });
+    const patched = await call('PATCH', `${configMapsPath}/a`, { body: { data: { mine: '1' } }, headers: merge });
     server.store.beforeTxn = () => undefined;
     t.ok(raced);
     t.match(patched.at('data'), { mine: '1', other: '1' });
@@ -93,10 +93,10 @@ t.test('objects', async (t) => {
 
   t.test('dryRun does everything except the write', async (t) => {
     const query = { dryRun: 'All' };
-    const createResponse = await call('POST', configMaps, { body: { metadata: { name: 'dry' } }, query });
+    const createResponse = await call('POST', configMapsPath, { body: { metadata: { name: 'dry' } }, query });
     t.equal(createResponse.code, 201);
     t.match(createResponse.at('metadata.uid'), /./);
-    t.equal((await call('GET', `${configMaps}/dry`)).code, 404);
+    t.equal((await call('GET', `${configMapsPath}/dry`)).code, 404);
   });
 
   t.test('generation counts changes of the spec; the status changes only through /status', async (t) => {
@@ -117,24 +117,24 @@ t.test('objects', async (t) => {
 
   t.test('an object stays until its last finalizer is removed', async (t) => {
     const body = { metadata: { name: 'held', finalizers: ['example.com/wait'] } };
-    await call('POST', configMaps, { body });
-    const deleted = await call('DELETE', `${configMaps}/held`);
+    await call('POST', configMapsPath, { body });
+    const deleted = await call('DELETE', `${configMapsPath}/held`);
     t.match(deleted.at('metadata.deletionTimestamp'), /Z$/);
-    t.equal((await call('GET', `${configMaps}/held`)).code, 200);
-    const added = await call('PATCH', `${configMaps}/held`, {
+    t.equal((await call('GET', `${configMapsPath}/held`)).code, 200);
+    const addFinalizerResponse = await call('PATCH', `${configMapsPath}/held`, {
       body: { metadata: { finalizers: ['example.com/wait', 'example.com/more'] } },
       headers: merge,
     });
-    t.equal(added.code, 422);
-    await call('PATCH', `${configMaps}/held`, { body: { metadata: { finalizers: null } }, headers: merge });
-    t.equal((await call('GET', `${configMaps}/held`)).code, 404);
+    t.equal(addFinalizerResponse.code, 422);
+    await call('PATCH', `${configMapsPath}/held`, { body: { metadata: { finalizers: null } }, headers: merge });
+    t.equal((await call('GET', `${configMapsPath}/held`)).code, 404);
   });
 
   t.test('propagation policies become finalizers, and preconditions are enforced', async (t) => {
-    await call('POST', configMaps, { body: { metadata: { name: 'owner' } } });
-    const wrong = await call('DELETE', `${configMaps}/owner`, { body: { preconditions: { uid: 'other' } } });
+    await call('POST', configMapsPath, { body: { metadata: { name: 'owner' } } });
+    const wrong = await call('DELETE', `${configMapsPath}/owner`, { body: { preconditions: { uid: 'other' } } });
     t.match(statusOf(wrong), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
-    const deleted = await call('DELETE', `${configMaps}/owner`, {
+    const deleted = await call('DELETE', `${configMapsPath}/owner`, {
       body: { propagationPolicy: 'Foreground' },
     });
     t.strictSame(deleted.at('metadata.finalizers'), ['foregroundDeletion']);
@@ -164,7 +164,7 @@ t.test('objects', async (t) => {
     t.match(createResponse.at('spec.tolerations.0'), { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute' });
     const toleration = { key: 'x', operator: 'Exists' };
     for (const code of [201, 200]) {
-      const applied = await call('PATCH', `${podsPath}/applied`, {
+      const applyResponse = await call('PATCH', `${podsPath}/applied`, {
         body: {
           apiVersion: 'v1',
           kind: 'Pod',
@@ -174,11 +174,11 @@ t.test('objects', async (t) => {
         query: { fieldManager: 'm' },
         headers: { 'content-type': 'application/apply-patch+yaml' },
       });
-      t.equal(applied.code, code, 'an applied list of tolerations may be applied again');
-      t.match(applied.at('spec.tolerations'), [toleration, {}, { key: 'node.kubernetes.io/unreachable' }]);
+      t.equal(applyResponse.code, code, 'an applied list of tolerations may be applied again');
+      t.match(applyResponse.at('spec.tolerations'), [toleration, {}, { key: 'node.kubernetes.io/unreachable' }]);
     }
-    const absent = await call('POST', '/api/v1/namespaces/absent/pods', { body: makePod('x') });
-    t.match(statusOf(absent), { code: 404, message: 'namespaces "absent" not found' });
+    const missingNamespaceResponse = await call('POST', '/api/v1/namespaces/absent/pods', { body: makePod('x') });
+    t.match(statusOf(missingNamespaceResponse), { code: 404, message: 'namespaces "absent" not found' });
     t.equal((await call('DELETE', '/api/v1/namespaces/default')).code, 403);
   });
 
@@ -261,12 +261,12 @@ t.test('objects', async (t) => {
     await call('DELETE', '/api/v1/nodes/n');
     const owner = (name: string) => ({ apiVersion: 'v1', kind: 'K', name, uid: name, controller: true });
     const metadata = { name: 'owned', ownerReferences: [owner('a'), owner('b')] };
-    t.match(statusOf(await call('POST', configMaps, { body: { metadata } })), {
+    t.match(statusOf(await call('POST', configMapsPath, { body: { metadata } })), {
       code: 422,
       message: /Found "true" in references for K\/a and K\/b$/,
     });
     const headers = { 'content-type': 'application/json' };
-    const plainTextResponse = await call('POST', configMaps, { body: new TextEncoder().encode('hi'), headers });
+    const plainTextResponse = await call('POST', configMapsPath, { body: new TextEncoder().encode('hi'), headers });
     t.match(statusOf(plainTextResponse), {
       code: 400,
       message: /^the object provided is unrecognized \(must be of type ConfigMap\): .* \(6869\)$/,
@@ -277,7 +277,7 @@ t.test('objects', async (t) => {
     );
     for (const type of ['application/json', 'application/yaml'])
       t.match(
-        statusOf(await call('POST', configMaps, { body: latin1Body, headers: { 'content-type': type } })),
+        statusOf(await call('POST', configMapsPath, { body: latin1Body, headers: { 'content-type': type } })),
         {
           code: 400,
           message:
@@ -337,9 +337,9 @@ t.test('objects', async (t) => {
     );
     const tail = await requestLogs({ tailLines: '-1' });
     t.strictSame(tail, invalid('tailLines: Invalid value: -1: must be greater than or equal to 0'));
-    const both = await requestLogs({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
-    t.equal(both[0], 422);
-    t.match(both[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
+    const bothSinceResult = await requestLogs({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
+    t.equal(bothSinceResult[0], 422);
+    t.match(bothSinceResult[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
     t.equal((await requestLogs({ sinceTime: 'x' }))[0], 400);
     t.equal((await requestLogs({ tailLines: '1' }))[0], 404);
   });

@@ -30,7 +30,7 @@ interface PatchCase {
   readonly data?: object;
 }
 
-const apply = (data: object, extraMetadata: object = {}) => ({
+const applyBody = (data: object, extraMetadata: object = {}) => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name: 'a', ...extraMetadata },
@@ -52,7 +52,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'an apply of the same value',
     type: 'apply',
-    body: apply({ k: '1' }),
+    body: applyBody({ k: '1' }),
     query: manager,
     code: 200,
     data: { k: '1' },
@@ -60,7 +60,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'an apply of another key',
     type: 'apply',
-    body: apply({ x: '1' }),
+    body: applyBody({ x: '1' }),
     query: manager,
     code: 200,
     data: { k: '1', x: '1' },
@@ -68,7 +68,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'an apply that conflicts',
     type: 'apply',
-    body: apply({ k: '2' }),
+    body: applyBody({ k: '2' }),
     query: manager,
     code: 409,
     message: /^Apply failed with 1 conflict: conflict with "unknown" using v1: \.data\.k$/,
@@ -76,7 +76,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'by force',
     type: 'apply',
-    body: apply({ k: '2' }),
+    body: applyBody({ k: '2' }),
     query: { ...manager, force: 'true' },
     code: 200,
     data: { k: '2' },
@@ -92,7 +92,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'an apply creates a missing object',
     type: 'apply',
-    body: apply({ x: '1' }, { name: 'new' }),
+    body: applyBody({ x: '1' }, { name: 'new' }),
     query: manager,
     objectName: 'new',
     code: 201,
@@ -116,7 +116,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'an apply without fieldManager',
     type: 'apply',
-    body: apply({}),
+    body: applyBody({}),
     code: 422,
     message: `${invalid}fieldManager: Required value: is required for apply patch`,
   },
@@ -170,7 +170,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'managedFields in an apply',
     type: 'apply',
-    body: apply({}, { managedFields: [{ manager: 'x' }] }),
+    body: applyBody({}, { managedFields: [{ manager: 'x' }] }),
     query: manager,
     code: 400,
     message: 'metadata.managedFields must be nil',
@@ -206,7 +206,7 @@ const patchCases: readonly PatchCase[] = [
   {
     name: 'a stale resourceVersion in an apply',
     type: 'apply',
-    body: apply({}, { resourceVersion: '1' }),
+    body: applyBody({}, { resourceVersion: '1' }),
     query: manager,
     code: 409,
   },
@@ -286,8 +286,8 @@ t.test(
     t.equal(entry?.manager, 'kubectl-create');
     const fields = JSON.stringify(entry?.fieldsV1);
     for (const owned of ['f:image', 'f:restartPolicy', 'f:labels', 'f:schedulerName']) t.match(fields, owned);
-    for (const added of ['f:tolerations', 'f:serviceAccountName', 'f:priority', 'f:status'])
-      t.notMatch(fields, added);
+    for (const addedField of ['f:tolerations', 'f:serviceAccountName', 'f:priority', 'f:status'])
+      t.notMatch(fields, addedField);
   },
 );
 

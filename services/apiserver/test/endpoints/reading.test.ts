@@ -7,7 +7,7 @@ import { type ApiResult, admin, pick, readyServer, type TestServer } from '../ha
 
 const configMapsPath = '/api/v1/namespaces/reading/configmaps';
 const tableOf = (version: string) => `application/json;as=Table;v=${version};g=meta.k8s.io`;
-const partialOf = (as: string) => `application/json;as=${as};v=v1;g=meta.k8s.io`;
+const partialOf = (kind: string) => `application/json;as=${kind};v=v1;g=meta.k8s.io`;
 
 /**
  * Revisions that the tests use: before `c3` was created, the current one, and one that does not exist yet.
@@ -375,8 +375,8 @@ t.test('reading', async (t) => {
       query: { includeObject: 'All' },
     });
     t.match([wrong.code, wrong.at('message')], [400, /must be 'Metadata', 'Object', 'None', or empty/]);
-    const beta = await call('GET', configMapsPath, { headers: { accept: tableOf('v1beta1') } });
-    t.equal(beta.at('apiVersion'), 'meta.k8s.io/v1beta1');
+    const betaTable = await call('GET', configMapsPath, { headers: { accept: tableOf('v1beta1') } });
+    t.equal(betaTable.at('apiVersion'), 'meta.k8s.io/v1beta1');
     t.equal((await call('GET', configMapsPath, { headers: { accept: tableOf('v9') } })).code, 406);
     const partial = await call('GET', configMapsPath, { headers: { accept: partialOf('PartialObjectMetadataList') } });
     t.match(partial.json, {
@@ -400,12 +400,12 @@ t.test('reading', async (t) => {
       query: { labelSelector: 'none' },
     });
     t.match(none.text, /^apiVersion: v1\nitems: \[\]\nkind: ConfigMapList\n/);
-    const both: readonly Query[] = [{}, { labelSelector: 'none' }];
-    for (const query of both) {
+    const queries: readonly Query[] = [{}, { labelSelector: 'none' }];
+    for (const query of queries) {
       const plain = await call('GET', configMapsPath, { query });
-      const curl = await call('GET', configMapsPath, { query, headers: { 'user-agent': 'curl/8.0' } });
-      t.strictSame(curl.json, plain.json);
-      t.equal(curl.text.trimEnd(), JSON.stringify(curl.json, null, 2), 'curl gets indented JSON');
+      const curlResponse = await call('GET', configMapsPath, { query, headers: { 'user-agent': 'curl/8.0' } });
+      t.strictSame(curlResponse.json, plain.json);
+      t.equal(curlResponse.text.trimEnd(), JSON.stringify(curlResponse.json, null, 2), 'curl gets indented JSON');
       t.equal(
         (
           await call('GET', configMapsPath, {
@@ -447,12 +447,12 @@ t.test('requests such as reviews cannot be displayed as tables', async (t) => {
   t.teardown(() => server.stop());
   const review = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const body = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } };
-  const account = '/api/v1/namespaces/default/serviceaccounts';
-  await server.call('POST', account, { body: { metadata: { name: 'one' } } });
+  const accountsPath = '/api/v1/namespaces/default/serviceaccounts';
+  await server.call('POST', accountsPath, { body: { metadata: { name: 'one' } } });
   const accept = tableOf('v1');
   for (const [target, sent] of [
     [review, body],
-    [`${account}/one/token`, { spec: {} }],
+    [`${accountsPath}/one/token`, { spec: {} }],
   ] as const) {
     const rejection = await server.call('POST', target, { body: sent, headers: { accept } });
     t.match([rejection.code, rejection.at('reason')], [406, 'NotAcceptable'], target);

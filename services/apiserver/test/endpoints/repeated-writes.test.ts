@@ -1,15 +1,15 @@
 import t from 'tap';
 import { readyServer } from '../harness.js';
 
-const core = '/api/v1/namespaces/default';
+const namespacePath = '/api/v1/namespaces/default';
 const headers = { 'content-type': 'application/apply-patch+yaml' };
 
 t.test('repeated and concurrent writes', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
-  const apply = (fieldManager: string, collection: string, object: object) =>
-    call('PATCH', `${collection}/a`, {
+  const apply = (fieldManager: string, collectionPath: string, object: object) =>
+    call('PATCH', `${collectionPath}/a`, {
       headers,
       query: { fieldManager },
       body: { apiVersion: 'v1', metadata: { name: 'a' }, ...object },
@@ -19,7 +19,7 @@ t.test('repeated and concurrent writes', async (t) => {
     const limit = async (manager: string, cpu: unknown) => {
       const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
       return (
-        await apply(manager, `${core}/podtemplates`, {
+        await apply(manager, `${namespacePath}/podtemplates`, {
           kind: 'PodTemplate',
           template: { spec: { containers } },
         })
@@ -48,16 +48,16 @@ t.test('repeated and concurrent writes', async (t) => {
   await t.test('simultaneous applies of a new object all succeed', async (t) => {
     const managerNames = [...'abcdefghijklmnop'];
     await Promise.all(
-      managerNames.map((name) => apply(name, `${core}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } })),
+      managerNames.map((name) => apply(name, `${namespacePath}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } })),
     );
     t.strictSame(
-      (await call('GET', `${core}/configmaps/a`)).at('data'),
+      (await call('GET', `${namespacePath}/configmaps/a`)).at('data'),
       Object.fromEntries(managerNames.map((name) => [name, ''])),
     );
   });
 
   await t.test('deletions honour a limit and a precondition in the query', async (t) => {
-    const secrets = `${core}/secrets`;
+    const secrets = `${namespacePath}/secrets`;
     for (const name of 'ab') await call('POST', secrets, { body: { metadata: { name } } });
     await call('DELETE', secrets, { query: { limit: '1' } });
     t.equal((await call('DELETE', `${secrets}/b`, { query: { uid: 'other' } })).code, 409);

@@ -3,14 +3,14 @@
 import { groupVersionOf, groupVersions, kindsOf, reviewKinds, viewKinds } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { commonName, createCsr } from '../auth/certificate-requests.js';
+import { commonNameAttribute, createCsr } from '../auth/certificate-requests.js';
 import { type ApiResult, pick, readyServer } from '../harness.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
-const apply = { 'content-type': 'application/apply-patch+yaml' };
+const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const jobs = '/apis/batch/v1/namespaces/default/jobs';
 const jobTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
-const autoscalers = (version: string) =>
+const hpasPath = (version: string) =>
   `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
 const codeAndMessage = (response: ApiResult) => [response.code, response.at('message')];
 
@@ -41,7 +41,7 @@ t.test('the API surface', async (t) => {
         plain.push(`${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`);
     }
     const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
-    const aggregated: string[] = [];
+    const aggregatedEntries: string[] = [];
     for (const root of ['/api', '/apis']) {
       const { json } = await call('GET', root, { headers: { accept } });
       for (const item of asArray(pick(json, 'items')))
@@ -50,14 +50,14 @@ t.test('the API surface', async (t) => {
             const group = String(pick(item, 'metadata.name') ?? '');
             const groupVersion = groupVersionOf({ group, version: String(pick(version, 'version')) });
             const name = String(pick(resource, 'resource'));
-            aggregated.push(`${groupVersion} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
+            aggregatedEntries.push(`${groupVersion} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
             for (const sub of asArray(pick(resource, 'subresources')))
-              aggregated.push(
+              aggregatedEntries.push(
                 `${groupVersion} ${name}/${String(pick(sub, 'subresource'))} ${String(pick(sub, 'responseKind.kind'))}`,
               );
           }
     }
-    t.strictSame(aggregated, plain);
+    t.strictSame(aggregatedEntries, plain);
     for (const kind of [...kindsOf({}), ...viewKinds, ...reviewKinds])
       t.ok(plain.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
   });
@@ -92,9 +92,9 @@ t.test('the API surface', async (t) => {
       maxReplicas: 3,
       targetCPUUtilizationPercentage: 60,
     };
-    const createResponse = await call('POST', autoscalers('v1'), { body: { metadata: { name: 'h' }, spec } });
+    const createResponse = await call('POST', hpasPath('v1'), { body: { metadata: { name: 'h' }, spec } });
     t.match(createResponse.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, minReplicas: 1 } });
-    const v2 = await call('GET', `${autoscalers('v2')}/h`);
+    const v2 = await call('GET', `${hpasPath('v2')}/h`);
     t.match(v2.json, {
       apiVersion: 'autoscaling/v2',
       metadata: { uid: createResponse.at('metadata.uid') },
@@ -102,23 +102,23 @@ t.test('the API surface', async (t) => {
     });
     t.equal(v2.at('spec.targetCPUUtilizationPercentage'), undefined);
     const behavior = { scaleDown: { stabilizationWindowSeconds: 7 } };
-    await call('PATCH', `${autoscalers('v2')}/h`, { body: { spec: { behavior } }, headers: merge });
-    const patched = await call('PATCH', `${autoscalers('v1')}/h`, {
+    await call('PATCH', `${hpasPath('v2')}/h`, { body: { spec: { behavior } }, headers: merge });
+    const patched = await call('PATCH', `${hpasPath('v1')}/h`, {
       body: { spec: { maxReplicas: 4 } },
       headers: merge,
     });
     t.match(patched.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, maxReplicas: 4 } });
-    const updatedHpa = await call('GET', `${autoscalers('v2')}/h`);
+    const updatedHpa = await call('GET', `${hpasPath('v2')}/h`);
     t.match(updatedHpa.at('spec'), { maxReplicas: 4, behavior }, 'fields that v1 lacks are kept');
-    t.equal((await call('GET', autoscalers('v1'))).at('apiVersion'), 'autoscaling/v1');
-    const wrong = await call('PATCH', `${autoscalers('v1')}/h`, {
+    t.equal((await call('GET', hpasPath('v1'))).at('apiVersion'), 'autoscaling/v1');
+    const wrong = await call('PATCH', `${hpasPath('v1')}/h`, {
       body: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata: { name: 'h' } },
-      headers: apply,
+      headers: applyHeaders,
       query: { fieldManager: 'm' },
     });
     t.equal(wrong.code, 400);
-    t.equal((await call('DELETE', `${autoscalers('v1')}/h`)).code, 200);
-    t.equal((await call('GET', `${autoscalers('v2')}/h`)).code, 404);
+    t.equal((await call('DELETE', `${hpasPath('v1')}/h`)).code, 200);
+    t.equal((await call('GET', `${hpasPath('v2')}/h`)).code, 404);
   });
 
   t.test('Events are served in core/v1 and events.k8s.io, each with its own field selectors', async (t) => {
@@ -147,11 +147,11 @@ t.test('the API surface', async (t) => {
       'job-name': 'j',
     });
     t.match(createResponse.at('metadata.labels'), jobLabels, "a Job without labels gets its template's labels");
-    const changed = await call('PATCH', `${jobs}/j`, {
+    const templatePatch = await call('PATCH', `${jobs}/j`, {
       body: { spec: { template: { spec: { schedulerName: 'x' } } } },
       headers: merge,
     });
-    t.match(codeAndMessage(changed), [422, /spec.template: Invalid value: .*: field is immutable/]);
+    t.match(codeAndMessage(templatePatch), [422, /spec.template: Invalid value: .*: field is immutable/]);
     const deleted = await call('DELETE', `${jobs}/j`);
     t.strictSame(deleted.at('metadata.finalizers'), ['orphan']);
     const manual = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
@@ -163,7 +163,7 @@ t.test('the API surface', async (t) => {
 
   t.test('the server records the requester of a certificate; approval changes only conditions', async (t) => {
     const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
-    const request = btoa(createCsr([[commonName('jane')]]).pem);
+    const request = btoa(createCsr([[commonNameAttribute('jane')]]).pem);
     const spec = {
       request,
       signerName: 'example.com/s',
@@ -174,8 +174,8 @@ t.test('the API surface', async (t) => {
     const user = { name: 'jane', groups: ['system:masters'], extra: { a: ['b'] } };
     const createResponse = await call('POST', path, { body: { metadata: { name: 'c' }, spec }, user });
     t.match(createResponse.at('spec'), { username: 'jane', groups: ['system:masters'], extra: { a: ['b'] } });
-    const approved = { type: 'Approved', status: 'True', reason: 'Test' };
-    const conditions = [approved, { type: 'Other', status: 'True' }];
+    const approvedCondition = { type: 'Approved', status: 'True', reason: 'Test' };
+    const conditions = [approvedCondition, { type: 'Other', status: 'True' }];
     const certificate = btoa(server.caPem);
     const status = { conditions, certificate };
     const body = { ...propertiesOf(createResponse.json), spec: { ...spec, username: 'root' }, status };
@@ -191,7 +191,7 @@ t.test('the API surface', async (t) => {
       body: { status: { certificate } },
       headers: merge,
     });
-    t.match(issued.at('status'), { conditions: [approved], certificate });
+    t.match(issued.at('status'), { conditions: [approvedCondition], certificate });
     t.match(
       (await call('GET', path, { query: { fieldSelector: 'spec.signerName=example.com/s' } })).at(
         'items.0.metadata.name',

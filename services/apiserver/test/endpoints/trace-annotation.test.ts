@@ -3,7 +3,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { traceAnnotation } from '../../src/objects/trace-annotation.js';
 import { readyServer } from '../harness.js';
-import { configMaps } from '../watching.js';
+import { configMapsPath } from '../watching.js';
 
 t.test('creating an object with a trace annotation adds a child span to the annotated trace', async (t) => {
   const world = createRealWorld({ host: 'test' });
@@ -13,7 +13,7 @@ t.test('creating an object with a trace annotation adds a child span to the anno
   const earlier = telemetry.tracer.sampledRoot();
   const [, traceId, earlierId] = earlier.split('-');
   const createConfigMap = () =>
-    server.call('POST', configMaps, {
+    server.call('POST', configMapsPath, {
       body: { metadata: { name: 'copy', annotations: { [traceAnnotation]: earlier } } },
       headers: { traceparent: newTraceparent(world.random) },
     });

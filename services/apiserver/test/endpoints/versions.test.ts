@@ -9,7 +9,7 @@ import {
 } from '../harness.js';
 import { samples } from '../samples.js';
 
-const core = '/api/v1/namespaces/default';
+const namespacePath = '/api/v1/namespaces/default';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const containers = [{ name: 'c', image: 'i' }];
 
@@ -30,7 +30,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
   ) => (await Promise.all(servers.map(({ call }) => call(method, path, options)))).map(select);
   const createOnAll = (path: string, name: string, spec: unknown, select: (response: ApiResult) => unknown) =>
     requestAll('POST', path, select, { body: { metadata: { name }, spec } });
-  const code = (response: ApiResult) => response.code;
+  const codeOf = (response: ApiResult) => response.code;
   const warning = ({ headers }: ApiResult) => headers.warning ?? 'none';
   const has = (word: string) => (response: ApiResult) => response.text.includes(word);
 
@@ -38,9 +38,9 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     t.strictSame(await requestAll('GET', '/version', ({ at }) => at('minor')), ['34', '36', '37']);
     t.strictSame(await requestAll('GET', '/apis', has('storagemigration')), [false, false, true]);
     for (const path of ['certificates.k8s.io/v1/clustertrustbundles', 'metrics.k8s.io/v1/nodes'])
-      t.strictSame(await requestAll('GET', `/apis/${path}`, code), [404, 404, 200], path);
+      t.strictSame(await requestAll('GET', `/apis/${path}`, codeOf), [404, 404, 200], path);
     for (const path of ['/statusz', '/flagz'])
-      t.strictSame(await requestAll('GET', path, code), [404, 200, 200], path);
+      t.strictSame(await requestAll('GET', path, codeOf), [404, 200, 200], path);
     t.strictSame(await requestAll('GET', '/openapi/v3/apis/storage.k8s.io/v1', has('preventPodScheduling')), [
       false,
       true,
@@ -54,12 +54,12 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
   t.test('depending on the version, a field is unknown, dropped, stored, or causes a warning', async (t) => {
     const createPod = (name: string, overrides: object, select: (response: ApiResult) => unknown) =>
-      createOnAll(`${core}/pods`, name, { containers, ...overrides }, select);
+      createOnAll(`${namespacePath}/pods`, name, { containers, ...overrides }, select);
     const volumes = [{ name: 'v', image: { reference: 'data:1' } }];
     t.strictSame(await createPod('image', { volumes }, has('data:1')), [false, true, true]);
-    const alpha = { schedulingGroup: { podGroupName: 'gang' } };
-    t.match(await createPod('unknown', alpha, warning), [/unknown field/, 'none', 'none']);
-    t.strictSame(await createPod('dropped', alpha, has('gang')), [false, false, false]);
+    const alphaSpec = { schedulingGroup: { podGroupName: 'gang' } };
+    t.match(await createPod('unknown', alphaSpec, warning), [/unknown field/, 'none', 'none']);
+    t.strictSame(await createPod('dropped', alphaSpec, has('gang')), [false, false, false]);
     t.match(await createPod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
     const inert = { nodeAllocatableUpdatePeriodSeconds: 10 };
     t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', inert, warning), [
@@ -71,13 +71,13 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
   t.test('validation rules depend on the version', async (t) => {
     const ports = [{ port: 80 }];
-    t.strictSame(await createOnAll(`${core}/services`, '1st', { ports }, code), [422, 201, 201]);
-    const ambiguous = { ports, externalIPs: ['192.0.2.010'] };
+    t.strictSame(await createOnAll(`${namespacePath}/services`, '1st', { ports }, codeOf), [422, 201, 201]);
+    const leadingZeroSpec = { ports, externalIPs: ['192.0.2.010'] };
     t.match(
       await createOnAll(
-        `${core}/services`,
+        `${namespacePath}/services`,
         'zero',
-        ambiguous,
+        leadingZeroSpec,
         (response) => `${response.code} ${warning(response)}`,
       ),
       [/^201 .*non-standard/, /^422/, /^201 .*non-standard.*deprecated/],
@@ -87,10 +87,10 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
       jobs,
       'a',
       { suspend: true, template: { spec: { containers, restartPolicy: 'Never' } } },
-      code,
+      codeOf,
     );
     const patchJobContainer = (overrides: object) =>
-      requestAll('PATCH', `${jobs}/a`, code, {
+      requestAll('PATCH', `${jobs}/a`, codeOf, {
         headers: merge,
         body: { spec: { template: { spec: { containers: [{ ...containers[0], ...overrides }] } } } },
       });
@@ -100,34 +100,34 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
   t.test('a pod gets the zone of its node', async (t) => {
     const labels = { 'topology.kubernetes.io/zone': 'north' };
-    await requestAll('POST', '/api/v1/nodes', code, { body: { metadata: { name: 'n', labels } } });
-    await requestAll('GET', '/api/v1/nodes', code);
-    await requestAll('POST', `${core}/pods/image/binding`, code, { body: { target: { name: 'n' } } });
-    t.strictSame(await requestAll('GET', `${core}/pods/image`, has('north')), [false, true, true]);
+    await requestAll('POST', '/api/v1/nodes', codeOf, { body: { metadata: { name: 'n', labels } } });
+    await requestAll('GET', '/api/v1/nodes', codeOf);
+    await requestAll('POST', `${namespacePath}/pods/image/binding`, codeOf, { body: { target: { name: 'n' } } });
+    t.strictSame(await requestAll('GET', `${namespacePath}/pods/image`, has('north')), [false, true, true]);
   });
 
   t.test('the version decides whether a node shows its architecture and limits a resize', async (t) => {
     const status = { allocatable: { cpu: '2' }, nodeInfo: { kernelVersion: '6.1', architecture: 'arm64' } };
-    await requestAll('PATCH', '/api/v1/nodes/n/status', code, { headers: merge, body: { status } });
+    await requestAll('PATCH', '/api/v1/nodes/n/status', codeOf, { headers: merge, body: { status } });
     const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-    const cells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
-    t.strictSame(cells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
+    const kernelCells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
+    t.strictSame(kernelCells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
     const sized = (cpu: string) => ({ containers: [{ ...containers[0], resources: { requests: { cpu } } }] });
-    await createOnAll(`${core}/pods`, 'sized', { nodeName: 'n', ...sized('1') }, code);
+    await createOnAll(`${namespacePath}/pods`, 'sized', { nodeName: 'n', ...sized('1') }, codeOf);
     const resize = (cpu: string, select: (response: ApiResult) => unknown) =>
-      requestAll('PATCH', `${core}/pods/sized/resize`, select, {
+      requestAll('PATCH', `${namespacePath}/pods/sized/resize`, select, {
         headers: { 'content-type': 'application/strategic-merge-patch+json' },
         body: { spec: sized(cpu) },
       });
-    t.strictSame(await resize('2', code), [200, 200, 200]);
-    t.strictSame(await resize('3', code), [200, 403, 200]);
+    t.strictSame(await resize('2', codeOf), [200, 200, 200]);
+    t.strictSame(await resize('3', codeOf), [200, 403, 200]);
     t.match(await resize('4', warning), ['none', 'none', 'cpu, requested: 4000, allocatable: 2000']);
   });
 
   t.test('a CRD reports the generation that the server has seen', async (t) => {
     const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const { name = '', spec } = samples.CustomResourceDefinition ?? {};
-    await createOnAll(path, name, spec, code);
+    await createOnAll(path, name, spec, codeOf);
     await eventually('established', async () =>
       (await requestAll('GET', path, has('Established'))).every(Boolean),
     );
@@ -141,12 +141,12 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
 
 t.test('a store can be upgraded to a newer Kubernetes version, but not downgraded', async (t) => {
   const oldServer = await startServerWithVersion(parseVersion('1.34'));
-  const made = await oldServer.call('POST', `${core}/pods`, {
+  const made = await oldServer.call('POST', `${namespacePath}/pods`, {
     body: { metadata: { name: 'a' }, spec: { containers } },
   });
   const upgraded = await startServerWithVersion(parseVersion('1.37'), oldServer.store);
   const lower = await startServer(oldServer.store);
   t.teardown(() => Promise.all([oldServer, upgraded, lower].map((server) => server.stop())));
-  t.strictSame((await upgraded.call('PUT', `${core}/pods/a`, { body: made.json })).json, made.json);
+  t.strictSame((await upgraded.call('PUT', `${namespacePath}/pods/a`, { body: made.json })).json, made.json);
   t.match((await lower.apiserver.failed)?.message, 'has Kubernetes 1.37 and cannot go back to 1.34');
 });

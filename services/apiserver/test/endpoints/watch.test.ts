@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually, pick, readyServer } from '../harness.js';
-import { configMaps, startWatch } from '../watching.js';
+import { configMapsPath, startWatch } from '../watching.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
 
@@ -9,31 +9,31 @@ t.test('lists and watches', async (t) => {
   t.teardown(() => server.stop());
   const { call, store } = server;
   const createConfigMap = (name: string, labels: object = {}) =>
-    call('POST', configMaps, { body: { metadata: { name, labels } } });
+    call('POST', configMapsPath, { body: { metadata: { name, labels } } });
   const label = (name: string, labels: object) =>
-    call('PATCH', `${configMaps}/${name}`, { body: { metadata: { labels } }, headers: merge });
-  const revisionOf = async () => String((await call('GET', configMaps)).at('metadata.resourceVersion'));
+    call('PATCH', `${configMapsPath}/${name}`, { body: { metadata: { labels } }, headers: merge });
+  const revisionOf = async () => String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
 
   t.test('all pages of a list have the same revision, despite concurrent writes', async (t) => {
     for (const name of ['a', 'b', 'c']) await createConfigMap(name);
-    const firstPage = await call('GET', configMaps, { query: { limit: '2' } });
+    const firstPage = await call('GET', configMapsPath, { query: { limit: '2' } });
     t.match(firstPage.json, { kind: 'ConfigMapList', metadata: { remainingItemCount: 1 } });
     await createConfigMap('d');
-    await call('DELETE', `${configMaps}/c`);
+    await call('DELETE', `${configMapsPath}/c`);
     const token = String(firstPage.at('metadata.continue'));
-    const secondPage = await call('GET', configMaps, { query: { limit: '2', continue: token } });
+    const secondPage = await call('GET', configMapsPath, { query: { limit: '2', continue: token } });
     t.equal(secondPage.at('items.0.metadata.name'), 'c');
     t.equal(secondPage.at('items.1'), undefined);
     t.equal(secondPage.at('metadata.resourceVersion'), firstPage.at('metadata.resourceVersion'));
     await store.compact(await store.revision());
-    const late = await call('GET', configMaps, { query: { limit: '2', continue: token } });
+    const late = await call('GET', configMapsPath, { query: { limit: '2', continue: token } });
     t.match(late.json, {
       code: 410,
       reason: 'Expired',
       message: /^The provided continue parameter is too old/,
     });
     const fresh = String(late.at('metadata.continue'));
-    const remainingPage = await call('GET', configMaps, { query: { limit: '2', continue: fresh } });
+    const remainingPage = await call('GET', configMapsPath, { query: { limit: '2', continue: fresh } });
     t.equal(remainingPage.code, 200, 'the new token continues at the latest revision');
     t.equal(remainingPage.at('items.0.metadata.name'), 'd');
     t.ok(Number(remainingPage.at('metadata.resourceVersion')) > Number(firstPage.at('metadata.resourceVersion')));
@@ -43,20 +43,20 @@ t.test('lists and watches', async (t) => {
     const revision = await revisionOf();
     await createConfigMap('e');
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
-    const exactList = await call('GET', configMaps, { query: exact });
+    const exactList = await call('GET', configMapsPath, { query: exact });
     t.equal(exactList.at('metadata.resourceVersion'), revision);
     t.notMatch(exactList.text, '"name":"e"');
-    t.match((await call('GET', configMaps, { query: { resourceVersion: revision } })).text, '"name":"e"');
-    const wrong = await call('GET', configMaps, { query: { resourceVersionMatch: 'Exact' } });
+    t.match((await call('GET', configMapsPath, { query: { resourceVersion: revision } })).text, '"name":"e"');
+    const wrong = await call('GET', configMapsPath, { query: { resourceVersionMatch: 'Exact' } });
     t.equal(wrong.code, 422);
-    t.equal((await call('GET', configMaps, { query: { resourceVersion: 'x' } })).code, 400);
+    t.equal((await call('GET', configMapsPath, { query: { resourceVersion: 'x' } })).code, 400);
   });
 
   t.test('a list includes an object that was just created through another apiserver', async (t) => {
     const secondServer = await readyServer(store, 'apiserver-1');
     t.teardown(() => secondServer.stop());
     await createConfigMap('fresh');
-    const listed = await secondServer.call('GET', configMaps);
+    const listed = await secondServer.call('GET', configMapsPath);
     t.match(listed.text, '"name":"fresh"');
   });
 
@@ -65,8 +65,8 @@ t.test('lists and watches', async (t) => {
     const made = await createConfigMap('w1');
     const watch = await startWatch(server, { resourceVersion });
     await label('w1', { x: 'y' });
-    const labelled = await call('GET', `${configMaps}/w1`);
-    await call('DELETE', `${configMaps}/w1`);
+    const labelled = await call('GET', `${configMapsPath}/w1`);
+    await call('DELETE', `${configMapsPath}/w1`);
     await eventually('three events', () => watch.events.length >= 3);
     t.strictSame(watch.summaries(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
     t.strictSame(watch.events[1]?.object, labelled.json);
@@ -84,7 +84,7 @@ t.test('lists and watches', async (t) => {
       await createConfigMap('unseen');
       await label('s1', { tier: 'y' });
       await label('s1', { tier: 'x' });
-      await call('DELETE', `${configMaps}/s1`);
+      await call('DELETE', `${configMapsPath}/s1`);
       await eventually('three events', () => watch.events.length >= 3);
       t.strictSame(watch.summaries(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);
       watch.stop();
@@ -126,23 +126,23 @@ t.test('lists and watches', async (t) => {
     await watch.ended;
     t.match(watch.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } });
     await createConfigMap('after');
-    t.match((await call('GET', configMaps)).text, '"name":"after"');
+    t.match((await call('GET', configMapsPath)).text, '"name":"after"');
     const expiredWatch = await startWatch(server, { resourceVersion: '2' });
     await expiredWatch.ended;
     t.match(expiredWatch.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
   });
 
   t.test('an apiserver returns 503 and is not ready while etcd is down, then recovers', async (t) => {
-    store.away = true;
-    t.match((await call('GET', `${configMaps}/a`)).json, { code: 503, reason: 'ServiceUnavailable' });
-    t.match((await call('POST', configMaps, { body: { metadata: { name: 'z' } } })).json, { code: 503 });
+    store.isUnavailable = true;
+    t.match((await call('GET', `${configMapsPath}/a`)).json, { code: 503, reason: 'ServiceUnavailable' });
+    t.match((await call('POST', configMapsPath, { body: { metadata: { name: 'z' } } })).json, { code: 503 });
     await eventually('not ready', async () => (await call('GET', '/readyz')).code === 500);
     t.match((await call('GET', '/readyz')).text, /\[-\]etcd failed: reason withheld/);
     t.equal((await call('GET', '/livez')).code, 500);
     t.equal((await call('GET', '/livez', { query: { exclude: 'etcd' } })).code, 200);
     t.match((await call('GET', '/metrics/slis')).text, 'kubernetes_healthcheck{name="etcd",type="livez"} 0');
-    store.away = false;
+    store.isUnavailable = false;
     await eventually('ready', async () => (await call('GET', '/readyz')).code === 200);
-    t.equal((await call('GET', `${configMaps}/a`)).code, 200);
+    t.equal((await call('GET', `${configMapsPath}/a`)).code, 200);
   });
 });

@@ -43,10 +43,10 @@ t.test('writing', async (t) => {
     const patch = { data: { a: '2' } };
     const patched = await call('PATCH', `${maps}/kept`, { body: patch, headers: merge, query: dryRunAll });
     t.match(patched.json, patch, 'the response shows the patched object');
-    const apply = { 'content-type': 'application/apply-patch+yaml' };
+    const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
     const intent = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { b: '1' } };
     const query = { ...dryRunAll, fieldManager: 'm' };
-    t.equal((await call('PATCH', `${maps}/kept`, { body: intent, headers: apply, query })).code, 200);
+    t.equal((await call('PATCH', `${maps}/kept`, { body: intent, headers: applyHeaders, query })).code, 200);
     t.equal((await call('DELETE', `${maps}/kept`, { query: dryRunAll })).code, 200);
     t.equal(
       (await call('DELETE', `${maps}/kept`, { body: { dryRun: ['All'] } })).code,
@@ -217,8 +217,8 @@ t.test('writing', async (t) => {
   });
 
   t.test('evictions are granted one at a time, as the budget allows', async (t) => {
-    const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
-    await create(budgets, {
+    const budgetsPath = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
+    await create(budgetsPath, {
       metadata: { name: 'b' },
       spec: { minAvailable: 1, selector: { matchLabels: { app: 'a' } } },
     });
@@ -246,14 +246,14 @@ t.test('writing', async (t) => {
         retryAfterSeconds: 10,
       },
     });
-    const counted = {
+    const budgetStatus = {
       observedGeneration: 1,
       disruptionsAllowed: 1,
       currentHealthy: 2,
       desiredHealthy: 1,
       expectedPods: 2,
     };
-    await call('PATCH', `${budgets}/b/status`, { body: { status: counted }, headers: merge });
+    await call('PATCH', `${budgetsPath}/b/status`, { body: { status: budgetStatus }, headers: merge });
     const responses = [];
     await eventually('granted', async () => {
       const response = await evict('one');
@@ -270,7 +270,7 @@ t.test('writing', async (t) => {
       (await evict('two')).at('details.causes.0.message'),
       'The disruption budget b needs 1 healthy pods and has 2 currently',
     );
-    t.match((await call('GET', `${budgets}/b`)).at('status'), {
+    t.match((await call('GET', `${budgetsPath}/b`)).at('status'), {
       disruptionsAllowed: 0,
       disruptedPods: { one: /Z$/ },
     });
@@ -282,12 +282,12 @@ t.test('writing', async (t) => {
       spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', targetContainerName: 'c' }] },
     };
     const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
-    const added = await call('PATCH', `${podsPath}/live/ephemeralcontainers`, {
+    const addResponse = await call('PATCH', `${podsPath}/live/ephemeralcontainers`, {
       body: debug,
       headers: strategic,
     });
-    t.equal(added.code, 200, codeAndMessage(added));
-    t.match(added.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
+    t.equal(addResponse.code, 200, codeAndMessage(addResponse));
+    t.match(addResponse.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
     const none = [{ op: 'remove', path: '/spec/ephemeralContainers' }];
     t.match(
       codeAndMessage(await call('PATCH', `${podsPath}/live/ephemeralcontainers`, { body: none, headers: json })),

@@ -12,19 +12,19 @@ import { createInProcessTransport } from '../../src/index.js';
 import { admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
 import { startExtension, type TestExtension } from './extension-server.js';
 
-const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
+const apiServicesPath = '/apis/apiregistration.k8s.io/v1/apiservices';
 const wardleApiName = 'v1alpha1.wardle.example.com';
 const flunders = '/apis/wardle.example.com/v1alpha1/namespaces/default/flunders';
-const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
+const aggregatedMediaType = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
 async function availabilityOf({ call }: TestServer, which = wardleApiName): Promise<string> {
-  const conditions = asArray((await call('GET', `${apiServices}/${which}`)).at('status.conditions'));
-  const [available] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
-  return `${pick(available, 'status')} ${pick(available, 'reason')}`;
+  const conditions = asArray((await call('GET', `${apiServicesPath}/${which}`)).at('status.conditions'));
+  const [availableCondition] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
+  return `${pick(availableCondition, 'status')} ${pick(availableCondition, 'reason')}`;
 }
 
 async function post({ call }: TestServer, path: string, body: object): Promise<void> {
@@ -75,7 +75,7 @@ t.test('an extension apiserver', async (t) => {
       versionPriority: 200,
       caBundle: extension.caBundle,
     };
-    await post(server, apiServices, { metadata: { name: wardleApiName }, spec });
+    await post(server, apiServicesPath, { metadata: { name: wardleApiName }, spec });
     await eventually('no Service', async () => (await availabilityOf(server)) === 'False ServiceNotFound');
     const unavailableResponse = await call('GET', flunders);
     t.strictSame([unavailableResponse.code, unavailableResponse.text], [503, 'service unavailable\n']);
@@ -92,7 +92,7 @@ t.test('an extension apiserver', async (t) => {
     );
     extension.discoveryCode = 200;
     await eventually('available', async () => (await availabilityOf(server)) === 'True Passed');
-    const table = await call('GET', `${apiServices}/${wardleApiName}`, {
+    const table = await call('GET', `${apiServicesPath}/${wardleApiName}`, {
       headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
     });
     t.strictSame(asArray(pick(asArray(table.at('rows'))[0], 'cells')).slice(0, 3), [
@@ -216,7 +216,7 @@ t.test('an extension apiserver', async (t) => {
     t.ok(groups.includes('wardle.example.com'));
     t.equal((await call('GET', '/apis/wardle.example.com')).at('preferredVersion.version'), 'v1alpha1');
     t.equal((await call('GET', '/apis/wardle.example.com/v1alpha1')).at('kind'), 'APIResourceList');
-    const discovery = await call('GET', '/apis', { headers: { accept: aggregated } });
+    const discovery = await call('GET', '/apis', { headers: { accept: aggregatedMediaType } });
     const wardleGroup = asArray(discovery.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
@@ -250,12 +250,12 @@ t.test('an extension apiserver', async (t) => {
     await extension.close();
     await call('DELETE', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/wardle');
     await eventually('unavailable', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
-    const discovery = await call('GET', '/apis', { headers: { accept: aggregated } });
+    const discovery = await call('GET', '/apis', { headers: { accept: aggregatedMediaType } });
     const wardleGroup = asArray(discovery.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
     t.equal(pick(wardleGroup, 'versions.0.freshness'), 'Stale');
-    t.equal((await call('DELETE', `${apiServices}/${wardleApiName}`)).code, 200);
+    t.equal((await call('DELETE', `${apiServicesPath}/${wardleApiName}`)).code, 200);
     await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
   });
 
@@ -264,14 +264,14 @@ t.test('an extension apiserver', async (t) => {
     const user = { name: account, groups: ['system:serviceaccounts', 'system:authenticated'] };
     const rbac = '/apis/rbac.authorization.k8s.io/v1';
     const subjects = [{ kind: 'ServiceAccount', name: 'wardle', namespace: 'default' }];
-    const bind = (kind: string, role: string) => ({
+    const makeBinding = (kind: string, role: string) => ({
       metadata: { name: 'wardle' },
       subjects,
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: role },
     });
     t.equal((await call('GET', authConfigPath, { user })).code, 403);
-    await post(server, `${rbac}/clusterrolebindings`, bind('ClusterRole', 'system:auth-delegator'));
-    const reader = bind('Role', 'extension-apiserver-authentication-reader');
+    await post(server, `${rbac}/clusterrolebindings`, makeBinding('ClusterRole', 'system:auth-delegator'));
+    const reader = makeBinding('Role', 'extension-apiserver-authentication-reader');
     await post(server, `${rbac}/namespaces/kube-system/rolebindings`, reader);
     await eventually(
       'access is granted',
@@ -285,11 +285,11 @@ t.test('an extension apiserver', async (t) => {
     });
     t.equal(review.at('status.user.username'), 'system:serviceaccount:default:caller');
     const resourceAttributes = { verb: 'get', group: 'wardle.example.com', resource: 'flunders' };
-    const access = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
+    const accessReview = await call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', {
       user,
       body: { spec: { user: 'jane', resourceAttributes } },
     });
-    t.strictSame([access.code, access.at('status.allowed')], [201, false]);
+    t.strictSame([accessReview.code, accessReview.at('status.allowed')], [201, false]);
   });
 });
 
@@ -301,8 +301,8 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
     'v1.apps is Local',
     async () => (await availabilityOf(server, 'v1.apps')) === 'True Local',
   );
-  t.equal((await call('GET', `${apiServices}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
-  t.equal((await call('DELETE', `${apiServices}/v1.apps`)).code, 200);
+  t.equal((await call('GET', `${apiServicesPath}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
+  t.equal((await call('DELETE', `${apiServicesPath}/v1.apps`)).code, 200);
   await eventually('again', async () => (await availabilityOf(server, 'v1.apps')) === 'True Local');
 
   const plural = 'lamps';
@@ -321,12 +321,12 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
     async () => (await availabilityOf(server, 'v1.example.com')) === 'True Local',
   );
   await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);
-  await eventually('removed', async () => (await call('GET', `${apiServices}/v1.example.com`)).code === 404);
+  await eventually('removed', async () => (await call('GET', `${apiServicesPath}/v1.example.com`)).code === 404);
 
   const metrics = { name: 'v1beta1.metrics.k8s.io' };
   const nodeMetricsPath = '/apis/metrics.k8s.io/v1beta1/nodes';
   t.equal((await call('GET', nodeMetricsPath)).at('kind'), 'NodeMetricsList');
-  await post(server, apiServices, {
+  await post(server, apiServicesPath, {
     metadata: metrics,
     spec: {
       group: 'metrics.k8s.io',
@@ -338,6 +338,6 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
     },
   });
   await eventually('proxied to metrics-server', async () => (await call('GET', nodeMetricsPath)).code === 503);
-  await call('DELETE', `${apiServices}/${metrics.name}`);
+  await call('DELETE', `${apiServicesPath}/${metrics.name}`);
   await eventually('the built-in API is back', async () => (await call('GET', nodeMetricsPath)).code === 200);
 });

@@ -1,9 +1,9 @@
 import t from 'tap';
 import { eventually, readyServer } from '../harness.js';
-import { collection, crdOf, cronTab, cronTabs, stringSchema } from './cron-tabs.js';
+import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, stringSchema } from './cron-tabs.js';
 
 const merge = { 'content-type': 'application/merge-patch+json' };
-const apply = { 'content-type': 'application/apply-patch+yaml' };
+const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const stringListSchema = { type: 'array', maxItems: 9, items: stringSchema };
 
 t.test('changing a CRD that has stored objects', async (t) => {
@@ -11,10 +11,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
   const patch = (name: string, body: object) =>
-    call('PATCH', `${collection}/${name}`, { headers: merge, body });
-  const create = (name: string, spec: object) => call('POST', collection, { body: cronTab(name, spec) });
+    call('PATCH', `${cronTabsPath}/${name}`, { headers: merge, body });
+  const create = (name: string, spec: object) => call('POST', cronTabsPath, { body: makeCronTab(name, spec) });
   const applyAs = (fieldManager: string, path: string, body: object) =>
-    call('PATCH', path, { headers: apply, query: { fieldManager }, body });
+    call('PATCH', path, { headers: applyHeaders, query: { fieldManager }, body });
   let changeCount = 0;
   /**
    * Applies the CRD with a new schema and a uniquely named extra version. Once that version is served, the
@@ -26,8 +26,8 @@ t.test('changing a CRD that has stored objects', async (t) => {
       openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
     };
     const marker = `v2alpha${changeCount}`;
-    const body = crdOf(
-      cronTabs,
+    const body = makeCrd(
+      cronTabNames,
       ['v1', marker].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
     );
     const response = await applyAs(
@@ -38,7 +38,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     if (response.code < 300)
       await eventually(
         'served',
-        async () => (await call('GET', collection.replace('v1', marker))).code === 200,
+        async () => (await call('GET', cronTabsPath.replace('v1', marker))).code === 200,
       );
     return response;
   };
@@ -49,7 +49,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     await applyCrd({ b: { ...stringSchema, default: 'new' } });
     await patch('forms', {});
     await applyCrd({ a: stringSchema, b: stringSchema });
-    t.strictSame((await call('GET', `${collection}/forms`)).at('spec'), { b: 'new' });
+    t.strictSame((await call('GET', `${cronTabsPath}/forms`)).at('spec'), { b: 'new' });
   });
 
   await t.test('unpruned objects from an earlier kubelab release keep their fields', async (t) => {
@@ -60,7 +60,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
       storage: name === 'v1',
       schema: { openAPIV3Schema: { type: 'object', properties } },
     });
-    const body = crdOf(names, [version('v1', { a: stringSchema }), version('v2', { a: stringSchema, b: stringSchema })], 'a.io');
+    const body = makeCrd(names, [version('v1', { a: stringSchema }), version('v2', { a: stringSchema, b: stringSchema })], 'a.io');
     await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
     const legacyObjectsPath = '/apis/a.io/v2/namespaces/default/olds';
     await eventually('served', async () => (await call('GET', legacyObjectsPath)).code === 200);
@@ -106,7 +106,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
   await t.test('when a map becomes atomic, the manager of an entry owns the whole map', async (t) => {
     const map = { type: 'object', additionalProperties: stringSchema };
     const applyMapEntry = (name: string) =>
-      applyAs(name, `${collection}/owners`, cronTab('owners', { map: { [name]: '' } }));
+      applyAs(name, `${cronTabsPath}/owners`, makeCronTab('owners', { map: { [name]: '' } }));
     await applyCrd({ map });
     await applyMapEntry('a');
     await applyCrd({ map: { ...map, 'x-kubernetes-map-type': 'atomic' } });
@@ -116,10 +116,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
   await t.test('an older CRD cannot take a name that a newer CRD holds', async (t) => {
     const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
     const definitionPath = `${definitions}/crontabs.stable.example.com`;
-    await call('POST', definitions, { body: crdOf({ plural: 'others', kind: 'Other' }) });
+    await call('POST', definitions, { body: makeCrd({ plural: 'others', kind: 'Other' }) });
     await eventually(
       'served',
-      async () => (await call('GET', collection.replace('crontabs', 'others'))).code === 200,
+      async () => (await call('GET', cronTabsPath.replace('crontabs', 'others'))).code === 200,
     );
     await call('PATCH', definitionPath, { headers: merge, body: { spec: { names: { singular: 'other' } } } });
     await eventually('refused', async () =>

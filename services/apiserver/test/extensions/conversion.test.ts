@@ -7,10 +7,10 @@ import { type ApiResult, admin, eventually, pick, readyServer, type TestServer }
  * Tests conversion webhooks with a CRD whose version v1beta1 has `hostPort: "a:1"` and whose version v1 has
  * `host: a` and `port: "1"`.
  */
-const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const group = 'stable.example.com';
 const v1 = `/apis/${group}/v1/namespaces/default/crontabs`;
-const beta = `/apis/${group}/v1beta1/namespaces/default/crontabs`;
+const v1beta1Path = `/apis/${group}/v1beta1/namespaces/default/crontabs`;
 const merge = { 'content-type': 'application/merge-patch+json' };
 
 interface Item {
@@ -72,7 +72,7 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   const clientConfig = { url: `${hook.url}/convert`, caBundle: hook.caBundle };
   const names = { plural: 'crontabs', kind: 'CronTab' };
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
-  const createResponse = await server.call('POST', crds, {
+  const createResponse = await server.call('POST', crdsPath, {
     body: {
       metadata: { name: `crontabs.${group}` },
       spec: { group, scope: 'Namespaced', names, versions: versions('v1'), conversion },
@@ -85,7 +85,7 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
 
 const outcome = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
 const v1Type = { apiVersion: `${group}/v1`, kind: 'CronTab' };
-const cronTab = (name: string, hostPort: string) => ({
+const makeBetaCronTab = (name: string, hostPort: string) => ({
   apiVersion: `${group}/v1beta1`,
   kind: 'CronTab',
   metadata: { name },
@@ -100,7 +100,7 @@ async function storedSpec({ store }: TestServer, name: string): Promise<unknown>
 
 t.test('objects are converted for writes, reads and lists', async (t) => {
   const { server, call, requests } = await startWithWebhook(t);
-  const createResponse = await call('POST', beta, { body: cronTab('a', 'x:1') });
+  const createResponse = await call('POST', v1beta1Path, { body: makeBetaCronTab('a', 'x:1') });
   t.equal(createResponse.code, 201, outcome(createResponse));
   t.match(createResponse.json, {
     apiVersion: `${group}/v1beta1`,
@@ -126,7 +126,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   t.strictSame((await call('GET', v1)).at('items.1.spec'), { host: 'y', port: '80' });
   t.strictSame(requests, [], 'the stored version needs no conversion');
 
-  const list = await call('GET', beta);
+  const list = await call('GET', v1beta1Path);
   t.equal(list.at('apiVersion'), `${group}/v1beta1`);
   t.strictSame(
     [0, 1].map((at) => [list.at(`items.${at}.apiVersion`), list.at(`items.${at}.spec.hostPort`)]),
@@ -141,12 +141,12 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
     'one review for all objects',
   );
 
-  const patched = await call('PATCH', `${beta}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: merge });
+  const patched = await call('PATCH', `${v1beta1Path}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: merge });
   t.strictSame(patched.at('spec'), { hostPort: 'z:2' }, outcome(patched));
   t.strictSame((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
-  const page = await call('GET', beta, { query: { limit: '1', resourceVersion: '' } });
+  const page = await call('GET', v1beta1Path, { query: { limit: '1', resourceVersion: '' } });
   t.equal(page.at('items.0.spec.hostPort'), 'x:1');
-  t.equal((await call('DELETE', `${beta}/b`)).code, 200);
+  t.equal((await call('DELETE', `${v1beta1Path}/b`)).code, 200);
 });
 
 t.test('scaling takes ownership of the replicas field, even if its name differs by version', async (t) => {
@@ -164,7 +164,7 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
     subresources: { scale: { specReplicasPath: `.spec.${field}`, statusReplicasPath: '.status.replicas' } },
   });
   const body = { spec: { versions: [scalable('v1', 'size'), scalable('v1beta1', 'count')] } };
-  await call('PATCH', `${crds}/crontabs.${group}`, { body, headers: merge });
+  await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: merge });
   await eventually('scalable', async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
   const apply = () =>
     call('PATCH', `${v1}/a`, {
@@ -173,7 +173,7 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
       query: { fieldManager: 'author' },
     });
   t.equal((await apply()).code, 201);
-  await call('PATCH', `${beta}/a/scale`, { body: { spec: { replicas: 4 } }, headers: merge });
+  await call('PATCH', `${v1beta1Path}/a/scale`, { body: { spec: { replicas: 4 } }, headers: merge });
   t.notMatch((await call('GET', `${v1}/a`)).text, 'f:size');
   t.match(outcome(await apply()), /^409 .*\.spec\.count/);
 });
@@ -185,7 +185,7 @@ t.test('watches deliver converted objects in order', async (t) => {
   const stop = new AbortController();
   const stream = await transport.stream({
     method: 'GET',
-    path: beta,
+    path: v1beta1Path,
     query: { watch: '1' },
     headers: {},
     signal: stop.signal,
@@ -211,12 +211,12 @@ t.test(
   'a conversion webhook that does not respond affects only objects that need a conversion',
   async (t) => {
     const { server, hook, call } = await startWithWebhook(t);
-    await call('POST', beta, { body: cronTab('a', 'x:1') });
-    t.equal((await call('GET', beta)).code, 200);
+    await call('POST', v1beta1Path, { body: makeBetaCronTab('a', 'x:1') });
+    t.equal((await call('GET', v1beta1Path)).code, 200);
     const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
     const stream = await transport.stream({
       method: 'GET',
-      path: beta,
+      path: v1beta1Path,
       query: { watch: '1' },
       headers: {},
       signal: new AbortController().signal,
@@ -229,32 +229,32 @@ t.test(
     await hook.close();
     const expectedError =
       /^500 conversion webhook for stable.example.com\/v1beta1, Kind=CronTab failed: Post "https:\/\/localhost:\d+\/convert\?timeout=30s": /;
-    t.match(outcome(await call('POST', beta, { body: cronTab('b', 'x:1') })), expectedError);
+    t.match(outcome(await call('POST', v1beta1Path, { body: makeBetaCronTab('b', 'x:1') })), expectedError);
     t.match(
-      outcome(await call('GET', `${beta}/a`)),
+      outcome(await call('GET', `${v1beta1Path}/a`)),
       /^500 conversion webhook for stable.example.com\/v1, Kind/,
     );
     t.equal((await call('POST', v1, { body: { ...v1Type, metadata: { name: 'c' }, spec: {} } })).code, 201);
     t.equal(await finished, 1, 'the watch ends, because it cannot deliver the new object');
     t.match(
-      outcome(await call('GET', beta)),
+      outcome(await call('GET', v1beta1Path)),
       /^500 conversion webhook for stable.example.com\/v1, Kind=CronTab/,
     );
     t.equal((await call('GET', v1)).code, 200);
     await hook.open();
-    const again = await call('GET', beta);
-    t.strictSame([again.code, again.at('items.1.spec.hostPort')], [200, ':80'], outcome(again));
+    const recoveredList = await call('GET', v1beta1Path);
+    t.strictSame([recoveredList.code, recoveredList.at('items.1.spec.hostPort')], [200, ':80'], outcome(recoveredList));
   },
 );
 
 t.test('without its conversion webhook, an object can be changed in its stored version', async (t) => {
   const { hook, call } = await startWithWebhook(t);
-  await call('POST', beta, { body: cronTab('a', 'x:1'), query: { fieldManager: 'old' } });
+  await call('POST', v1beta1Path, { body: makeBetaCronTab('a', 'x:1'), query: { fieldManager: 'old' } });
   await hook.close();
   const query = { fieldManager: 'new' };
-  const changed = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.strictSame([changed.code, changed.at('spec.port')], [200, '2'], outcome(changed));
-  const managedFields = changed.at('metadata.managedFields') as { manager: string }[];
+  const patchResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
+  t.strictSame([patchResponse.code, patchResponse.at('spec.port')], [200, '2'], outcome(patchResponse));
+  const managedFields = patchResponse.at('metadata.managedFields') as { manager: string }[];
   t.strictSame(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
 });
 
@@ -263,13 +263,13 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x' } } });
   await hook.close();
   const body = { spec: { versions: versions('v1beta1') } };
-  t.equal((await call('PATCH', `${crds}/crontabs.${group}`, { body, headers: merge })).code, 200);
-  await eventually('the conversion fails', async () => (await call('GET', beta)).code === 500);
-  const elsewhere = await call('GET', beta.replace('/default/', '/kube-public/'));
+  t.equal((await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: merge })).code, 200);
+  await eventually('the conversion fails', async () => (await call('GET', v1beta1Path)).code === 500);
+  const elsewhere = await call('GET', v1beta1Path.replace('/default/', '/kube-public/'));
   t.strictSame([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
   t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
   await hook.open();
-  await eventually('the list works', async () => (await call('GET', beta)).at('items.0.spec') !== undefined);
+  await eventually('the list works', async () => (await call('GET', v1beta1Path)).at('items.0.spec') !== undefined);
 });
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
@@ -283,7 +283,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
       convertedObjects: objects.map((object) => edit(convertObject(object, desiredAPIVersion))),
     });
   };
-  const get = () => call('GET', `${beta}/a`);
+  const get = () => call('GET', `${v1beta1Path}/a`);
   const metadata = { labels: { is: 'new' }, annotations: { a: 'b' }, finalizers: ['x/y'], generation: 9 };
   editConvertedObjects((object) => ({ ...object, metadata: { ...object.metadata, ...metadata } }));
   const convertedObject = await get();
@@ -329,11 +329,11 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
 t.test('objects stay readable after the storage version has changed', async (t) => {
   const { server, call } = await startWithWebhook(t);
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
-  const changed = await call('PATCH', `${crds}/crontabs.${group}`, {
+  const patchResponse = await call('PATCH', `${crdsPath}/crontabs.${group}`, {
     body: { spec: { versions: versions('v1beta1') } },
     headers: merge,
   });
-  t.strictSame(changed.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(changed));
+  t.strictSame(patchResponse.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(patchResponse));
   await eventually('new objects are stored as v1beta1', async () => {
     await call('DELETE', `${v1}/b`);
     await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
@@ -343,7 +343,7 @@ t.test('objects stay readable after the storage version has changed', async (t) 
     const list = await call('GET', path);
     return [list.at('items.0.spec'), list.at('items.1.spec')];
   };
-  t.strictSame(await specs(beta), [{ hostPort: 'x:1' }, { hostPort: 'y:2' }]);
+  t.strictSame(await specs(v1beta1Path), [{ hostPort: 'x:1' }, { hostPort: 'y:2' }]);
   t.strictSame(await specs(v1), [
     { host: 'x', port: '1' },
     { host: 'y', port: '2' },
@@ -403,8 +403,8 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
   const names = { plural: 'crontabs', kind: 'CronTab' };
   const spec = { group: otherGroup, scope: 'Namespaced', names, versions: versions('v1'), conversion };
-  const path = `${crds}/crontabs.${otherGroup}`;
-  t.equal((await call('POST', crds, { body: { metadata: { name: `crontabs.${otherGroup}` }, spec } })).code, 201);
+  const path = `${crdsPath}/crontabs.${otherGroup}`;
+  t.equal((await call('POST', crdsPath, { body: { metadata: { name: `crontabs.${otherGroup}` }, spec } })).code, 201);
   await eventually('decided', async () => (await call('GET', path)).text.includes('"Established"'));
   t.match((await call('GET', path)).at('status.conditions'), [
     { type: 'NamesAccepted', status: 'True' },
@@ -417,18 +417,18 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
   ]);
   const served = async () => (await call('GET', `/apis/${otherGroup}/v1/crontabs`)).code;
   t.equal(await served(), 404);
-  const corrected = { conversion: { webhook: { clientConfig: { caBundle: hook.caBundle } } } };
+  const correctedSpec = { conversion: { webhook: { clientConfig: { caBundle: hook.caBundle } } } };
   const headers = { 'content-type': 'application/merge-patch+json' };
-  t.equal((await call('PATCH', path, { body: { spec: corrected }, headers })).code, 200);
+  t.equal((await call('PATCH', path, { body: { spec: correctedSpec }, headers })).code, 200);
   await eventually('served', async () => (await served()) === 200);
 });
 
 t.test('a no-op write migrates an object to the new storage version', async (t) => {
   const { server, call } = await startWithWebhook(t);
   const patch = (path: string, body: object) => call('PATCH', path, { headers: merge, body });
-  const definition = `${crds}/crontabs.${group}`;
-  for (const name of ['a', 'forgotten']) await call('POST', beta, { body: cronTab(name, 'x:1') });
-  const touch = async () => (await patch(`${beta}/a`, {})).at('metadata.resourceVersion');
+  const definition = `${crdsPath}/crontabs.${group}`;
+  for (const name of ['a', 'forgotten']) await call('POST', v1beta1Path, { body: makeBetaCronTab(name, 'x:1') });
+  const touch = async () => (await patch(`${v1beta1Path}/a`, {})).at('metadata.resourceVersion');
   const initialVersion = await touch();
   t.equal(await touch(), initialVersion, 'an object in the storage version is not written');
   await patch(definition, { spec: { versions: versions('v1beta1') } });
@@ -438,8 +438,8 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   await patch(`${definition}/status`, { status: { storedVersions: ['v1beta1'] } });
   await patch(definition, { spec: { versions: versions('v1beta1').slice(1), conversion: null } });
   await eventually('removed', async () => (await call('GET', `${v1}/a`)).code === 404);
-  t.match((await call('GET', `${beta}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
-  for (const path of [`${beta}/forgotten`, beta])
+  t.match((await call('GET', `${v1beta1Path}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
+  for (const path of [`${v1beta1Path}/forgotten`, v1beta1Path])
     t.match(
       outcome(await call('GET', path)),
       /^500 .*invalid group\/version/,

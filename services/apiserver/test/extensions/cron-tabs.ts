@@ -70,14 +70,14 @@ export const version = {
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };
-export const cronTabs: CrdNames = {
+export const cronTabNames: CrdNames = {
   plural: 'crontabs',
   kind: 'CronTab',
   shortNames: ['ct'],
   categories: ['all'],
 };
 
-export function crdOf(names: CrdNames, versions: readonly object[] = [version], group = 'stable.example.com') {
+export function makeCrd(names: CrdNames, versions: readonly object[] = [version], group = 'stable.example.com') {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -86,8 +86,8 @@ export function crdOf(names: CrdNames, versions: readonly object[] = [version], 
   };
 }
 
-export const collection = '/apis/stable.example.com/v1/namespaces/default/crontabs';
+export const cronTabsPath = '/apis/stable.example.com/v1/namespaces/default/crontabs';
 
-export function cronTab(name: string, spec: object, apiVersion = 'stable.example.com/v1') {
+export function makeCronTab(name: string, spec: object, apiVersion = 'stable.example.com/v1') {
   return { apiVersion, kind: 'CronTab', metadata: { name }, spec };
 }

@@ -1,17 +1,17 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
-import { collection, crdOf, cronTab, cronTabs, schema, stringSchema, version } from './cron-tabs.js';
+import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, schema, stringSchema, version } from './cron-tabs.js';
 
-const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
+const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };
-const apply = { 'content-type': 'application/apply-patch+yaml' };
+const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
-async function createCrd(server: TestServer, crd: ReturnType<typeof crdOf>): Promise<void> {
-  const response = await server.call('POST', crds, { body: crd });
+async function createCrd(server: TestServer, crd: ReturnType<typeof makeCrd>): Promise<void> {
+  const response = await server.call('POST', crdsPath, { body: crd });
   if (response.code !== 201) throw new Error(response.text);
-  const path = `${crds}/${crd.metadata.name}`;
+  const path = `${crdsPath}/${crd.metadata.name}`;
   await eventually('established', async () => {
     const { json } = await server.call('GET', path);
     return JSON.stringify(json).includes('"type":"Established","status":"True"');
@@ -34,29 +34,29 @@ const outcome = (response: ApiResult) => `${response.code} ${String(response.at(
 
 t.test('every apiserver serves the objects of a new CRD immediately', async (t) => {
   const [firstServer, secondServer] = await twoServers(t);
-  t.equal((await firstServer.call('GET', collection)).code, 404);
-  await createCrd(firstServer, crdOf(cronTabs));
+  t.equal((await firstServer.call('GET', cronTabsPath)).code, 404);
+  await createCrd(firstServer, makeCrd(cronTabNames));
 
-  const made = await secondServer.call('POST', collection, {
-    body: cronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
+  const made = await secondServer.call('POST', cronTabsPath, {
+    body: makeCronTab('a', { cronSpec: '* * * * */5', unknown: 1, extra: { any: { thing: [1] } } }),
   });
   t.match(made, { code: 201, json: { metadata: { generation: 1 } } });
   t.equal(made.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
   t.strictSame(made.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
-  t.strictSame((await firstServer.call('GET', `${collection}/a`)).json, made.json);
+  t.strictSame((await firstServer.call('GET', `${cronTabsPath}/a`)).json, made.json);
 
   const strict = { fieldValidation: 'Strict' };
   t.equal(
     outcome(
-      await firstServer.call('POST', collection, {
-        body: cronTab('b', { cronSpec: '* * * * *', nope: 1 }),
+      await firstServer.call('POST', cronTabsPath, {
+        body: makeCronTab('b', { cronSpec: '* * * * *', nope: 1 }),
         query: strict,
       }),
     ),
     '400 CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.nope"',
   );
-  const ignored = await firstServer.call('POST', collection, {
-    body: cronTab('b', { cronSpec: '* * * * *', nope: 1, color: 'red' }),
+  const ignored = await firstServer.call('POST', cronTabsPath, {
+    body: makeCronTab('b', { cronSpec: '* * * * *', nope: 1, color: 'red' }),
     query: { fieldValidation: 'Ignore' },
   });
   t.match(ignored, { code: 201, headers: { warning: undefined } });
@@ -77,10 +77,10 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
     ]);
     const groups = await server.call('GET', '/apis');
     t.match(groups.text, '"preferredVersion":{"groupVersion":"stable.example.com/v1","version":"v1"}');
-    const aggregated = await server.call('GET', '/apis', {
+    const aggregatedDiscovery = await server.call('GET', '/apis', {
       headers: { accept: 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList' },
     });
-    t.match(aggregated.text, '"responseKind":{"group":"stable.example.com","version":"v1","kind":"CronTab"}');
+    t.match(aggregatedDiscovery.text, '"responseKind":{"group":"stable.example.com","version":"v1","kind":"CronTab"}');
     t.match((await server.call('GET', '/openapi/v3')).text, '"apis/stable.example.com/v1"');
     const document = await server.call('GET', '/openapi/v3/apis/stable.example.com/v1');
     t.match(document.text, '"com.example.stable.v1.CronTab":');
@@ -89,7 +89,7 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
 
 t.test("errors match Kubernetes' messages, with their paths", async (t) => {
   const [server] = await twoServers(t);
-  await createCrd(server, crdOf(cronTabs));
+  await createCrd(server, makeCrd(cronTabNames));
   const rulesSkippedError =
     '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
   const cases: readonly (readonly [object, string])[] = [
@@ -119,17 +119,17 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
   ];
   for (const [spec, message] of cases)
     t.equal(
-      outcome(await server.call('POST', collection, { body: cronTab('x', spec) })),
+      outcome(await server.call('POST', cronTabsPath, { body: makeCronTab('x', spec) })),
       `422 CronTab.stable.example.com "x" is invalid: ${message}`,
     );
   t.equal(
-    (await server.call('POST', collection, { body: cronTab('x', { cronSpec: '* * * * *', image: 'i' }) }))
+    (await server.call('POST', cronTabsPath, { body: makeCronTab('x', { cronSpec: '* * * * *', image: 'i' }) }))
       .code,
     201,
   );
   t.equal(
     outcome(
-      await server.call('PATCH', `${collection}/x`, { body: { spec: { image: 'j' } }, headers: merge }),
+      await server.call('PATCH', `${cronTabsPath}/x`, { body: { spec: { image: 'j' } }, headers: merge }),
     ),
     '422 CronTab.stable.example.com "x" is invalid: spec: Invalid value: "object": image is immutable',
   );
@@ -137,13 +137,13 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
 
 t.test('custom resources support /status, /scale and metadata.generation', async (t) => {
   const [server] = await twoServers(t);
-  await createCrd(server, crdOf(cronTabs));
-  const path = `${collection}/x`;
-  const body = { ...cronTab('x', { cronSpec: '* * * * *' }), status: { replicas: 7 } };
-  const made = await server.call('POST', collection, { body });
+  await createCrd(server, makeCrd(cronTabNames));
+  const path = `${cronTabsPath}/x`;
+  const body = { ...makeCronTab('x', { cronSpec: '* * * * *' }), status: { replicas: 7 } };
+  const made = await server.call('POST', cronTabsPath, { body });
   t.equal(made.at('status'), undefined, 'status is written through /status alone');
   const status = { replicas: 3, labelSelector: 'a=b' };
-  const withoutResourceVersion = { ...cronTab('x', {}), status };
+  const withoutResourceVersion = { ...makeCronTab('x', {}), status };
   t.equal(
     outcome(await server.call('PUT', `${path}/status`, { body: withoutResourceVersion })),
     '422 crontabs.stable.example.com "x" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
@@ -176,16 +176,16 @@ t.test('custom resources support /status, /scale and metadata.generation', async
 
 t.test('patches, server-side apply and lists', async (t) => {
   const [server, otherServer] = await twoServers(t);
-  await createCrd(server, crdOf(cronTabs));
-  const path = `${collection}/x`;
+  await createCrd(server, makeCrd(cronTabNames));
+  const path = `${cronTabsPath}/x`;
   const applyAs = (fieldManager: string, spec: object, force = 'false') =>
-    server.call('PATCH', path, { body: cronTab('x', spec), headers: apply, query: { fieldManager, force } });
+    server.call('PATCH', path, { body: makeCronTab('x', spec), headers: applyHeaders, query: { fieldManager, force } });
   t.equal(
     (await applyAs('one', { cronSpec: '* * * * *', color: 'red', ports: [{ name: 'a', port: 1 }] })).code,
     201,
   );
-  const both = await applyAs('two', { ports: [{ name: 'b', port: 2 }] });
-  t.strictSame(both.at('spec.ports'), [
+  const secondApply = await applyAs('two', { ports: [{ name: 'b', port: 2 }] });
+  t.strictSame(secondApply.at('spec.ports'), [
     { name: 'a', port: 1 },
     { name: 'b', port: 2 },
   ]);
@@ -198,7 +198,7 @@ t.test('patches, server-side apply and lists', async (t) => {
     [{ name: 'a', port: 1 }],
     'omitted items are removed',
   );
-  t.notMatch(both.text, '"f:replicas"', 'a default has no owner');
+  t.notMatch(secondApply.text, '"f:replicas"', 'a default has no owner');
   const routed = await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] });
   t.equal(
     (await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] })).text,
@@ -211,12 +211,12 @@ t.test('patches, server-side apply and lists', async (t) => {
   const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
   t.equal((await server.call('PATCH', path, { body: {}, headers: strategic })).code, 415);
 
-  await otherServer.call('POST', collection, { body: cronTab('y', { cronSpec: '1 * * * *', color: 'blue' }) });
-  const selected = (await server.call('GET', collection, { query: { fieldSelector: 'spec.color=blue' } }))
+  await otherServer.call('POST', cronTabsPath, { body: makeCronTab('y', { cronSpec: '1 * * * *', color: 'blue' }) });
+  const selected = (await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.color=blue' } }))
     .json;
   t.match(selected, { kind: 'CronTabList', items: [{ metadata: { name: 'y' } }] });
-  t.equal((await server.call('GET', collection, { query: { fieldSelector: 'spec.image=x' } })).code, 400);
-  const printed = await server.call('GET', collection, { headers: table });
+  t.equal((await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.image=x' } })).code, 400);
+  const printed = await server.call('GET', cronTabsPath, { headers: table });
   t.match(printed.at('columnDefinitions'), [
     { name: 'Name', format: 'name' },
     { name: 'Spec', description: 'when' },
@@ -240,21 +240,21 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
     properties: { spec: { type: 'object', properties: { template } } },
   };
   const embeddedVersion = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } };
-  await createCrd(server, crdOf(cronTabs, [embeddedVersion]));
+  await createCrd(server, makeCrd(cronTabNames, [embeddedVersion]));
   const spec = {
     template: { apiVersion: 'v1', kind: 'Any', metadata: { name: 'inner', bogus: 1 }, free: 1 },
   };
-  const body = cronTab('x', spec);
+  const body = makeCronTab('x', spec);
   const query = { fieldManager: 'one', fieldValidation: 'Strict' };
   t.match(
-    outcome(await server.call('PATCH', `${collection}/x`, { body, headers: apply, query })),
+    outcome(await server.call('PATCH', `${cronTabsPath}/x`, { body, headers: applyHeaders, query })),
     /^500 .*: \.spec\.template\.metadata\.bogus: field not declared in schema$/,
   );
   t.match(
-    outcome(await server.call('POST', collection, { body, query })),
+    outcome(await server.call('POST', cronTabsPath, { body, query })),
     /"spec\.template\.metadata\.bogus"$/,
   );
-  const made = await server.call('POST', collection, { body });
+  const made = await server.call('POST', cronTabsPath, { body });
   t.match(String(made.headers.warning), 'spec.template.metadata.bogus');
   t.strictSame(made.at('spec.template'), {
     apiVersion: 'v1',
@@ -274,9 +274,9 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     ...overrides,
   });
   const names = { plural: 'crontabs', kind: 'CronTab' };
-  await createCrd(server, crdOf(names, [simple('v1', { storage: true }, { a: stringSchema, b: stringSchema })]));
-  await server.call('POST', collection, { body: cronTab('x', { a: 'a', b: 'b' }) });
-  const path = `${crds}/crontabs.stable.example.com`;
+  await createCrd(server, makeCrd(names, [simple('v1', { storage: true }, { a: stringSchema, b: stringSchema })]));
+  await server.call('POST', cronTabsPath, { body: makeCronTab('x', { a: 'a', b: 'b' }) });
+  const path = `${crdsPath}/crontabs.stable.example.com`;
   const versions = [
     simple('v1', {}, { a: stringSchema, c: { type: 'string', default: 'd' } }),
     simple('v2', { storage: true }, { a: stringSchema }),
@@ -287,15 +287,15 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     'served anew',
     async () => (await otherServer.call('GET', '/apis/stable.example.com/v2')).code === 200,
   );
-  t.match((await otherServer.call('GET', `${collection}/x`)).json, {
+  t.match((await otherServer.call('GET', `${cronTabsPath}/x`)).json, {
     apiVersion: 'stable.example.com/v1',
     spec: { a: 'a', b: undefined, c: 'd' },
   });
-  const v2Response = await otherServer.call('GET', `${collection.replace('/v1/', '/v2/')}/x`);
+  const v2Response = await otherServer.call('GET', `${cronTabsPath.replace('/v1/', '/v2/')}/x`);
   t.match(v2Response.json, { apiVersion: 'stable.example.com/v2', spec: { a: 'a', c: undefined } });
-  const beta = await otherServer.call('GET', `${collection.replace('/v1/', '/v1beta1/')}/x`);
+  const betaResponse = await otherServer.call('GET', `${cronTabsPath.replace('/v1/', '/v1beta1/')}/x`);
   t.equal(
-    beta.headers.warning,
+    betaResponse.headers.warning,
     '299 - "stable.example.com/v1beta1 CronTab is deprecated; use stable.example.com/v2 CronTab"',
   );
   t.strictSame((await server.call('GET', path)).at('status.storedVersions'), ['v1', 'v2']);
@@ -305,10 +305,10 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
 
 t.test('names that are in use are refused', async (t) => {
   const [server] = await twoServers(t);
-  await createCrd(server, crdOf(cronTabs));
-  const made = crdOf({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
-  t.equal((await server.call('POST', crds, { body: made })).code, 201);
-  const path = `${crds}/others.stable.example.com`;
+  await createCrd(server, makeCrd(cronTabNames));
+  const made = makeCrd({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
+  t.equal((await server.call('POST', crdsPath, { body: made })).code, 201);
+  const path = `${crdsPath}/others.stable.example.com`;
   await eventually('decided', async () => (await server.call('GET', path)).text.includes('NamesAccepted'));
   t.match((await server.call('GET', path)).at('status.conditions'), [
     {
@@ -320,7 +320,7 @@ t.test('names that are in use are refused', async (t) => {
     { type: 'Established', status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' },
   ]);
   t.equal((await server.call('GET', '/apis/stable.example.com/v1/others')).code, 404);
-  await server.call('DELETE', `${crds}/crontabs.stable.example.com`);
+  await server.call('DELETE', `${crdsPath}/crontabs.stable.example.com`);
   await eventually(
     'served when the names are free',
     async () => (await server.call('GET', '/apis/stable.example.com/v1/others')).code === 200,
@@ -332,7 +332,7 @@ async function watchToEnd(server: TestServer): Promise<string[]> {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const stream = await transport.stream({
     method: 'GET',
-    path: collection,
+    path: cronTabsPath,
     query: { watch: 'true' },
     signal: new AbortController().signal,
   });
@@ -345,31 +345,31 @@ async function watchToEnd(server: TestServer): Promise<string[]> {
 
 t.test('objects are deleted before their CRD', async (t) => {
   const [server, otherServer] = await twoServers(t);
-  await createCrd(server, crdOf(cronTabs));
-  await server.call('POST', collection, { body: cronTab('x', { cronSpec: '* * * * *' }) });
+  await createCrd(server, makeCrd(cronTabNames));
+  await server.call('POST', cronTabsPath, { body: makeCronTab('x', { cronSpec: '* * * * *' }) });
   const held = {
-    ...cronTab('held', { cronSpec: '* * * * *' }),
+    ...makeCronTab('held', { cronSpec: '* * * * *' }),
     metadata: { name: 'held', finalizers: ['e.com/f'] },
   };
-  await server.call('POST', collection, { body: held });
-  const path = `${crds}/crontabs.stable.example.com`;
+  await server.call('POST', cronTabsPath, { body: held });
+  const path = `${crdsPath}/crontabs.stable.example.com`;
   const watched = [watchToEnd(server), watchToEnd(otherServer)];
   const gone = await otherServer.call('DELETE', path);
   t.match(gone.json, {
     metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
     status: { conditions: [{}, {}, { type: 'Terminating', status: 'True' }] },
   });
-  await eventually('emptied', async () => (await server.call('GET', `${collection}/x`)).code === 404);
+  await eventually('emptied', async () => (await server.call('GET', `${cronTabsPath}/x`)).code === 404);
   t.equal(
     (await server.call('GET', path)).code,
     200,
     'the CRD remains while one of its objects has a finalizer',
   );
   t.equal(
-    outcome(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),
+    outcome(await server.call('POST', cronTabsPath, { body: makeCronTab('new', { cronSpec: '* * * * *' }) })),
     '403 crontabs.stable.example.com "new" is forbidden: create not allowed while custom resource definition is terminating',
   );
-  await server.call('PATCH', `${collection}/held`, {
+  await server.call('PATCH', `${cronTabsPath}/held`, {
     body: { metadata: { finalizers: null } },
     headers: merge,
   });
@@ -377,7 +377,7 @@ t.test('objects are deleted before their CRD', async (t) => {
   for (const types of await Promise.all(watched))
     t.equal(types.filter((type) => type === 'DELETED').length, 2, 'watches report the deletions');
   for (const instance of [server, otherServer]) {
-    await eventually('not served', async () => (await instance.call('GET', collection)).code === 404);
+    await eventually('not served', async () => (await instance.call('GET', cronTabsPath)).code === 404);
     await eventually(
       'not in discovery',
       async () => !(await instance.call('GET', '/apis')).text.includes('stable.example.com'),
@@ -388,7 +388,7 @@ t.test('objects are deleted before their CRD', async (t) => {
 t.test('custom kinds with the name of a built-in one are not confused with it', async (t) => {
   const [server] = await twoServers(t);
   const freeFormSchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-  const any = {
+  const schemalessVersion = {
     name: 'v1',
     served: true,
     storage: true,
@@ -396,7 +396,7 @@ t.test('custom kinds with the name of a built-in one are not confused with it', 
   };
   for (const kind of ['Node', 'Namespace']) {
     const plural = `${kind.toLowerCase()}s`;
-    await createCrd(server, crdOf({ plural, kind }, [any]));
+    await createCrd(server, makeCrd({ plural, kind }, [schemalessVersion]));
     const path = `/apis/stable.example.com/v1/namespaces/default/${plural}`;
     const body = {
       apiVersion: 'stable.example.com/v1',
@@ -414,12 +414,12 @@ t.test('custom kinds with the name of a built-in one are not confused with it', 
 t.test('a CRD whose rules do not compile is refused', async (t) => {
   const [server] = await twoServers(t);
   const rules = [{ rule: 'self.nothing > 1' }];
-  const broken = {
+  const invalidVersion = {
     ...version,
     schema: { openAPIV3Schema: { ...schema, 'x-kubernetes-validations': rules } },
   };
   t.equal(
-    outcome(await server.call('POST', crds, { body: crdOf(cronTabs, [broken]) })),
+    outcome(await server.call('POST', crdsPath, { body: makeCrd(cronTabNames, [invalidVersion]) })),
     '422 CustomResourceDefinition.apiextensions.k8s.io "crontabs.stable.example.com" is invalid: spec.validation.openAPIV3Schema.x-kubernetes-validations[0].rule: Invalid value: {"Rule":"self.nothing \\u003e 1","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}: compilation failed: ERROR: <input>:1:5: undefined field \'nothing\'\n | self.nothing > 1\n | ....^',
   );
 });
@@ -427,15 +427,15 @@ t.test('a CRD whose rules do not compile is refused', async (t) => {
 t.test('a CRD that is deleted while its status is being written disappears', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const made = crdOf({ plural: 'crontabs', kind: 'CronTab' });
-  const path = `${crds}/${made.metadata.name}`;
+  const made = makeCrd({ plural: 'crontabs', kind: 'CronTab' });
+  const path = `${crdsPath}/${made.metadata.name}`;
   server.store.afterTxn = async ({ success: [firstOperation] }) => {
     if (firstOperation?.type !== 'put' || !Buffer.from(firstOperation.value).includes('InitialNamesAccepted')) return;
     server.store.afterTxn = () => undefined;
     await server.call('DELETE', path);
     // This list returns only after the cache has seen the deletion.
-    await server.call('GET', crds);
+    await server.call('GET', crdsPath);
   };
-  t.equal((await server.call('POST', crds, { body: made })).code, 201);
+  t.equal((await server.call('POST', crdsPath, { body: made })).code, 201);
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
 });

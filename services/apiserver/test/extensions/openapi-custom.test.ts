@@ -14,8 +14,8 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
   const protobuf = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
   const json = async () =>
     (await call('GET', '/openapi/v2', { headers: { accept: 'application/json' } })).json;
-  const binary = async () => call('GET', '/openapi/v2', { headers: { accept: protobuf } });
-  const documentBefore = await binary();
+  const getProtobufDocument = async () => call('GET', '/openapi/v2', { headers: { accept: protobuf } });
+  const documentBefore = await getProtobufDocument();
   const schema = {
     type: 'object',
     properties: {
@@ -104,15 +104,15 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     'the built-in paths stay',
   );
 
-  const documentAfter = await binary();
+  const documentAfter = await getProtobufDocument();
   t.ok(Buffer.from(documentAfter.bytes).subarray(0, documentBefore.bytes.length).equals(Buffer.from(documentBefore.bytes)));
   t.ok(Buffer.from(documentAfter.bytes).subarray(documentBefore.bytes.length).includes(schemaName));
   t.not(documentAfter.headers.etag, documentBefore.headers.etag);
-  t.equal((await binary()).headers.etag, documentAfter.headers.etag, 'the ETag is stable');
+  t.equal((await getProtobufDocument()).headers.etag, documentAfter.headers.etag, 'the ETag is stable');
 
   await call('DELETE', `${definitions}/${name}`);
   await eventually('the definition is removed', async () => (await definitionOf(schemaName)) === undefined);
-  t.equal((await binary()).headers.etag, documentBefore.headers.etag);
+  t.equal((await getProtobufDocument()).headers.etag, documentBefore.headers.etag);
 });
 
 t.test('OpenAPI v2 lets the defaults and enums of a CRD schema have any type', async (t) => {

@@ -10,7 +10,7 @@ fc.configureGlobal({ seed: 1 });
  */
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };
-const apply = { 'content-type': 'application/apply-patch+yaml' };
+const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
 const fieldNames = fc.constantFrom(
   'a',
   'b',
@@ -144,8 +144,8 @@ t.test('custom objects with random content cause no unexpected server error', as
       const plural = `x${crdCount}`;
       const made = await server.call('POST', definitions, { body: definition(plural, { spec }) });
       if (made.code !== 201) throw new Error(made.text);
-      const collection = `/apis/fuzz.example.com/v1/${plural}`;
-      await eventually('served', async () => (await server.call('GET', collection)).code === 200);
+      const collectionPath = `/apis/fuzz.example.com/v1/${plural}`;
+      await eventually('served', async () => (await server.call('GET', collectionPath)).code === 200);
       for (const [index, spec] of values.entries()) {
         const body = {
           apiVersion: 'fuzz.example.com/v1',
@@ -153,18 +153,18 @@ t.test('custom objects with random content cause no unexpected server error', as
           metadata: { name: `o${index}` },
           spec,
         };
-        const path = `${collection}/o${index}`;
-        const createResponse = await server.call('POST', collection, { body });
+        const path = `${collectionPath}/o${index}`;
+        const createResponse = await server.call('POST', collectionPath, { body });
         const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: merge });
-        const applied = await server.call('PATCH', path, {
+        const applyResponse = await server.call('PATCH', path, {
           body,
-          headers: apply,
+          headers: applyHeaders,
           query: { fieldManager: 'fuzz', force: 'true' },
         });
         for (const response of [createResponse, patched]) if (response.code >= 500) throw new Error(response.text);
         // Kubernetes also returns 500 for an apply that does not fit the schema.
-        if (applied.code >= 500 && !applied.text.includes('failed to create typed patch object'))
-          throw new Error(applied.text);
+        if (applyResponse.code >= 500 && !applyResponse.text.includes('failed to create typed patch object'))
+          throw new Error(applyResponse.text);
         const got = await server.call('GET', path);
         if (got.code === 404) continue;
         const put = await server.call('PUT', path, { body: got.json });

@@ -80,7 +80,7 @@ function resourceLists(type: FieldType, value: unknown): Record<string, unknown>
 }
 
 t.test('quantities are rounded up to 1m in every ResourceList of an object', async (t) => {
-  const amounts = samples
+  const cpuAmounts = samples
     .filter(({ kind }) => ['', 'apps', 'batch'].includes(kind.group))
     .flatMap(({ kind, value }) => {
       const copy = structuredClone(value);
@@ -89,6 +89,6 @@ t.test('quantities are rounded up to 1m in every ResourceList of an object', asy
       roundResources(kind, copy);
       return lists.map(({ cpu }) => cpu);
     });
-  t.ok(amounts.length > 50, `${amounts.length} lists`);
-  t.strictSame([...new Set(amounts)], ['1m']);
+  t.ok(cpuAmounts.length > 50, `${cpuAmounts.length} lists`);
+  t.strictSame([...new Set(cpuAmounts)], ['1m']);
 });

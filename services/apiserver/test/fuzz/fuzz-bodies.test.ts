@@ -69,7 +69,7 @@ function mutated(
   mutations: readonly { what: string; at: number; length: number; by: Uint8Array; bit: number }[],
 ): Uint8Array {
   let out = Buffer.from(bytes);
-  for (const { what: operation, at, length, by, bit } of mutations) {
+  for (const { what: operation, at, length, by: insertedBytes, bit } of mutations) {
     const offset = out.length === 0 ? 0 : at % out.length;
     const piece = out.subarray(offset, offset + length);
     if (operation === 'flip' && out.length > 0) out.writeUInt8((out[offset] ?? 0) ^ (1 << bit), offset);
@@ -77,7 +77,7 @@ function mutated(
     if (operation === 'end') out = Buffer.from(out.subarray(0, offset));
     if (operation === 'cut') out = Buffer.concat([out.subarray(0, offset), out.subarray(offset + length)]);
     if (operation === 'double') out = Buffer.concat([out.subarray(0, offset), piece, out.subarray(offset)]);
-    if (operation === 'insert') out = Buffer.concat([out.subarray(0, offset), by, out.subarray(offset)]);
+    if (operation === 'insert') out = Buffer.concat([out.subarray(0, offset), insertedBytes, out.subarray(offset)]);
   }
   return new Uint8Array(out);
 }
@@ -138,7 +138,7 @@ t.test('random bodies of each content type cause no unexpected server error', as
 });
 
 /** Small bodies that would need much time or memory if they were parsed carelessly. */
-const bombs: readonly (readonly [name: string, type: string, body: string])[] = [
+const expensiveBodies: readonly (readonly [name: string, type: string, body: string])[] = [
   ['deep JSON lists', 'application/json', `{"a":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
   ['deep JSON objects', 'application/json', `${'{"a":'.repeat(100_000)}1${'}'.repeat(100_000)}`],
   ['deep JSON without an end', 'application/json', '['.repeat(1_000_000)],
@@ -195,7 +195,7 @@ const bombs: readonly (readonly [name: string, type: string, body: string])[] = 
   ['NUL in a key', 'application/json', '{"metadata":{"name":"a","annotations":{"a\\u0000":"b"}}}'],
 ];
 
-for (const [name, type, body] of bombs) {
+for (const [name, type, body] of expensiveBodies) {
   for (const path of ['/api/v1/namespaces/default/pods', '/api/v1/namespaces/default/configmaps']) {
     t.test(`${name} to ${path.split('/').at(-1)}`, async (t) => {
       const headers = { 'content-type': type };

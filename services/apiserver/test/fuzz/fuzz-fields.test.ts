@@ -51,7 +51,7 @@ function lostFields(sent: unknown, returnedValue: unknown, path: string): string
   return Object.is(sent, returnedValue) ? [] : [`${path}: ${JSON.stringify(sent)} became ${JSON.stringify(returnedValue)}`];
 }
 
-function bodyOf(kind: (typeof kinds)[number], fields: Record<string, unknown>, name = 'sample') {
+function makeBody(kind: (typeof kinds)[number], fields: Record<string, unknown>, name = 'sample') {
   return { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name }, ...fields };
 }
 
@@ -67,7 +67,7 @@ const sampleOf = (kind: (typeof kinds)[number]) => {
     cells: _cells,
     ...fields
   } = samples[`${groupVersionOf(kind)} ${kind.kind}`] ?? samples[kind.kind] ?? {};
-  return bodyOf(kind, fields, name);
+  return makeBody(kind, fields, name);
 };
 
 let acceptedCount = 0;
@@ -93,7 +93,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       let [got, put] = await update();
       // The server writes the status of some new objects, such as CustomResourceDefinitions.
       for (let attempt = 0; put.code === 409 && attempt < 10; attempt += 1) [got, put] = await update();
-      const again = await send(server, { method: 'GET', path: samplePath });
+      const secondGet = await send(server, { method: 'GET', path: samplePath });
       await send(server, { method: 'DELETE', path: samplePath, body: { gracePeriodSeconds: 0 } });
       // Defaults replace zero values.
       const isDefaulted = (loss: string) => /: (0|"") became (?!undefined)/.test(loss);
@@ -102,7 +102,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       // The stringData of a Secret replaces its data with the same keys.
       const replaced = Object.keys(decoded.stringData ?? {}).map((key) => `data.${key}:`);
       const ignored = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replaced];
-      for (const response of [made, got, put, again]) {
+      for (const response of [made, got, put, secondGet]) {
         const losses = lostFields(fields, response.json, '').filter(
           (loss) => !isDefaulted(loss) && !ignored.some((field) => loss.startsWith(field)),
         );
@@ -124,7 +124,7 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
     };
     assertRoundTrip(sampleOf(kind));
     const property = fc.asyncProperty(fc.gen(), async (draw) => {
-      assertRoundTrip(bodyOf(kind, randomObject(draw, kind.schema, 0)));
+      assertRoundTrip(makeBody(kind, randomObject(draw, kind.schema, 0)));
     });
     await checkProperty(t, 'a field', property, runCount);
   });

@@ -83,7 +83,7 @@ const scalars = fc.oneof(
   fc.constantFrom(null, 0, 1, -1, 'a', '', 'x', 'delete', 'replace', 'merge', 'TCP', true, 2 ** 53, 1e300),
   fc.string({ maxLength: 8 }),
 );
-const anything = fc.letrec((tie) => ({
+const randomJson = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 6, depthSize: 'medium' },
     scalars,
@@ -99,15 +99,15 @@ const operation = fc.record(
     op: fc.constantFrom('add', 'remove', 'replace', 'move', 'copy', 'test', 'x'),
     path: pointer,
     from: pointer,
-    value: anything,
+    value: randomJson,
   },
   { requiredKeys: ['op', 'path'] },
 );
 const types = {
-  'application/json-patch+json': fc.oneof(fc.array(operation, { maxLength: 4 }), anything),
-  'application/merge-patch+json': anything,
-  'application/strategic-merge-patch+json': anything,
-  'application/apply-patch+yaml': anything,
+  'application/json-patch+json': fc.oneof(fc.array(operation, { maxLength: 4 }), randomJson),
+  'application/merge-patch+json': randomJson,
+  'application/strategic-merge-patch+json': randomJson,
+  'application/apply-patch+yaml': randomJson,
 };
 
 /** Sends a patch and checks that the stored object is either unchanged or equal to the response. */

@@ -82,7 +82,7 @@ const continueToken = fc.oneof(
   fc.constant(token),
   fc
     .tuple(fc.nat({ max: token.length }), fc.constantFrom('', 'A', '=', '%'))
-    .map(([index, by]) => token.slice(0, index) + by + token.slice(index + 1)),
+    .map(([index, replacement]) => token.slice(0, index) + replacement + token.slice(index + 1)),
   fc
     .record({ v: parameterValue, rv: fc.oneof(fc.integer(), parameterValue), start: parameterValue })
     .map((parts) => Buffer.from(JSON.stringify(parts)).toString('base64url')),

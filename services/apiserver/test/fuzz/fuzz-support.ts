@@ -45,16 +45,16 @@ export async function send(server: TestServer, request: FuzzRequest): Promise<Fu
       ? request.body
       : new TextEncoder().encode(JSON.stringify(request.body));
   const cpuUsageBefore = process.cpuUsage();
-  const control = new AbortController();
+  const controller = new AbortController();
   const stream = await transport.stream({
     ...request,
     ...(body === undefined ? { body: undefined } : { body }),
-    signal: control.signal,
+    signal: controller.signal,
   });
   const isStream = isWatch(request) && stream.code === 200;
   const chunks: Uint8Array[] = [];
   if (!isStream) for await (const { bytes } of stream) chunks.push(bytes);
-  control.abort();
+  controller.abort();
   stream.cancel();
   const { user, system } = process.cpuUsage(cpuUsageBefore);
   const text = Buffer.concat(chunks).toString();

@@ -56,19 +56,19 @@ function randomScalar(draw: Draw, type: string): unknown {
 }
 
 /** Returns a random value of this type, and sometimes one of a wrong type. */
-function randomValue(draw: Draw, type: FieldType, depth: number, allowed: readonly string[]): unknown {
+function randomValue(draw: Draw, type: FieldType, depth: number, enumValues: readonly string[]): unknown {
   if (draw(fc.integer, { min: 0, max: 400 }) === 0) return draw(fc.constantFrom, 1, 'x', [], {}, null, true);
   switch (type.is) {
     case 'scalar':
-      if (allowed.length > 0 && draw(fc.integer, { min: 0, max: 5 }) > 0)
-        return allowed[draw(fc.nat, { max: allowed.length - 1 })];
+      if (enumValues.length > 0 && draw(fc.integer, { min: 0, max: 5 }) > 0)
+        return enumValues[draw(fc.nat, { max: enumValues.length - 1 })];
       return randomScalar(draw, type.scalar);
     case 'list':
       return Array.from({ length: draw(fc.nat, { max: 2 }) }, () =>
-        randomValue(draw, type.of, depth + 1, allowed),
+        randomValue(draw, type.of, depth + 1, enumValues),
       );
     case 'map':
-      return { [draw(() => sampleStrings)]: randomValue(draw, type.of, depth + 1, allowed) };
+      return { [draw(() => sampleStrings)]: randomValue(draw, type.of, depth + 1, enumValues) };
     case 'object':
       return depth > depthMax ? {} : randomObject(draw, type.name, depth);
     default:
@@ -83,8 +83,8 @@ export function randomObject(draw: Draw, typeName: string, depth: number): Recor
   for (const [name, field] of objectType(typeName)) {
     if (['apiVersion', 'kind'].includes(name) || (depth === 0 && name === 'metadata')) continue;
     const isRequired = field.required || name === 'spec';
-    const chance = draw(fc.nat, { max: 9 });
-    if (isRequired ? chance > 1 : chance > 5 + Math.min(depth, 2))
+    const diceRoll = draw(fc.nat, { max: 9 });
+    if (isRequired ? diceRoll > 1 : diceRoll > 5 + Math.min(depth, 2))
       result[name] = randomValue(draw, field.type, depth + 1, enums[name] ?? []);
   }
   return result;

@@ -82,13 +82,13 @@ t.test('a retried apply owns only the fields that it sent', async (t) => {
   stale.store.watchDelayMs = 4_000;
   const labels = { changed: 'yes' };
   await otherServer.call('PATCH', `${servicesPath}/web`, { body: { metadata: { labels } }, headers: merge });
-  const applied = await stale.call('PATCH', `${servicesPath}/web`, {
+  const applyResponse = await stale.call('PATCH', `${servicesPath}/web`, {
     body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'applier' },
   });
-  t.equal(applied.code, 200);
-  const entries = applied.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
+  t.equal(applyResponse.code, 200);
+  const entries = applyResponse.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
   const applierEntry = entries.find(({ manager }) => manager === 'applier');
   const item = { '.': {}, 'f:name': {}, 'f:port': {} };
   t.strictSame(applierEntry?.fieldsV1, {

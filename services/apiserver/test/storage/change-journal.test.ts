@@ -18,7 +18,7 @@ const telemetry = createTelemetry({
 const server = await readyServer(undefined, undefined, undefined, { telemetry });
 t.teardown(() => server.stop());
 const { call } = server;
-const core = '/api/v1/namespaces/default';
+const namespacePath = '/api/v1/namespaces/default';
 const merge = (path: string, body: object) =>
   call('PATCH', path, { body, headers: { 'content-type': 'application/merge-patch+json' } });
 const podSpec = { containers: [{ name: 'web', image: 'web' }] };
@@ -31,11 +31,11 @@ function recordsOf(name: string): ChangeRecord[] {
 t.test('each write is reported with its time, its author and the revision that it replaced', async (t) => {
   const startedAtMs = telemetry.tracer.nowMs();
   const body = { metadata: { name: 'colours' }, data: { sky: 'blue' } };
-  await call('POST', `${core}/configmaps`, { body, query: { dryRun: 'All' } });
-  const createResponse = await call('POST', `${core}/configmaps`, { body, query: { fieldManager: 'painter' } });
-  await call('POST', `${core}/configmaps`, { body });
-  await merge(`${core}/configmaps/colours`, { data: { sky: 'grey' } });
-  await call('DELETE', `${core}/configmaps/colours`, { user: { ...admin, name: 'ada' } });
+  await call('POST', `${namespacePath}/configmaps`, { body, query: { dryRun: 'All' } });
+  const createResponse = await call('POST', `${namespacePath}/configmaps`, { body, query: { fieldManager: 'painter' } });
+  await call('POST', `${namespacePath}/configmaps`, { body });
+  await merge(`${namespacePath}/configmaps/colours`, { data: { sky: 'grey' } });
+  await call('DELETE', `${namespacePath}/configmaps/colours`, { user: { ...admin, name: 'ada' } });
   const records = recordsOf('colours');
   const revision = Number(createResponse.at('metadata.resourceVersion'));
   t.equal(records.length, 3, 'a dry run and a refused write are not recorded');
@@ -59,21 +59,21 @@ t.test('each write is reported with its time, its author and the revision that i
 });
 
 t.test('Secret values and other credentials are redacted in the journal', async (t) => {
-  const applied = 'kubectl.kubernetes.io/last-applied-configuration';
+  const lastAppliedKey = 'kubectl.kubernetes.io/last-applied-configuration';
   const stringData = { password: 'hunter2', user: 'hunter3' };
-  const annotations = { [applied]: JSON.stringify({ stringData }), checksum: 'hunter4' };
-  await call('POST', `${core}/secrets`, { body: { metadata: { name: 'login', annotations }, stringData } });
-  await merge(`${core}/secrets/login`, { stringData: { password: 'hunter5' } });
-  await call('DELETE', `${core}/secrets/login`);
+  const annotations = { [lastAppliedKey]: JSON.stringify({ stringData }), checksum: 'hunter4' };
+  await call('POST', `${namespacePath}/secrets`, { body: { metadata: { name: 'login', annotations }, stringData } });
+  await merge(`${namespacePath}/secrets/login`, { stringData: { password: 'hunter5' } });
+  await call('DELETE', `${namespacePath}/secrets/login`);
   const env = [
     { value: 'hunter6', name: 'DB_PASSWORD' },
     { name: 'TOKEN_PATH', value: '/run/token' },
   ];
-  const metadata = { name: 'login', annotations: { [applied]: JSON.stringify({ env }) } };
+  const metadata = { name: 'login', annotations: { [lastAppliedKey]: JSON.stringify({ env }) } };
   const spec = { containers: [{ name: 'web', image: 'web', env }] };
-  await call('POST', `${core}/pods`, { body: { metadata, spec } });
+  await call('POST', `${namespacePath}/pods`, { body: { metadata, spec } });
   const data = { key: '-----BEGIN EC PRIVATE KEY-----\nhunter7' };
-  await call('POST', `${core}/configmaps`, { body: { metadata: { name: 'login' }, data } });
+  await call('POST', `${namespacePath}/configmaps`, { body: { metadata: { name: 'login' }, data } });
   const records = recordsOf('login');
   t.equal(records.length, 5);
   // "aHVudGVy" is "hunter" in base64.
@@ -152,12 +152,12 @@ if (process.env.KUBELAB_TEST_STORE !== 'etcd')
     const traceId = 'ab'.repeat(16);
     await createInProcessTransport(world, server.apiserver.handler, admin).request({
       method: 'POST',
-      path: `${core}/pods`,
+      path: `${namespacePath}/pods`,
       body: Buffer.from(JSON.stringify({ metadata: { name: 'own' }, spec: podSpec })),
       trace: `00-${traceId}-${'c'.repeat(16)}-01`,
     });
     const body = { metadata: { name: 'own' }, target: { name: 'node-1' } };
-    await call('POST', `${core}/bindings`, { body, user: { ...admin, name: 'my-scheduler' } });
+    await call('POST', `${namespacePath}/bindings`, { body, user: { ...admin, name: 'my-scheduler' } });
     const spans = telemetry.tracer.spans(traceId);
     t.has(
       spans.find(({ name }) => name === 'POST pods/binding'),
@@ -180,19 +180,19 @@ t.test('probe output of a pod with Secrets is redacted in the journal, but not i
     },
   ];
   for (const { name, volumes, kept } of cases) {
-    await call('POST', `${core}/pods`, { body: { metadata: { name }, spec: { ...podSpec, volumes } } });
-    await call('GET', `${core}/pods`);
+    await call('POST', `${namespacePath}/pods`, { body: { metadata: { name }, spec: { ...podSpec, volumes } } });
+    await call('GET', `${namespacePath}/pods`);
     const involvedObject = { kind: 'Pod', namespace: 'default', name, uid: recordsOf(name)[0]?.uid };
     const body = { metadata: { name }, involvedObject, type: 'Warning', reason: 'Unhealthy', message };
-    t.has(await call('POST', `${core}/events`, { body }), { json: { message } });
+    t.has(await call('POST', `${namespacePath}/events`, { body }), { json: { message } });
     t.has(recordsOf(name)[1], { object: { message: kept } });
   }
 });
 
 t.test('a changed credential in a ConfigMap is reported by its key', async (t) => {
-  await call('POST', `${core}/configmaps`, {
+  await call('POST', `${namespacePath}/configmaps`, {
     body: { metadata: { name: 'mixed' }, data: { DB_PW: 'a', colour: 'a' } },
   });
-  await merge(`${core}/configmaps/mixed`, { data: { DB_PW: 'b', colour: 'b' } });
+  await merge(`${namespacePath}/configmaps/mixed`, { data: { DB_PW: 'b', colour: 'b' } });
   t.strictSame(recordsOf('mixed')[1]?.changedKeys, ['DB_PW']);
 });

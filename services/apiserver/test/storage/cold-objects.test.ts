@@ -55,13 +55,13 @@ t.test('earlier versions and Events are packed, and clients read them as before'
 });
 
 t.test('packColdObjects() packs about 1 MiB per call, and skips caches with little data', async (t) => {
-  const cacheOf = (count: number, bytes: number) => {
+  const makeCache = (count: number, bytes: number) => {
     const value = Buffer.alloc(bytes);
     const kv = { key: Buffer.from('a'), value, createRevision: 1, modRevision: 1, version: 1, lease: 0n };
     const objects = Array.from({ length: count }, () => new StoredObject(configMapKind, kv, value));
     return { coldObjects: () => objects.filter(({ isPacked }) => !isPacked) };
   };
-  const caches = [cacheOf(3, 1_000), cacheOf(6, 2 ** 18), cacheOf(1, 2 ** 18)];
+  const caches = [makeCache(3, 1_000), makeCache(6, 2 ** 18), makeCache(1, 2 ** 18)];
   for (const expectedUnpackedCounts of [
     [3, 2, 1],
     [3, 0, 0],

@@ -7,7 +7,7 @@ import { Compactor, readCompactionInterval } from '../../src/objects/compactor.j
 import { admin, eventually, readyServer } from '../harness.js';
 import { openMemoryStore } from '../test-store.js';
 
-const configMaps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const secrets = '/api/v1/namespaces/default/secrets';
 const mebibyte = 2 ** 20;
 
@@ -16,12 +16,12 @@ t.test('compaction frees the cached events of large objects, but not of rarely w
   t.teardown(() => server.stop());
   const { call, world, apiserver } = server;
   await call('GET', secrets); // Loads the cache, so that it keeps all events of this test.
-  const startRevision = String((await call('GET', configMaps)).at('metadata.resourceVersion'));
+  const startRevision = String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
   await call('POST', secrets, { body: { metadata: { name: 'quiet' } } });
   const body = { metadata: { name: 'large' }, data: { text: 'x'.repeat(mebibyte / 2) } };
   for (let round = 0; round < 3; round += 1) {
-    t.equal((await call('POST', configMaps, { body })).code, 201);
-    t.equal((await call('DELETE', `${configMaps}/large`)).code, 200);
+    t.equal((await call('POST', configMapsPath, { body })).code, 201);
+    t.equal((await call('DELETE', `${configMapsPath}/large`)).code, 200);
   }
   /** Returns the first message of a watch that starts at the beginning of the test. */
   const firstWatchEvent = async (path: string) => {
@@ -35,9 +35,9 @@ t.test('compaction frees the cached events of large objects, but not of rarely w
     }
     return '';
   };
-  t.match(await firstWatchEvent(configMaps), /"type":"ADDED"/, 'the cache still has the first event');
+  t.match(await firstWatchEvent(configMapsPath), /"type":"ADDED"/, 'the cache still has the first event');
   await eventually('old events are dropped', async () =>
-    (await firstWatchEvent(configMaps)).includes('"code":410'),
+    (await firstWatchEvent(configMapsPath)).includes('"code":410'),
   );
   t.match(await firstWatchEvent(secrets), /"type":"ADDED".*"name":"quiet"/, 'a quiet kind keeps its events');
   t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'quiet');
@@ -52,28 +52,28 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
       success: [{ type: 'put', key: Buffer.from('/a'), value: Buffer.from('1') }],
       failure: [],
     });
-  const compacted: number[] = [];
+  const compactedRevisions: number[] = [];
   let nowMs = 0;
-  const storage = { store, writtenBytes: 0, forgetHistory: (revision: number) => compacted.push(revision) };
+  const storage = { store, writtenBytes: 0, forgetHistory: (revision: number) => compactedRevisions.push(revision) };
   const clock = { monotonicMs: () => nowMs, nowMs: () => nowMs };
   const compactor = new Compactor({ clock }, storage, 300_000);
   const advanceMinutes = async (minutes: number) => {
     for (let minute = 0; minute < minutes; minute += 1) {
       nowMs += compactor.checkEveryMs;
-      await compactor.check();
+      await compactor.compactIfDue();
     }
   };
   await writeKey();
   await advanceMinutes(9);
-  t.strictSame(compacted, [], 'the first interval only notes the revision');
+  t.strictSame(compactedRevisions, [], 'the first interval only notes the revision');
   await advanceMinutes(1);
-  t.equal(compacted.length, 1, 'the second interval compacts to that revision');
+  t.equal(compactedRevisions.length, 1, 'the second interval compacts to that revision');
   storage.writtenBytes += 100 * mebibyte;
   await advanceMinutes(2);
-  t.equal(compacted.length, 3, 'a burst is compacted after two minutes');
+  t.equal(compactedRevisions.length, 3, 'a burst is compacted after two minutes');
   await advanceMinutes(4);
-  t.equal(compacted.length, 3, 'after the burst, the normal interval applies');
-  const revision = compacted.at(-1) ?? 0;
+  t.equal(compactedRevisions.length, 3, 'after the burst, the normal interval applies');
+  const revision = compactedRevisions.at(-1) ?? 0;
   await t.rejects(store.range({ key: Buffer.from('/a'), revision: revision - 1 }), { code: 'compacted' });
   await t.resolves(store.range({ key: Buffer.from('/a'), revision }));
 });

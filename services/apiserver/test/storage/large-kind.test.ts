@@ -7,7 +7,7 @@ import { type RangeRequest, StoreError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import t from 'tap';
-import { commonName, organization, createCsr, tlv } from '../auth/certificate-requests.js';
+import { commonNameAttribute, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { readyServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -44,7 +44,7 @@ t.test('a wire client receives a list that exceeds the message size limit', asyn
   for (const text of largeValues)
     await server.call('POST', configMapsPath, { body: { metadata: { name: text[0] }, data: { text } } });
   const { pem, keyPem } = createCsr([
-    [commonName('ann')],
+    [commonNameAttribute('ann')],
     [organization(tlv(0x0c, Buffer.from('system:masters')))],
   ]);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };

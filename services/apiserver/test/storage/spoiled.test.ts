@@ -30,9 +30,9 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
     return Array.isArray(items) ? items.map((item) => pick(item, 'metadata.name')) : [];
   };
   t.strictSame(await listNames(), ['one']);
-  const corrupt = await call('GET', `${maps}/two`);
-  t.equal(corrupt.code, 500);
-  t.match(corrupt.at('message'), keyOf('two'));
+  const corruptResponse = await call('GET', `${maps}/two`);
+  t.equal(corruptResponse.code, 500);
+  t.match(corruptResponse.at('message'), keyOf('two'));
   const page = await call('GET', maps, { query: { limit: '1', resourceVersion: '0' } });
   t.match(page.headers.warning, 'left out', 'a paged list has the warning too');
   t.equal((await call('GET', '/api/v1/namespaces')).headers.warning, undefined, 'only this kind warns');

@@ -70,7 +70,7 @@ async function startStorage(test: {
   teardown(callback: () => Promise<void>): void;
 }): Promise<{ storage: Storage; store: CountingStore }> {
   const world = createRealWorld({ host: 'test' });
-  const store = new CountingStore(openMemoryStore(world), { keepsTraces: true, closed: async () => {} });
+  const store = new CountingStore(openMemoryStore(world), { keepsTraces: true, onClosed: async () => {} });
   const telemetry = silentTelemetry(world, 'apiserver', 'a');
   const storage = new Storage(world, store, telemetry.log, new ChangeJournal(telemetry));
   storage.start();
@@ -202,7 +202,7 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
 t.test('a write whose response is lost is applied exactly once, even with concurrent writers', async (t) => {
   const { storage, store } = await startStorage(t);
   const writeOptions = { scope };
-  const configMap = (name: string) => ({
+  const makeConfigMap = (name: string) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { name, namespace: 'default', uid: `of-${name}` },
@@ -213,7 +213,7 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   };
   const startRevision = await storage.currentRevision();
   store.loses = { executed: true, meanwhile: () => writeTwice('a') };
-  const made = await storage.create(configMapKind, configMap('a'), writeOptions);
+  const made = await storage.create(configMapKind, makeConfigMap('a'), writeOptions);
   t.equal(made.metadata.resourceVersion, String(startRevision + 1), 'the lost write created the object');
 
   const originalObject = await storage.get(configMapKind, 'default', 'a');
@@ -230,7 +230,7 @@ t.test('a write whose response is lost is applied exactly once, even with concur
   );
 
   store.loses = { executed: false, meanwhile: () => writeTwice('b') };
-  await t.rejects(storage.create(configMapKind, configMap('b'), writeOptions), RacedError, 'another writer won');
+  await t.rejects(storage.create(configMapKind, makeConfigMap('b'), writeOptions), RacedError, 'another writer won');
   store.loses = { executed: false, meanwhile: async () => undefined };
-  t.ok(await storage.create(configMapKind, configMap('c'), writeOptions), 'an unapplied write is retried');
+  t.ok(await storage.create(configMapKind, makeConfigMap('c'), writeOptions), 'an unapplied write is retried');
 });

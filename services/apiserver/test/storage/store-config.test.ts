@@ -14,7 +14,7 @@ import { eventually } from '../harness.js';
 const world = createRealWorld({ host: 'apiserver-0' });
 const defaultFlags = { store: 'kubelab', servers: ['a:1'], caFile: '', certFile: '', keyFile: '' };
 
-async function certificate(directory: string, name: string) {
+async function createCertificateFiles(directory: string, name: string) {
   const hosts = ['127.0.0.1'];
   await ensurePki(world, directory, [
     { name, commonName: name, organizations: ['kubelab:apiservers'], hosts },
@@ -24,22 +24,22 @@ async function certificate(directory: string, name: string) {
 }
 
 t.test('flags of the store', async (t) => {
-  const componentTls = await loadTls(world, await certificate(t.testdir(), 'apiserver-0'));
+  const componentTls = await loadTls(world, await createCertificateFiles(t.testdir(), 'apiserver-0'));
   const readConfig = (flags: Partial<StoreFlags>) =>
     readStoreFlags(world, { ...defaultFlags, ...flags }, componentTls);
-  const a = { host: 'a', port: 1 };
+  const defaultServer = { host: 'a', port: 1 };
 
   t.test("the built-in store is used with the apiserver's certificate", async (t) => {
-    t.strictSame(await readConfig({}), { type: 'kubelab', servers: [a], tls: componentTls });
+    t.strictSame(await readConfig({}), { type: 'kubelab', servers: [defaultServer], tls: componentTls });
   });
 
   t.test('an external etcd can be given by URL, with separate client certificates', async (t) => {
-    const certificateFiles = await certificate(t.testdir(), 'etcd-client');
+    const certificateFiles = await createCertificateFiles(t.testdir(), 'etcd-client');
     const servers = ['https://a:1', '[::1]:2379', 'https://127.0.0.1:2379/'];
     const tls: TlsMaterial = await loadTls(world, certificateFiles);
     t.strictSame(await readConfig({ store: 'etcd', servers, ...certificateFiles }), {
       type: 'etcd',
-      servers: [a, { host: '::1', port: 2379 }, { host: '127.0.0.1', port: 2379 }],
+      servers: [defaultServer, { host: '::1', port: 2379 }, { host: '127.0.0.1', port: 2379 }],
       tls,
     });
     t.equal(tls.identity.commonName, identityOf(tls.certPem).commonName);
@@ -50,7 +50,7 @@ t.test('flags of the store', async (t) => {
 
   t.test('an http:// URL connects to etcd without TLS', async (t) => {
     const config = await readConfig({ store: 'etcd', servers: ['http://a:1'] });
-    t.strictSame(config, { type: 'etcd', servers: [a], plain: true });
+    t.strictSame(config, { type: 'etcd', servers: [defaultServer], plain: true });
   });
 
   t.test('invalid values are refused', async (t) => {
@@ -73,12 +73,12 @@ t.test('an apiserver uses an etcd with certificates of another CA', async (t) =>
   const skip = missingPrograms('etcd');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const directory = t.testdir();
-  const client = await certificate(`${directory}/etcd`, 'client');
-  const etcd = await startEtcd({ tls: await certificate(`${directory}/etcd`, 'server') });
+  const clientFiles = await createCertificateFiles(`${directory}/etcd`, 'client');
+  const etcd = await startEtcd({ tls: await createCertificateFiles(`${directory}/etcd`, 'server') });
   t.teardown(() => etcd.stop());
-  const tls = await loadTls(world, await certificate(`${directory}/kubelab`, 'apiserver-0'));
+  const tls = await loadTls(world, await createCertificateFiles(`${directory}/kubelab`, 'apiserver-0'));
   const servers = etcd.endpoints.map(({ host, port }) => `https://${host}:${port}`);
-  const store = await readStoreFlags(world, { store: 'etcd', servers, ...client }, tls);
+  const store = await readStoreFlags(world, { store: 'etcd', servers, ...clientFiles }, tls);
   const anyPort = { host: '127.0.0.1', port: 0 };
   const apiserver = await startApiserver(world, {
     name: 'apiserver-0',
@@ -94,7 +94,7 @@ t.test('an apiserver uses an etcd with certificates of another CA', async (t) =>
     store,
   });
   await eventually('ready', () => apiserver.ready());
-  const reader = connectEtcd({ world }, { endpoints: etcd.endpoints, tls: await loadTls(world, client) });
+  const reader = connectEtcd({ world }, { endpoints: etcd.endpoints, tls: await loadTls(world, clientFiles) });
   const { kvs } = await reader.range({ key: Buffer.from('/registry/core/namespaces/kube-system') });
   t.match(Buffer.from(kvs[0]?.value ?? []).toString(), /"kind":"Namespace"/);
   await reader.close();

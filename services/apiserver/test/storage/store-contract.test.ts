@@ -106,11 +106,11 @@ class RequestGenerator {
   }
 
   compare(): Compare {
-    const base = { ...this.range(), result: this.pick(['equal', 'notEqual', 'greater', 'less'] as const) };
+    const commonFields = { ...this.range(), result: this.pick(['equal', 'notEqual', 'greater', 'less'] as const) };
     const target = this.pick(['version', 'createRevision', 'modRevision', 'lease', 'value'] as const);
-    if (target === 'value') return { ...base, target, bytes: toBytes(this.pick(['1', '2', '33', ''])) };
-    if (target === 'lease') return { ...base, target, lease: this.pick([0n, lease]) };
-    return { ...base, target, number: target === 'version' ? this.#random.int(4) : this.near() };
+    if (target === 'value') return { ...commonFields, target, bytes: toBytes(this.pick(['1', '2', '33', ''])) };
+    if (target === 'lease') return { ...commonFields, target, lease: this.pick([0n, lease]) };
+    return { ...commonFields, target, number: target === 'version' ? this.#random.int(4) : this.near() };
   }
 
   txn(depth = 0): TxnRequest {
@@ -136,19 +136,19 @@ async function outcome(operation: Promise<unknown>): Promise<string> {
 }
 
 function canonicalJson(value: unknown): string {
-  return JSON.stringify(canonical(value), undefined, 1);
+  return JSON.stringify(canonicalize(value), undefined, 1);
 }
 
-function canonical(value: unknown): unknown {
+function canonicalize(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString();
   if (typeof value === 'bigint') return value.toString(16);
-  if (Array.isArray(value)) return value.map(canonical);
+  if (Array.isArray(value)) return value.map(canonicalize);
   if (typeof value !== 'object' || value === null) return value;
   const fields = Object.entries(value).filter(
     ([name, field]) => field !== undefined && !['clusterId', 'memberId', 'raftTerm'].includes(name),
   );
   fields.sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(fields.map(([name, field]) => [name, canonical(field)]));
+  return Object.fromEntries(fields.map(([name, field]) => [name, canonicalize(field)]));
 }
 
 /** Returns all events of a watch up to the revision `through`, sorted by revision and key. */
@@ -216,9 +216,9 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       const [memoryResult, etcdResult] = await runOnBoth((store) => store.compact(revision));
       t.equal(memoryResult, etcdResult, `seed ${seed}: compaction`);
     }
-    const attached = async (store: Store) =>
+    const listLeaseKeys = async (store: Store) =>
       (await store.leaseTimeToLive(lease, { keys: true })).keys.map(String).sort();
-    t.strictSame(await attached(memoryStore), await attached(real), `seed ${seed}: keys of the lease`);
+    t.strictSame(await listLeaseKeys(memoryStore), await listLeaseKeys(real), `seed ${seed}: keys of the lease`);
   }
   const revokeAndList = async (store: Store) => {
     await store.leaseRevoke(lease);

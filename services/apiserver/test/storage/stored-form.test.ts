@@ -54,8 +54,8 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       status: { qosClass: 'BestEffort' },
     });
     await create(`${v1}/pods/counted/binding`, { metadata: { name: 'counted' }, target: { name: 'n' } });
-    const changed = await patch(`${v1}/pods/counted`, { spec: { activeDeadlineSeconds: 5 } });
-    t.equal(changed.at('metadata.generation'), 2);
+    const changedPod = await patch(`${v1}/pods/counted`, { spec: { activeDeadlineSeconds: 5 } });
+    t.equal(changedPod.at('metadata.generation'), 2);
   });
 
   t.test('a Job without labels gets the labels of its pod template', async (t) => {
@@ -91,12 +91,12 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       (await create(`${v1}/configmaps`, { metadata: { name: 'c' } })).at('metadata.managedFields'),
       undefined,
     );
-    const applied = await server.call('PATCH', `${v1}/secrets/s`, {
+    const applyResponse = await server.call('PATCH', `${v1}/secrets/s`, {
       body: { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' } },
       query: { fieldManager: 'm' },
       headers: { 'content-type': 'application/apply-patch+yaml' },
     });
-    t.strictSame([applied.code, applied.at('metadata.managedFields') ?? []], [201, []]);
+    t.strictSame([applyResponse.code, applyResponse.at('metadata.managedFields') ?? []], [201, []]);
   });
 
   t.test('replacing a Lease requires a resourceVersion', async (t) => {
@@ -133,8 +133,8 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   t.test('a delete rejects conflicting options, and returns a deleted ResourceQuota', async (t) => {
     await create(`${v1}/resourcequotas`, { metadata: { name: 'q' } });
     const body = { propagationPolicy: 'Orphan', orphanDependents: true };
-    const both = await server.call('DELETE', `${v1}/resourcequotas/q`, { body });
-    t.match(both.json, { code: 422, details: { kind: 'DeleteOptions' } });
+    const conflictResponse = await server.call('DELETE', `${v1}/resourcequotas/q`, { body });
+    t.match(conflictResponse.json, { code: 422, details: { kind: 'DeleteOptions' } });
     t.equal((await server.call('DELETE', `${v1}/resourcequotas/q`)).at('kind'), 'ResourceQuota');
   });
 });
@@ -205,14 +205,14 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       kind: 'Deployment',
       metadata: { name: 'owned', ownerReferences },
     });
-    const controlled = ownedBy({ ...owner, controller: true });
+    const controlledDeployment = ownedBy({ ...owner, controller: true });
     const ownerFields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
-    await post(deployments, { ...deployment('owned'), ...controlled });
+    await post(deployments, { ...deployment('owned'), ...controlledDeployment });
     await setEntry(path, 'Apply', { 'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
-    const applied = await apply(path, 'old', ownedBy(owner));
-    t.strictSame(applied.at('metadata.ownerReferences'), [owner]);
-    t.strictSame(applied.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': ownerFields({}) });
-    t.match((await apply(path, 'other', controlled)).at('message'), /ownerReferences\[uid="u"\]$/);
+    const applyResponse = await apply(path, 'old', ownedBy(owner));
+    t.strictSame(applyResponse.at('metadata.ownerReferences'), [owner]);
+    t.strictSame(applyResponse.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': ownerFields({}) });
+    t.match((await apply(path, 'other', controlledDeployment)).at('message'), /ownerReferences\[uid="u"\]$/);
     t.equal((await apply(path, 'old', ownedBy())).at('metadata.ownerReferences'), undefined);
   });
 
@@ -264,7 +264,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     );
   });
 
-  const batch = '/apis/batch/v1/namespaces/default';
+  const batchPath = '/apis/batch/v1/namespaces/default';
   const template = { spec: { containers: [container], restartPolicy: 'Never' } };
 
   t.test('an Event cannot be an owner, and time zones are case-sensitive', async (t) => {
@@ -274,7 +274,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     for (const [timeZone, code] of Object.entries(zones)) {
       const spec = { schedule: '@daily', timeZone, jobTemplate: { spec: { template } } };
       t.equal(
-        (await post(`${batch}/cronjobs`, { metadata: { generateName: 'z' }, spec })).code,
+        (await post(`${batchPath}/cronjobs`, { metadata: { generateName: 'z' }, spec })).code,
         code,
         timeZone,
       );
@@ -283,7 +283,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
 
   t.test("a Job's status must be consistent, and cannot go back", async (t) => {
     const spec = { template, completionMode: 'Indexed', completions: 5, backoffLimitPerIndex: 1 };
-    await post(`${batch}/jobs`, { metadata: { name: 'j' }, spec });
+    await post(`${batchPath}/jobs`, { metadata: { name: 'j' }, spec });
     const withConditions = (...types: string[]) => ({
       conditions: types.map((type) => ({ type, status: 'True' })),
     });
@@ -307,7 +307,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       [withConditions(), /cannot disable the terminal Complete/],
     ];
     for (const [status, response] of steps)
-      t.match((await patch(`${batch}/jobs/j/status`, { status })).at('message') ?? 'accepted', response);
+      t.match((await patch(`${batchPath}/jobs/j/status`, { status })).at('message') ?? 'accepted', response);
   });
 
   t.test('`constructor` is not confused with the JavaScript prototype property', async (t) => {
@@ -353,13 +353,13 @@ t.test('an apply or update that creates an object needs the create permission', 
     user: { name: 'ada', groups: [] },
     body: { apiVersion: 'v1', kind: 'LimitRange', metadata },
   };
-  const apply = {
+  const applyRequest = {
     ...request,
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'm' },
   };
   t.match((await server.call('PUT', path, request)).at('message'), 'cannot create');
-  t.match((await server.call('PATCH', path, apply)).at('message'), 'cannot create');
+  t.match((await server.call('PATCH', path, applyRequest)).at('message'), 'cannot create');
   await server.call('PUT', path, { body: request.body });
-  t.equal((await server.call('PATCH', path, apply)).code, 200);
+  t.equal((await server.call('PATCH', path, applyRequest)).code, 200);
 });

@@ -40,10 +40,10 @@ t.test('the response to a write equals the object that a read returns', async (t
   const getResponse = await call('GET', `${maps}/a`);
   t.strictSame(made.json, getResponse.json);
   t.match(made.text, /\}\n$/);
-  const changed = await call('PATCH', `${maps}/a`, {
+  const patchResponse = await call('PATCH', `${maps}/a`, {
     body: { data: { c: 'd' } },
     headers: { 'content-type': 'application/merge-patch+json' },
   });
-  t.not(changed.at('metadata.resourceVersion'), made.at('metadata.resourceVersion'));
-  t.strictSame(changed.json, (await call('GET', `${maps}/a`)).json);
+  t.not(patchResponse.at('metadata.resourceVersion'), made.at('metadata.resourceVersion'));
+  t.strictSame(patchResponse.json, (await call('GET', `${maps}/a`)).json);
 });

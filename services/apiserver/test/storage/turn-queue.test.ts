@@ -10,7 +10,7 @@ t.test('long tasks run one step at a time, the oldest first', async (t) => {
   const queue = new TurnQueue({ timers });
   const completedSteps: string[] = [];
   const work = async (name: string) => {
-    const turn = queue.begin();
+    const turn = queue.registerTask();
     for (let piece = 1; piece <= 3; piece += 1) {
       await turn();
       completedSteps.push(`${name}${piece}`);

@@ -4,7 +4,7 @@
 import { podKind } from '@kubelab/api';
 import t from 'tap';
 import { listReply } from '../../src/endpoints/list-body.js';
-import { acceptedForm } from '../../src/endpoints/negotiate.js';
+import { negotiateForm } from '../../src/endpoints/negotiate.js';
 import { gather } from '../../src/request/gather.js';
 import { bytesOf } from '../../src/storage/keys.js';
 import { Pace } from '../../src/storage/pace.js';
@@ -31,11 +31,11 @@ const storedPods = Array.from({ length: podCount }, (_, index) => ({
  * A clock that advances by 1 ms each time it is read. So the test does not
  * depend on the speed of this machine.
  */
-function countingClock() {
+function createCountingClock() {
   let nowMs = 0;
   let turns = 0;
   let longestMs = 0;
-  let begunMs = 0;
+  let turnStartMs = 0;
   return {
     turns: () => turns,
     longestMs: () => longestMs,
@@ -45,14 +45,14 @@ function countingClock() {
     },
     turn: async () => {
       turns += 1;
-      longestMs = Math.max(longestMs, nowMs - begunMs);
-      begunMs = nowMs;
+      longestMs = Math.max(longestMs, nowMs - turnStartMs);
+      turnStartMs = nowMs;
     },
   };
 }
 
 t.test('a long range is decoded in several event loop turns', async (t) => {
-  const clock = countingClock();
+  const clock = createCountingClock();
   const { objects } = await decodeAll(podKind, storedPods, new Pace(clock));
   t.equal(objects.length, podCount);
   t.ok(clock.turns() >= podCount / 10, `${clock.turns()} turns`);
@@ -60,7 +60,7 @@ t.test('a long range is decoded in several event loop turns', async (t) => {
 });
 
 t.test('a long list of any format is sent in pieces of limited size', async (t) => {
-  const { objects } = await decodeAll(podKind, storedPods, new Pace(countingClock()));
+  const { objects } = await decodeAll(podKind, storedPods, new Pace(createCountingClock()));
   const forms = [
     'application/yaml',
     'application/vnd.kubernetes.protobuf',
@@ -78,8 +78,8 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
     signal: new AbortController().signal,
   } as const;
   for (const accept of forms) {
-    const clock = countingClock();
-    const form = acceptedForm(accept, podKind);
+    const clock = createCountingClock();
+    const form = negotiateForm(accept, podKind);
     const metadata = { resourceVersion: '2' };
     const { body } = await listReply({ call, kind: podKind, form, metadata, nowMs: 0, ...clock }, objects);
     if (body instanceof Uint8Array) {

@@ -2,7 +2,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { type ApiResult, pick, readyServer } from '../harness.js';
 
-const configMaps = '/api/v1/namespaces/default/configmaps';
+const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const servicesPath = '/api/v1/namespaces/default/services';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
@@ -16,33 +16,33 @@ t.test('two apiservers that share a store', async (t) => {
   t.teardown(() => firstServer.stop());
   const secondServer = await readyServer(firstServer.store, 'apiserver-1');
   t.teardown(() => secondServer.stop());
-  const both = [firstServer, secondServer];
-  const otherServerFor = (index: number) => both[(index + 1) % 2] ?? firstServer;
-  const instance = (index: number) => both[index % 2] ?? firstServer;
+  const servers = [firstServer, secondServer];
+  const otherServerFor = (index: number) => servers[(index + 1) % 2] ?? firstServer;
+  const instance = (index: number) => servers[index % 2] ?? firstServer;
 
   t.test(
     'objects that one apiserver writes can be read, listed, selected and paged at the other',
     async (t) => {
       for (let index = 0; index < 20; index += 1) {
         const name = `w${index}`;
-        const createResponse = await instance(index).call('POST', configMaps, {
+        const createResponse = await instance(index).call('POST', configMapsPath, {
           body: { metadata: { name, labels: { at: `${index}` } } },
         });
         t.equal(createResponse.code, 201);
         const [got, listed, selected, paged] = await Promise.all([
-          otherServerFor(index).call('GET', `${configMaps}/${name}`),
-          otherServerFor(index).call('GET', configMaps),
-          otherServerFor(index).call('GET', configMaps, { query: { labelSelector: `at=${index}` } }),
-          otherServerFor(index).call('GET', configMaps, { query: { limit: '1' } }),
+          otherServerFor(index).call('GET', `${configMapsPath}/${name}`),
+          otherServerFor(index).call('GET', configMapsPath),
+          otherServerFor(index).call('GET', configMapsPath, { query: { labelSelector: `at=${index}` } }),
+          otherServerFor(index).call('GET', configMapsPath, { query: { limit: '1' } }),
         ]);
         t.equal(got.code, 200);
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
         t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));
-        await instance(index).call('DELETE', `${configMaps}/${name}`);
-        t.equal((await otherServerFor(index).call('GET', `${configMaps}/${name}`)).code, 404);
+        await instance(index).call('DELETE', `${configMapsPath}/${name}`);
+        t.equal((await otherServerFor(index).call('GET', `${configMapsPath}/${name}`)).code, 404);
         t.notOk(
-          items(await otherServerFor(index).call('GET', configMaps)).some((item) => pick(item, 'metadata.name') === name),
+          items(await otherServerFor(index).call('GET', configMapsPath)).some((item) => pick(item, 'metadata.name') === name),
         );
       }
     },
@@ -50,10 +50,10 @@ t.test('two apiservers that share a store', async (t) => {
 
   t.test('a list continues at another apiserver, at the same revision', async (t) => {
     for (const name of ['p1', 'p2', 'p3'])
-      await firstServer.call('POST', configMaps, { body: { metadata: { name } } });
-    const page = await firstServer.call('GET', configMaps, { query: { limit: '1' } });
-    await firstServer.call('POST', configMaps, { body: { metadata: { name: 'p0' } } });
-    const remainingPage = await secondServer.call('GET', configMaps, {
+      await firstServer.call('POST', configMapsPath, { body: { metadata: { name } } });
+    const page = await firstServer.call('GET', configMapsPath, { query: { limit: '1' } });
+    await firstServer.call('POST', configMapsPath, { body: { metadata: { name: 'p0' } } });
+    const remainingPage = await secondServer.call('GET', configMapsPath, {
       query: { continue: String(page.at('metadata.continue')) },
     });
     t.equal(remainingPage.at('metadata.resourceVersion'), page.at('metadata.resourceVersion'));
@@ -64,7 +64,7 @@ t.test('two apiservers that share a store', async (t) => {
   t.test('generated names are unique', async (t) => {
     const responses = await Promise.all(
       Array.from({ length: 100 }, (_, index) =>
-        instance(index).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
+        instance(index).call('POST', configMapsPath, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
     t.strictSame(new Set(responses.map(({ code }) => code)), new Set([201]));
@@ -97,30 +97,30 @@ t.test('two apiservers that share a store', async (t) => {
   });
 
   t.test('a write that loses a race is retried only if its client still waits', async (t) => {
-    await firstServer.call('POST', configMaps, { body: { metadata: { name: 'contended' } } });
+    await firstServer.call('POST', configMapsPath, { body: { metadata: { name: 'contended' } } });
     const patch = (value: string, signal: AbortSignal): Promise<ApiResult> =>
-      firstServer.call('PATCH', `${configMaps}/contended`, { body: { data: { value } }, headers: merge, signal });
-    const abandoned = Array.from({ length: 8 }, (_, index) => patch(`old-${index}`, AbortSignal.abort()));
+      firstServer.call('PATCH', `${configMapsPath}/contended`, { body: { data: { value } }, headers: merge, signal });
+    const abandonedPatches = Array.from({ length: 8 }, (_, index) => patch(`old-${index}`, AbortSignal.abort()));
     t.equal((await patch('new', new AbortController().signal)).code, 200);
-    t.ok((await Promise.all(abandoned)).filter(({ code }) => code === 504).length >= 7);
-    t.equal((await secondServer.call('GET', `${configMaps}/contended`)).at('data.value'), 'new');
+    t.ok((await Promise.all(abandonedPatches)).filter(({ code }) => code === 504).length >= 7);
+    t.equal((await secondServer.call('GET', `${configMapsPath}/contended`)).at('data.value'), 'new');
   });
 
   t.test('concurrent writes through both apiservers lose no acknowledged change', async (t) => {
-    await firstServer.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
+    await firstServer.call('POST', configMapsPath, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(
       Array.from({ length: 30 }, (_, index) =>
-        instance(index).call('PATCH', `${configMaps}/counter`, {
+        instance(index).call('PATCH', `${configMapsPath}/counter`, {
           body: { data: { [`k${index}`]: 'v' } },
           headers: merge,
         }),
       ),
     );
     t.ok(writes.every(({ code }) => code === 200 || code === 409));
-    const acknowledged = writes.flatMap(({ code }, index) => (code === 200 ? [`k${index}`] : []));
+    const acknowledgedKeys = writes.flatMap(({ code }, index) => (code === 200 ? [`k${index}`] : []));
     // A write gets 409 only after it has lost several attempts, each to another write that succeeded.
-    t.ok(acknowledged.length > 1, `${acknowledged.length} writes succeeded`);
-    const { json } = await secondServer.call('GET', `${configMaps}/counter`);
-    t.strictSame(Object.keys(propertiesOf(pick(json, 'data'))).sort(), acknowledged.sort());
+    t.ok(acknowledgedKeys.length > 1, `${acknowledgedKeys.length} writes succeeded`);
+    const { json } = await secondServer.call('GET', `${configMapsPath}/counter`);
+    t.strictSame(Object.keys(propertiesOf(pick(json, 'data'))).sort(), acknowledgedKeys.sort());
   });
 });

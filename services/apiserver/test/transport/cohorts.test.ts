@@ -5,11 +5,11 @@ import { RequestBatcher } from '../../src/request/cohorts.js';
 const { timers } = createRealWorld({ host: 'test' });
 
 t.test('requests of one event loop turn run in groups of eight, all within that turn', async (t) => {
-  const cohorts = new RequestBatcher(timers);
+  const batcher = new RequestBatcher(timers);
   const steps: string[] = [];
   // Each request has two steps, "a" and "b". Requests in one batch all run "a" before any of them runs "b".
   const runRequest = async () => {
-    await cohorts.join();
+    await batcher.join();
     steps.push('a');
     await Promise.resolve();
     steps.push('b');

@@ -24,14 +24,14 @@ t.test('an abort listener is called if and only if its response closes before it
   const connection = {};
   const arbitraryRequest = fc.record({ listens: fc.boolean(), isComplete: fc.boolean() });
   const requests = fc.sample(arbitraryRequest, { seed: 1, numRuns: 200 });
-  const called: number[] = [];
+  const abortedIndexes: number[] = [];
   for (const [index, { listens, isComplete }] of requests.entries()) {
     const { signal, close } = startRequest(connection, isComplete);
-    if (listens) signal.addEventListener('abort', () => called.push(index));
+    if (listens) signal.addEventListener('abort', () => abortedIndexes.push(index));
     close();
   }
   t.strictSame(
-    called,
+    abortedIndexes,
     requests.flatMap(({ listens, isComplete }, index) => (listens && !isComplete ? [index] : [])),
   );
 });

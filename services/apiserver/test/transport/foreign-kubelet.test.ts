@@ -64,15 +64,15 @@ t.test('proxied requests and metrics are fetched with the certificate of the api
 });
 
 t.test('kubelet errors are reported with their cause, and redirects are not followed', async (t) => {
-  let code = 403;
+  let kubeletStatusCode = 403;
   const urls: unknown[] = [];
   await registerNode(t, 'strict', ({ url }, response) => {
     urls.push(url);
-    response.writeHead(code, { location: '/elsewhere' }).end('no');
+    response.writeHead(kubeletStatusCode, { location: '/elsewhere' }).end('no');
   });
   const log = () => server.call('GET', `${podsPath}/strict/log`, { query: { tailLines: '3' } });
   t.match((await log()).json, { code: 500, message: /status 403: no; 'kubelab join-command'/ });
-  code = 302;
+  kubeletStatusCode = 302;
   t.match((await log()).json, { code: 500, message: /status 302/ });
   t.strictSame(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
 });

@@ -57,25 +57,25 @@ t.test('HTTP/2', async (t) => {
   const url = `https://127.0.0.1:${server.apiserver.secureAddress.port}`;
   const client = connect(url, { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem });
   t.teardown(() => client.destroy());
-  const configMaps = '/api/v1/namespaces/default/configmaps';
+  const configMapsPath = '/api/v1/namespaces/default/configmaps';
   const createConfigMap = (name: string, data: object = {}) =>
     sendRequest(
       client,
-      { ':method': 'POST', ':path': configMaps, 'content-type': 'application/json' },
+      { ':method': 'POST', ':path': configMapsPath, 'content-type': 'application/json' },
       JSON.stringify({ metadata: { name }, data }),
     );
 
   t.test('100 concurrent requests succeed', async (t) => {
     const responses = await Promise.all(Array.from({ length: 100 }, (_, index) => createConfigMap(`many-${index}`)));
     t.strictSame(new Set(responses.map(({ head }) => head[':status'])), new Set([201]));
-    const { head, bytes } = await sendRequest(client, { ':path': configMaps });
+    const { head, bytes } = await sendRequest(client, { ':path': configMapsPath });
     t.match(head, { ':status': 200, 'content-type': 'application/json', 'content-length': bytes.length });
     const list: { items: unknown[] } = JSON.parse(bytes.toString());
     t.ok(list.items.length >= 100);
   });
 
   t.test('a watch shares its connection with other requests', async (t) => {
-    const watch = client.request({ ':path': `${configMaps}?watch=1&fieldSelector=metadata.name%3Dseen` });
+    const watch = client.request({ ':path': `${configMapsPath}?watch=1&fieldSelector=metadata.name%3Dseen` });
     await once(watch, 'response');
     t.equal((await createConfigMap('seen')).head[':status'], 201);
     const [event] = await once(watch, 'data');
@@ -85,7 +85,7 @@ t.test('HTTP/2', async (t) => {
   });
 
   t.test('the server handles HEAD, unknown methods, unread bodies and large responses', async (t) => {
-    const head = await sendRequest(client, { ':method': 'HEAD', ':path': configMaps });
+    const head = await sendRequest(client, { ':method': 'HEAD', ':path': configMapsPath });
     t.strictSame([head.head[':status'], head.bytes.length], [200, 0]);
     t.equal((await sendRequest(client, { ':method': 'TRACE', ':path': '/version' })).head[':status'], 405);
     const { etag } = (await sendRequest(client, { ':path': '/openapi/v2' })).head;
@@ -98,13 +98,13 @@ t.test('HTTP/2', async (t) => {
     const unknownPathRequest = { ':method': 'POST', ':path': '/nothing' };
     t.equal((await sendRequest(client, unknownPathRequest, 'x'.repeat(500_000))).head[':status'], 404);
     await createConfigMap('large', { text: 'x'.repeat(500_000) });
-    const zipped = await sendRequest(client, { ':path': `${configMaps}/large`, 'accept-encoding': 'gzip' });
+    const zipped = await sendRequest(client, { ':path': `${configMapsPath}/large`, 'accept-encoding': 'gzip' });
     t.equal(zipped.head['content-encoding'], 'gzip');
     t.match(JSON.parse(gunzipSync(zipped.bytes).toString()), { metadata: { name: 'large' } });
   });
 
   t.test('the server accepts Expect: 100-continue, and requests with many headers', async (t) => {
-    const headers = { ':method': 'POST', ':path': configMaps, 'content-type': 'application/json' };
+    const headers = { ':method': 'POST', ':path': configMapsPath, 'content-type': 'application/json' };
     const stream = client.request({ ...headers, expect: '100-continue' });
     const responded = once(stream, 'response');
     await once(stream, 'continue');
@@ -137,8 +137,8 @@ t.test('HTTP/2', async (t) => {
     const { head } = await sendRequest(client, { ':path': `/api/v1/nodes/near:${port}/proxy/` });
     t.match(head, { ':status': 200, 'x-content-type-options': 'nosniff, nosniff' });
     t.strictSame(head['set-cookie'], ['a=1', 'b=2']);
-    const broken = sendRequest(client, { ':path': `/api/v1/nodes/near:${port}/proxy/broken` });
-    await t.rejects(broken, { code: 'ERR_HTTP2_STREAM_ERROR' }, 'a truncated response is an error');
+    const truncatedRequest = sendRequest(client, { ':path': `/api/v1/nodes/near:${port}/proxy/broken` });
+    await t.rejects(truncatedRequest, { code: 'ERR_HTTP2_STREAM_ERROR' }, 'a truncated response is an error');
   });
 
   t.test('authentication and impersonation', async (t) => {
@@ -152,11 +152,11 @@ t.test('HTTP/2', async (t) => {
     const groups = ['cn=admins,ou=groups', 'others'];
     const impersonatedReview = await review(client, { 'impersonate-user': 'jane', 'impersonate-group': groups });
     t.match(impersonatedReview.status.userInfo, { username: 'jane', groups: [...groups, 'system:authenticated'] });
-    const anonymous = connect(url, { ca: server.caPem });
-    t.teardown(() => anonymous.destroy());
-    t.equal((await sendRequest(anonymous, { ':path': configMaps })).head[':status'], 403);
-    const invalid = { ':path': configMaps, authorization: 'Bearer nonsense' };
-    t.equal((await sendRequest(anonymous, invalid)).head[':status'], 401);
+    const anonymousSession = connect(url, { ca: server.caPem });
+    t.teardown(() => anonymousSession.destroy());
+    t.equal((await sendRequest(anonymousSession, { ':path': configMapsPath })).head[':status'], 403);
+    const invalid = { ':path': configMapsPath, authorization: 'Bearer nonsense' };
+    t.equal((await sendRequest(anonymousSession, invalid)).head[':status'], 401);
   });
 });
 
@@ -166,15 +166,15 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   const url = `https://127.0.0.1:${server.apiserver.secureAddress.port}`;
   const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem };
   const client = connect(url, tls);
-  const configMaps = '/api/v1/namespaces/default/configmaps';
+  const configMapsPath = '/api/v1/namespaces/default/configmaps';
   const json = { 'content-type': 'application/json' };
-  const watch = client.request({ ':path': `${configMaps}?watch=1` });
-  const http2Create = client.request({ ':method': 'POST', ':path': configMaps, ...json, expect: '100-continue' });
+  const watch = client.request({ ':path': `${configMapsPath}?watch=1` });
+  const http2Create = client.request({ ':method': 'POST', ':path': configMapsPath, ...json, expect: '100-continue' });
   const agent = new Agent({ keepAlive: true });
   const http1Request = (path: string, options: RequestOptions) =>
     request(`${url}${path}`, { ...tls, agent, ...options });
-  const http1Watch = http1Request(`${configMaps}?watch=1`, {});
-  const http1Create = http1Request(configMaps, {
+  const http1Watch = http1Request(`${configMapsPath}?watch=1`, {});
+  const http1Create = http1Request(configMapsPath, {
     method: 'POST',
     headers: { ...json, expect: '100-continue' },
   });

@@ -74,9 +74,9 @@ t.test('HTTPS', async (t) => {
   t.test('the client certificate authenticates the user', async (t) => {
     t.equal((await sendRequest(server, '/api/v1/pods', pair === undefined ? {} : { pair })).code, 200);
     t.equal((await sendRequest(server, '/version')).code, 200);
-    const anonymous = await sendRequest(server, '/api/v1/pods');
-    t.equal(anonymous.code, 403);
-    t.match(anonymous.text, 'User \\"system:anonymous\\" cannot list resource');
+    const anonymousResponse = await sendRequest(server, '/api/v1/pods');
+    t.equal(anonymousResponse.code, 403);
+    t.match(anonymousResponse.text, 'User \\"system:anonymous\\" cannot list resource');
   });
 
   t.test(
@@ -182,9 +182,9 @@ t.test('HTTPS', async (t) => {
 
   t.test('long URLs are not kept in memory', async (t) => {
     setFlagsFromString('--expose-gc');
-    const collect: () => void = runInNewContext('gc');
+    const collectGarbage: () => void = runInNewContext('gc');
     const used = () => {
-      collect();
+      collectGarbage();
       return process.memoryUsage().heapUsed;
     };
     const heapBefore = used();
@@ -255,9 +255,9 @@ t.test('HTTPS', async (t) => {
     const messages: unknown[] = [];
     ws.on('message', (data, isBinary) => messages.push(isBinary ? 'binary' : JSON.parse(String(data))));
     await new Promise((resolve) => ws.once('open', resolve));
-    const closed = new Promise<number>((resolve) => ws.once('close', resolve));
+    const closeCode = new Promise<number>((resolve) => ws.once('close', resolve));
     await server.call('POST', path, { body: { metadata: { name: 'by-socket' } } });
-    t.equal(await closed, 1000);
+    t.equal(await closeCode, 1000);
     t.match(messages.at(-1), { type: 'ADDED', object: { metadata: { name: 'by-socket' } } });
   });
 

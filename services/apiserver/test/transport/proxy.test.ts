@@ -122,10 +122,10 @@ async function testWebhookViaKubelet(t: Test, server: TestServer): Promise<void>
   }));
   await create('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', { webhooks });
   for (const [resource, , expected] of cases) {
-    const attempt = () =>
+    const tryCreate = () =>
       create(`/api/v1/namespaces/default/${resource}`, { metadata: { generateName: 'a' } });
-    await eventually('the webhook applies', async () => (await attempt()).code !== 201);
-    t.match(JSON.stringify(await attempt()), expected);
+    await eventually('the webhook applies', async () => (await tryCreate()).code !== 201);
+    t.match(JSON.stringify(await tryCreate()), expected);
   }
 }
 
@@ -135,10 +135,10 @@ t.test('proxy and log subresources', async (t) => {
     serviceCidr: '127.96.0.0/16',
     unroutedCidrs,
   });
-  const [served, app] = await Promise.all([startFakeKubelet(server), startPodServer()]);
+  const [served, podServer] = await Promise.all([startFakeKubelet(server), startPodServer()]);
   t.teardown(async () => {
-    app.server.closeAllConnections();
-    app.server.close();
+    podServer.server.closeAllConnections();
+    podServer.server.close();
     await served.close(0);
     await server.stop();
   });
@@ -147,7 +147,7 @@ t.test('proxy and log subresources', async (t) => {
     daemonEndpoints: { kubeletEndpoint: { Port: served.address.port } },
   };
   await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'node-1' }, status } });
-  const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: app.port }] }];
+  const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: podServer.port }] }];
   await server.call('POST', podsPath, { body: { metadata: { name: 'box' }, spec: { containers } } });
   await server.call('POST', `${podsPath}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
   const identity = server.identities.admin;
@@ -174,7 +174,7 @@ t.test('proxy and log subresources', async (t) => {
   );
 
   // The pod proxy connects through the kubelet. The node proxy connects directly to a port of the node.
-  for (const prefix of [`${podsPath}/box:${app.port}/proxy`, `/api/v1/nodes/node-1:${app.port}/proxy`]) {
+  for (const prefix of [`${podsPath}/box:${podServer.port}/proxy`, `/api/v1/nodes/node-1:${podServer.port}/proxy`]) {
     t.test(prefix, async (t) => {
       const search = '?a=%20+&b&c=%2F&a=2';
       for (const [method, body] of [
@@ -233,8 +233,8 @@ t.test('proxy and log subresources', async (t) => {
     const socketsBefore = countSockets();
     const client = connectHttp2(`https://127.0.0.1:${port}`, tls);
     for (let round = 0; round < 10; round += 1) {
-      t.equal((await sendRequest(`${podsPath}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
-      const stream = client.request({ ':method': 'HEAD', ':path': `${podsPath}/box:${app.port}/proxy/a` });
+      t.equal((await sendRequest(`${podsPath}/box:${podServer.port}/proxy/a`, 'HEAD')).code, 200);
+      const stream = client.request({ ':method': 'HEAD', ':path': `${podsPath}/box:${podServer.port}/proxy/a` });
       const [head] = await once(stream, 'response');
       t.equal(head[':status'], 200);
     }
@@ -251,7 +251,7 @@ t.test('proxy and log subresources', async (t) => {
       metadata: { name: 'proxy', labels: { 'kubernetes.io/service-name': 'proxy' } },
       addressType: 'IPv4',
       endpoints: [{ addresses: ['127.0.0.1'], ...(targetRef === undefined ? {} : { targetRef }) }],
-      ports: [{ name: '', port: app.port, protocol: 'TCP' }],
+      ports: [{ name: '', port: podServer.port, protocol: 'TCP' }],
     });
     const path = '/api/v1/namespaces/default/services/proxy/proxy';
     await server.call('POST', slices, { body: slice() });

@@ -17,7 +17,7 @@ import {
 } from '@kubelab/wire/spdy';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { commandOverSpdy } from '../../src/streaming/spdy/command.js';
+import { relayCommandOverSpdy } from '../../src/streaming/spdy/command.js';
 import { SpdyConnection } from '../../src/streaming/spdy/connection.js';
 import { portForwardOverSpdy } from '../../src/streaming/spdy/port-forward.js';
 import { fakeWireStream, Pipe } from './stream-pair.js';
@@ -27,19 +27,19 @@ const toBytes = (toText: string) => new TextEncoder().encode(toText);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
 
 /** An SPDY client like kubectl. It opens streams, sends data, and collects what the server sends. */
-class Client {
+class FakeSpdyClient {
   readonly #codec = new HeaderCodec();
   readonly #reader = new FrameReader();
   /** The bytes that the client sends to the server. */
   readonly up = new Pipe<Uint8Array>();
   readonly frames: Frame[] = [];
-  closed = false;
+  isClosed = false;
 
   readonly transport: ByteTransport = {
     source: this.up,
     write: async (data) => void this.frames.push(...this.#reader.push(data)),
     close: () => {
-      this.closed = true;
+      this.isClosed = true;
       this.up.end();
     },
   };
@@ -131,23 +131,23 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
       [...(await receiver.decode(await sender.encode(new Map([['port', value]]))))],
       [['port', value]],
     );
-  const bomb = await sender
+  const oversizedBlock = await sender
     .encode(new Map([['port', 'x'.repeat(1_000_000)]]).set('a', 'b'))
     .catch(() => toBytes('-'));
-  await t.rejects(receiver.decode(bomb), SpdyError);
+  await t.rejects(receiver.decode(oversizedBlock), SpdyError);
   await t.rejects(new HeaderCodec().decode(toBytes('not zlib')), SpdyError);
 });
 
 t.test('exec: each channel is a stream, and the last message a Status', async (t) => {
-  const client = new Client();
+  const client = new FakeSpdyClient();
   const { stream, incoming, sent } = fakeWireStream();
   const requestedStreams = { stdin: true, stdout: true, stderr: true, tty: false };
-  let closed = 0;
+  let closeCount = 0;
   const close = () => {
-    closed += 1;
+    closeCount += 1;
   };
   incoming.put({ head: { channel: channels.stdout }, payload: toBytes('early ') });
-  const served = commandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
+  const served = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.openStream(1, { streamtype: 'error' }, true);
   await client.openStream(3, { streamtype: 'stdin' });
   t.equal(client.received(5), '', 'nothing is sent before every stream is open');
@@ -166,16 +166,16 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   t.equal(client.received(7), 'err');
   t.equal(client.received(1), '{"status":"Success"}');
   await served;
-  t.ok(client.closed);
-  t.ok(closed > 0);
+  t.ok(client.isClosed);
+  t.ok(closeCount > 0);
 });
 
 t.test('a lost kubelet connection is reported on the error stream', async (t) => {
-  const client = new Client();
+  const client = new FakeSpdyClient();
   const { stream, incoming } = fakeWireStream();
   const requestedStreams = { stdin: false, stdout: true, stderr: false, tty: false };
   const close = () => {};
-  const served = commandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
+  const served = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.openStream(1, { streamtype: 'error' });
   await client.openStream(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));
@@ -185,16 +185,16 @@ t.test('a lost kubelet connection is reported on the error stream', async (t) =>
 });
 
 t.test('forwarded connections are separate pairs of streams', async (t) => {
-  const client = new Client();
+  const client = new FakeSpdyClient();
   const wires = new Map<number, ReturnType<typeof fakeWireStream>>();
   const dial = (port: number) => {
     const wire = fakeWireStream();
     wires.set(port, wire);
     return wire.stream;
   };
-  let closed = false;
+  let isClosed = false;
   const close = () => {
-    closed = true;
+    isClosed = true;
   };
   const served = portForwardOverSpdy(client.transport, { type: 'portForward', ports: [], dial, close });
   await client.openStream(1, { streamtype: 'error', port: '80', requestid: '0' }, true);
@@ -217,11 +217,11 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   t.equal(client.received(1), '');
   client.up.end();
   await served;
-  t.ok(closed);
+  t.ok(isClosed);
 });
 
 t.test('a client that breaks the protocol loses its connection', async (t) => {
-  const client = new Client();
+  const client = new FakeSpdyClient();
   const dial = () => fakeWireStream().stream;
   const served = portForwardOverSpdy(client.transport, {
     type: 'portForward',
@@ -231,7 +231,7 @@ t.test('a client that breaks the protocol loses its connection', async (t) => {
   });
   client.sendFrames(synStreamFrame(1, toBytes('not zlib'), false));
   await t.rejects(served, SpdyError);
-  t.ok(client.closed);
+  t.ok(client.isClosed);
 });
 
 t.test('SpdyClient opens streams and reads each response until the server closes the stream', async (t) => {

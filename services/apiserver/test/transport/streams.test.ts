@@ -103,14 +103,14 @@ async function startServerWithPod() {
   return { server, close: () => Promise.all([served.close(0), server.stop()]) };
 }
 
-const certificateOf = (server: TestServer, who = 'admin') => {
+const tlsOptionsFor = (server: TestServer, who = 'admin') => {
   const identity = server.identities[who];
   return { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
 };
 
 function dial(server: TestServer, path: string, protocols: string[], who = 'admin'): WebSocket {
   const { port } = server.apiserver.secureAddress;
-  return new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, certificateOf(server, who));
+  return new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tlsOptionsFor(server, who));
 }
 
 /** Returns the HTTP error of a rejected WebSocket handshake. */
@@ -135,7 +135,7 @@ function sendHttp(server: TestServer, method: string, path: string, headers: Rec
       path,
       headers,
       agent: false,
-      ...certificateOf(server),
+      ...tlsOptionsFor(server),
     });
     sent.on('error', reject);
     sent.on('upgrade', () => reject(new Error('upgraded')));
@@ -158,9 +158,9 @@ t.test('a client that disconnects before the upgrade leaves nothing open', async
   const headers = { 'sec-websocket-key': 'a'.repeat(22).concat('=='), 'sec-websocket-version': '13' };
   Object.assign(message, { method: 'GET', headers: { ...headers, upgrade: 'websocket' } });
   const client = { request: message, socket, head: Buffer.alloc(0), protocol: 'websocket' } as const;
-  let closed = 0;
+  let closeCount = 0;
   const close = () => {
-    closed += 1;
+    closeCount += 1;
   };
   const dial = () => t.fail('unexpected dial') as never;
   await serveUpgrade(createRealWorld({ host: 'apiserver-0' }), client, {
@@ -169,7 +169,7 @@ t.test('a client that disconnects before the upgrade leaves nothing open', async
     dial,
     close,
   });
-  t.equal(closed, 1);
+  t.equal(closeCount, 1);
 });
 
 t.test('streams', async (t) => {
@@ -306,7 +306,7 @@ t.test('streams', async (t) => {
     for (let round = 0; round < 40; round += 1) {
       const { path, version } = upgrades[round % 2] ?? { path: '', version: '' };
       const headers = `Connection: Upgrade\r\nUpgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: ${version}`;
-      const socket = connect({ host: '127.0.0.1', port, ...certificateOf(server) });
+      const socket = connect({ host: '127.0.0.1', port, ...tlsOptionsFor(server) });
       socket.on('error', () => undefined);
       socket.write(`POST ${path} HTTP/1.1\r\nHost: x\r\n${headers}\r\n\r\n`);
       const [firstChunk] = await once(socket, 'data');
@@ -340,13 +340,13 @@ t.test('streams', async (t) => {
     await server.call('POST', `${rbac}/rolebindings`, {
       body: { metadata: { name: 's' }, roleRef, subjects },
     });
-    const asReader = () => dial(server, exec, ['v5.channel.k8s.io'], 'reader');
+    const execAsReader = () => dial(server, exec, ['v5.channel.k8s.io'], 'reader');
     await eventually('get alone is not enough', async () =>
-      /cannot create resource \\"pods\/exec\\"/.test((await readHandshakeError(asReader())).text),
+      /cannot create resource \\"pods\/exec\\"/.test((await readHandshakeError(execAsReader())).text),
     );
     await server.call('PUT', `${rbac}/roles/streams`, { body: role(['get', 'create']) });
     await server.world.timers.sleep(200);
-    const ws = asReader();
+    const ws = execAsReader();
     await once(ws, 'open');
     ws.close();
     t.pass('the WebSocket opens');

@@ -10,7 +10,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { WriteTraceSampler } from '../../src/request/change-traces.js';
 import { wireService } from '../../src/transport/wire.js';
-import { commonName, organization, createCsr, tlv } from '../auth/certificate-requests.js';
+import { commonNameAttribute, organization, createCsr, tlv } from '../auth/certificate-requests.js';
 import { pick, readyServer } from '../harness.js';
 
 const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
@@ -21,7 +21,7 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   const { world, caPem, apiserver } = server;
   // One part of the subject has two attributes: `CN=ann + O=system:masters`.
   const subject = [
-    [commonName('ann'), organization(tlv(0x0c, Buffer.from('system:masters')))],
+    [commonNameAttribute('ann'), organization(tlv(0x0c, Buffer.from('system:masters')))],
     [organization(tlv(0x0c, Buffer.from('x,y')))],
   ];
   const { pem, keyPem } = createCsr(subject);
@@ -57,18 +57,18 @@ t.test('wire clients authenticate by certificate or token, and group names may c
     username: 'bob',
     groups: ['a,b', 'c', 'system:authenticated'],
   });
-  const accounts = '/api/v1/namespaces/default/serviceaccounts';
-  await server.call('POST', accounts, { body: { metadata: { name: 'robot' } } });
-  const token = (await server.call('POST', `${accounts}/robot/token`, { body: { spec: {} } })).at(
+  const accountsPath = '/api/v1/namespaces/default/serviceaccounts';
+  await server.call('POST', accountsPath, { body: { metadata: { name: 'robot' } } });
+  const token = (await server.call('POST', `${accountsPath}/robot/token`, { body: { spec: {} } })).at(
     'status.token',
   );
   t.match(await userInfoWith({ authorization: `Bearer ${token}` }), {
     username: 'system:serviceaccount:default:robot',
   });
-  const codeWith = async (authorization: string) =>
-    (await transport.request({ method: 'GET', path: accounts, headers: { authorization } })).code;
+  const fetchStatusCode = async (authorization: string) =>
+    (await transport.request({ method: 'GET', path: accountsPath, headers: { authorization } })).code;
   t.strictSame(
-    [await codeWith('Bearer wrong'), await codeWith('')],
+    [await fetchStatusCode('Bearer wrong'), await fetchStatusCode('')],
     [401, 403],
     'an invalid or empty Authorization header does not fall back to the certificate',
   );

@@ -34,7 +34,7 @@ export async function cleanUp(
   const client = withShortDeadline(cluster.client);
   for (const node of savedNodes) await withRetry(world, () => restoreNode(client, node));
   const runner = new StepRunner(cluster, faultReason);
-  for (const step of exercise.cleanUp)
+  for (const step of exercise.cleanUpSteps)
     await runner.take(step, new AbortController().signal).catch(ignoreIfDeleted);
   await deleteNamespaces(cluster);
 }

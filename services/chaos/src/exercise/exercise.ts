@@ -22,7 +22,7 @@ export interface Exercise {
   readonly repairs: Readonly<Record<'right' | 'wrong', readonly (readonly string[])[]>>;
   readonly explanation: string;
   /** Extra clean-up steps, which run before the exercise's namespaces are deleted. */
-  readonly cleanUp: readonly Step[];
+  readonly cleanUpSteps: readonly Step[];
 }
 
 export type SetUpStep =

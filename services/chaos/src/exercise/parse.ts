@@ -1,7 +1,7 @@
 import { findKind, isObject, type KubeObject, type YamlMap, type YamlNode } from '@kubelab/api';
 import { exerciseNamespace, formatDuration, isObserver, isTarget, roleOf } from '@kubelab/chaos';
 import {
-  choice,
+  readChoice,
   errorAt,
   fieldOf,
   itemsOf,
@@ -45,14 +45,14 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
   const namespaces = steps.flatMap((step) =>
     step.do === 'apply' ? step.objects.map((object) => namespaceOf(object, step)) : [],
   );
-  const cleanUp = root.fields.has('cleanUp') ? itemsOf(root, 'cleanUp', stepsMax) : [];
+  const cleanUpNodes = root.fields.has('cleanUp') ? itemsOf(root, 'cleanUp', stepsMax) : [];
   return {
     summary: {
       title: requiredText(root, 'title'),
       topic: textOf(root, 'topic') ?? 'Other',
-      level: choice(root, 'level', [1, 2, 3]),
+      level: readChoice(root, 'level', [1, 2, 3]),
       symptom: unwrapParagraphs(requiredText(root, 'symptom')),
-      runsInTab: choice(root, 'tab', [true, false]) && !needsCommandLine,
+      runsInTab: readChoice(root, 'tab', [true, false]) && !needsCommandLine,
       needsCommandLine,
     },
     steps,
@@ -62,7 +62,7 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
     solution: requiredText(root, 'solution').split('\n'),
     repairs: { right: repairsOf(root, 'right'), wrong: repairsOf(root, 'wrong') },
     explanation: unwrapParagraphs(requiredText(root, 'explanation')),
-    cleanUp: cleanUp.map((node) => cleanUpStep(node, parser)),
+    cleanUpSteps: cleanUpNodes.map((node) => parseCleanUpStep(node, parser)),
   };
 }
 
@@ -102,10 +102,10 @@ function stopStep(node: YamlMap): SetUpStep {
     throw errorAt(node, `stop needs an instance (node-2) or a kind (scheduler), not '${target}'`);
   if (isObserver(target) || isObserver(`${target}-0`))
     throw errorAt(node, `an exercise cannot stop ${target}, which the learner needs`);
-  return { line: node.line, do: 'stop', target, wholeNode: choice(node, 'wholeNode', [false, true]) };
+  return { line: node.line, do: 'stop', target, wholeNode: readChoice(node, 'wholeNode', [false, true]) };
 }
 
-function cleanUpStep(node: YamlNode, parser: StepParser): Step {
+function parseCleanUpStep(node: YamlNode, parser: StepParser): Step {
   const step = parser.parseStep(node);
   if (step.do === 'patch' || step.do === 'delete') return step;
   throw errorAt(node, 'a cleanUp step must be a patch or a delete');

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/chaos';
 import { requireOperator } from '@kubelab/component';
 import { noBytes, WireError, type WireService, type WireStream } from '@kubelab/wire';
-import { aborted, type Disk, type Identity } from '@kubelab/world';
+import { waitForAbort, type Disk, type Identity } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { CallerTasks } from '../scenario/caller-tasks.js';
 import { userOf } from '../scenario/permissions.js';
@@ -65,7 +65,7 @@ export function exerciseService(dependencies: ExerciseDependencies): WireService
         try {
           const initialProgress = await session.progress();
           if (!hasChanged) send(stream, initialProgress);
-          await aborted(stream.signal);
+          await waitForAbort(stream.signal);
         } finally {
           stop();
         }

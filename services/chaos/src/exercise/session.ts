@@ -117,14 +117,14 @@ export class ExerciseSession {
   }
 
   async #updateAttempt(
-    changeOf: (attempt: Attempt, cluster: ScenarioDependencies) => Promise<Partial<Attempt>>,
+    computeChange: (attempt: Attempt, cluster: ScenarioDependencies) => Promise<Partial<Attempt>>,
   ): Promise<OpenExercise> {
     // Fail early if no exercise is open. The caller would otherwise queue behind a long set-up.
     openAttemptOf(await this.#progressFile.read());
     return this.#serialized(async (cluster) => {
       const progress = await this.#progressFile.read();
       const currentAttempt = openAttemptOf(progress);
-      const attempt = { ...currentAttempt, ...(await changeOf(currentAttempt, cluster)) };
+      const attempt = { ...currentAttempt, ...(await computeChange(currentAttempt, cluster)) };
       const solved = new Set(progress.solved);
       if (attempt.check?.passed === true) solved.add(attempt.source.name);
       await this.#save({ solved: [...solved].slice(-solvedMax), attempt });

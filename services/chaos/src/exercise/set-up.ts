@@ -63,7 +63,7 @@ export async function setUp(
 ): Promise<void> {
   const { client } = cluster;
   const runner = new StepRunner(cluster, faultReason);
-  const apply = async (objects: readonly KubeObject[]) => {
+  const applyObjects = async (objects: readonly KubeObject[]) => {
     for (const object of objects) {
       const path = objectPath(builtInKindOf(object), object.metadata.namespace, object.metadata.name);
       await caller.perform({ do: 'apply', path, body: jsonText(object) });
@@ -72,7 +72,7 @@ export async function setUp(
   const runStep = async (step: SetUpStep): Promise<unknown> => {
     switch (step.do) {
       case 'apply':
-        return apply(step.objects);
+        return applyObjects(step.objects);
       case 'backup':
         return caller.perform({ do: 'backup' });
       case 'stop':
@@ -119,8 +119,8 @@ function defaultAccountExists(namespace: string): Expectation {
  * Returns the permissions that the user must hold, because the chaos service uses them on the user's behalf.
  * Apply steps are excluded, because they run with the user's credentials.
  */
-export function permissionsOfExercise({ steps, cleanUp, goals, namespaces }: Exercise): Permission[] {
-  const stepPermissions = [...steps, ...cleanUp].flatMap((step): Permission[] => {
+export function permissionsOfExercise({ steps, cleanUpSteps, goals, namespaces }: Exercise): Permission[] {
+  const stepPermissions = [...steps, ...cleanUpSteps].flatMap((step): Permission[] => {
     if (step.do === 'patchNodes') return [{ verb: 'patch', group: '', resource: 'nodes' }];
     return step.do === 'apply' || step.do === 'stop' || step.do === 'backup' ? [] : permissionsOf(step);
   });

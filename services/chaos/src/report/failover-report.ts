@@ -76,18 +76,18 @@ export function failoverReport(
 }
 
 /**
- * Returns the time from the exit of the leader's process, or from `cutOffMs`, until the election. Returns
+ * Returns the time from the exit of the leader's process, or from `cutOffAtMs`, until the election. Returns
  * undefined unless there was exactly one election and the time of the loss is known. With lossy links, for
  * example, that time is unknown, and the caller falls back to the polled leader samples.
  */
 function electionMs(
   incident: Incident,
   leader: string | undefined,
-  cutOffMs: number | undefined,
+  cutOffAtMs: number | undefined,
 ): number | undefined {
-  const lostMs = exitStepsOf(incident, leader ?? '')[0]?.timeMs ?? cutOffMs;
-  const [election, another] = incident.steps.filter(({ kind }) => kind === 'raft.elected');
-  if (lostMs === undefined || election === undefined || another !== undefined) return undefined;
+  const lostMs = exitStepsOf(incident, leader ?? '')[0]?.timeMs ?? cutOffAtMs;
+  const [election, secondElection] = incident.steps.filter(({ kind }) => kind === 'raft.elected');
+  if (lostMs === undefined || election === undefined || secondElection !== undefined) return undefined;
   return election.timeMs > lostMs ? Math.round(election.timeMs - lostMs) : undefined;
 }
 

@@ -6,14 +6,14 @@ const failuresMax = 20_000;
  * during the fault. Times are monotonic. Beyond `failuresMax` entries, the oldest are dropped.
  */
 export class FailureLog {
-  #atMs: number[] = [];
+  #failureTimesMs: number[] = [];
 
   add(atMs: number): void {
-    this.#atMs.push(atMs);
-    if (this.#atMs.length > failuresMax) this.#atMs = this.#atMs.slice(failuresMax / 10);
+    this.#failureTimesMs.push(atMs);
+    if (this.#failureTimesMs.length > failuresMax) this.#failureTimesMs = this.#failureTimesMs.slice(failuresMax / 10);
   }
 
   count(fromMs: number, toMs: number): number {
-    return this.#atMs.filter((atMs) => atMs >= fromMs && atMs <= toMs).length;
+    return this.#failureTimesMs.filter((atMs) => atMs >= fromMs && atMs <= toMs).length;
   }
 }

@@ -16,7 +16,7 @@ export interface Gap {
 export class GapLog {
   #gaps: Gap[] = [];
 
-  begin(who: string, fromMs: number): void {
+  beginGap(who: string, fromMs: number): void {
     if (this.#gaps.some((gap) => gap.who === who && gap.toMs === Number.POSITIVE_INFINITY)) return;
     this.#gaps.push({ who, fromMs, toMs: Number.POSITIVE_INFINITY });
     if (this.#gaps.length > gapsMax) this.#gaps.shift();

@@ -9,7 +9,7 @@ const trimSlackMs = 60_000;
 type Moment = number;
 
 interface TimedResponse {
-  readonly atMs: Moment;
+  readonly returnedAtMs: Moment;
   readonly calledAtMs: Moment;
   readonly isWrite: boolean;
 }
@@ -21,7 +21,7 @@ interface TimedResponse {
  */
 export class OperationLog {
   #responses: TimedResponse[] = [];
-  #ambiguous: Moment[] = [];
+  #ambiguousWriteTimes: Moment[] = [];
   #lost: Moment[] = [];
   #unseen: Moment[] = [];
   readonly #readOffsets = new WeakMap<Recorder, { responses: number; histories: number[] }>();
@@ -31,14 +31,14 @@ export class OperationLog {
     const { revisions, registers, setHistory, txns } = recorder;
     const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
     for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.responses))
-      this.#responses.push({ atMs: returnedAtMs, calledAtMs, isWrite: changed });
+      this.#responses.push({ returnedAtMs: returnedAtMs, calledAtMs, isWrite: changed });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
     const unknown = [
       ...unknownWrites(registers, registerOffset, registerModel.isWrite),
       ...unknownWrites(setHistory, setOffset, setModel.isWrite),
       ...unknownWrites(txns, txnOffset, txnModel.isWrite),
     ];
-    this.#ambiguous.push(...unknown);
+    this.#ambiguousWriteTimes.push(...unknown);
     this.#readOffsets.set(recorder, {
       responses: revisions.length,
       histories: [registers.length, setHistory.length, txns.length],
@@ -55,7 +55,7 @@ export class OperationLog {
   /** Returns the longest time without a response within the period. */
   longestSilenceMs(fromMs: Moment, toMs: Moment): number {
     const within = this.#responses
-      .map(({ atMs }) => atMs)
+      .map(({ returnedAtMs }) => returnedAtMs)
       .filter((atMs) => atMs > fromMs && atMs < toMs)
       .sort((a, b) => a - b);
     const edges = [fromMs, ...within, toMs];
@@ -64,7 +64,7 @@ export class OperationLog {
 
   /** Counts the writes in the period that got no response, and so may or may not have been applied. */
   ambiguousWrites(fromMs: Moment, toMs: Moment): number {
-    return countBetween(this.#ambiguous, fromMs, toMs);
+    return countBetween(this.#ambiguousWriteTimes, fromMs, toMs);
   }
 
   /** Returns undefined if no write is known to be lost, but the outcome of some is unknown. */
@@ -79,12 +79,12 @@ export class OperationLog {
   }
 
   #trim(): void {
-    const newest = this.#responses.at(-1)?.atMs ?? 0;
-    const oldest = this.#responses[0]?.atMs ?? 0;
+    const newest = this.#responses.at(-1)?.returnedAtMs ?? 0;
+    const oldest = this.#responses[0]?.returnedAtMs ?? 0;
     if (newest - oldest < retentionMs + trimSlackMs) return;
     const isRetained = (atMs: Moment) => atMs > newest - retentionMs;
-    this.#responses = this.#responses.filter(({ atMs }) => isRetained(atMs));
-    this.#ambiguous = this.#ambiguous.filter(isRetained);
+    this.#responses = this.#responses.filter(({ returnedAtMs }) => isRetained(returnedAtMs));
+    this.#ambiguousWriteTimes = this.#ambiguousWriteTimes.filter(isRetained);
     this.#lost = this.#lost.filter(isRetained);
     this.#unseen = this.#unseen.filter(isRetained);
   }
@@ -114,18 +114,18 @@ export interface WriteOutcomes {
 
 export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOutcomes {
   const watchesOfAllKeys = watches.filter((watch) => watch.options.ofEverything);
-  const calledAt = new Map(
+  const callTimeByRevision = new Map(
     revisions.filter(({ changed }) => changed).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
   );
   const watchedEvents = new Set(
     watches.flatMap(({ events }) => events.map(({ revision, key }) => `${revision} ${key}`)),
   );
-  const completeTo = Math.max(0, ...watchesOfAllKeys.map(({ complete }) => complete));
+  const watchedRevisionMax = Math.max(0, ...watchesOfAllKeys.map(({ completeRevision }) => completeRevision));
   const missingWrites = writes.filter(({ revision, key }) => !watchedEvents.has(`${revision} ${key}`));
-  const momentsOf = (some: typeof missingWrites) => some.map(({ revision }) => calledAt.get(revision) ?? 0);
+  const momentsOf = (some: typeof missingWrites) => some.map(({ revision }) => callTimeByRevision.get(revision) ?? 0);
   return {
-    lost: momentsOf(missingWrites.filter(({ revision }) => revision <= completeTo)),
-    unseen: momentsOf(missingWrites.filter(({ revision }) => revision > completeTo)),
+    lost: momentsOf(missingWrites.filter(({ revision }) => revision <= watchedRevisionMax)),
+    unseen: momentsOf(missingWrites.filter(({ revision }) => revision > watchedRevisionMax)),
   };
 }
 

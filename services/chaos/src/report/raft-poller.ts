@@ -14,7 +14,7 @@ const viewLifetimeMs = 1_000;
 interface Member {
   readonly client: WireClient;
   view: MemberView | undefined;
-  answeredAtMs: number;
+  respondedAtMs: number;
   end(): void;
 }
 
@@ -30,7 +30,7 @@ export class RaftPoller {
     this.#world = context.world;
     this.#members = new PerEntry(members, (name, address): Member => {
       const client = dialWire(context, { addresses: [address], tls, to: name });
-      return { client, view: undefined, answeredAtMs: 0, end: () => void client.close() };
+      return { client, view: undefined, respondedAtMs: 0, end: () => void client.close() };
     });
   }
 
@@ -50,8 +50,8 @@ export class RaftPoller {
     const nowMs = clock.monotonicMs();
     if (view !== undefined) {
       member.view = view;
-      member.answeredAtMs = nowMs;
-    } else if (!member.client.connected || nowMs - member.answeredAtMs > viewLifetimeMs)
+      member.respondedAtMs = nowMs;
+    } else if (!member.client.connected || nowMs - member.respondedAtMs > viewLifetimeMs)
       member.view = undefined;
     return member.view;
   }

@@ -22,7 +22,7 @@ export class CallerTasks<Task> {
   /**
    * Resolves when the client reports success. Rejects with StepFailure on an error, a timeout or an abort.
    */
-  async request(task: Task, signal: AbortSignal, announce: (id: string) => void): Promise<void> {
+  async request(task: Task, signal: AbortSignal, sendToCaller: (id: string) => void): Promise<void> {
     if (signal.aborted) throw new StepFailure('interrupted');
     this.#taskCount += 1;
     const id = `t${this.#taskCount}`;
@@ -31,7 +31,7 @@ export class CallerTasks<Task> {
       this.#pendingTasks.get(id)?.resolve('the client that started the scenario did not respond');
     const timer = this.#world.timers.setTimeout(giveUp, taskMsMax);
     signal.addEventListener('abort', giveUp);
-    announce(id);
+    sendToCaller(id);
     const error = await result;
     timer.cancel();
     signal.removeEventListener('abort', giveUp);

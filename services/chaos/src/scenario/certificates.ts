@@ -9,13 +9,13 @@ import type { Step } from './scenario.js';
  */
 export class Certificates {
   /** Base64-encoded CA certificates, keyed by `NAME.NAMESPACE` of the webhook's Service. */
-  readonly #bundles = new Map<string, string>();
+  readonly #caBundles = new Map<string, string>();
 
   /** Issues a serving certificate, and returns the Secret that contains it for the webhook server. */
-  async issue({ certify }: ScenarioDependencies, { service, target }: Step & { do: 'certificate' }) {
+  async issue({ issueCertificate }: ScenarioDependencies, { service, target }: Step & { do: 'certificate' }) {
     const { name, namespace = 'default' } = target;
-    const { caPem, certPem, keyPem } = await certify(`${service}.${namespace}.svc`);
-    this.#bundles.set(`${service}.${namespace}`, btoa(caPem));
+    const { caPem, certPem, keyPem } = await issueCertificate(`${service}.${namespace}.svc`);
+    this.#caBundles.set(`${service}.${namespace}`, btoa(caPem));
     const data = { 'tls.crt': btoa(certPem), 'tls.key': btoa(keyPem) };
     return { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, data };
   }
@@ -33,15 +33,15 @@ export class Certificates {
   #withBundle(webhook: unknown): unknown {
     if (!isObject(webhook) || !isObject(webhook.clientConfig)) return webhook;
     const { service } = webhook.clientConfig;
-    const caBundle = isObject(service) && this.#bundles.get(`${service.name}.${service.namespace}`);
+    const caBundle = isObject(service) && this.#caBundles.get(`${service.name}.${service.namespace}`);
     return caBundle ? { ...webhook, clientConfig: { caBundle, ...webhook.clientConfig } } : webhook;
   }
 }
 
-export async function certify(
+export async function createServerCertificate(
   { clock, random }: World,
   host: string,
-): ReturnType<ScenarioDependencies['certify']> {
+): ReturnType<ScenarioDependencies['issueCertificate']> {
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
   const options = () => ({ nowMs: clock.nowMs(), days: 7, serialNumber: random.bytes(16) });
   const authority = await createAuthority('kubelab scenario', options());

@@ -34,7 +34,7 @@ const verdictClauses = new Map([
   ['violated', 'a consistency check fails'],
 ]);
 
-export function conditionClause(condition: Condition): string {
+export function describeCondition(condition: Condition): string {
   switch (condition.is) {
     case 'ready':
       return 'all components and nodes are ready';
@@ -47,7 +47,7 @@ export function conditionClause(condition: Condition): string {
     case 'pods': {
       const { selector, count, what, node } = condition;
       const owner = /^app=([\w.-]+)$/.exec(selector)?.[1] ?? `the selector ${selector}`;
-      const podsText = countOf(count, what === 'ready' ? 'ready pod' : 'pod');
+      const podsText = formatCount(count, what === 'ready' ? 'ready pod' : 'pod');
       return `${owner} has ${podsText}${node === undefined ? '' : ` on ${node}`}`;
     }
     case 'component':
@@ -61,7 +61,7 @@ export function conditionClause(condition: Condition): string {
     case 'service':
       return `requests to Service ${condition.name} ${condition.answers ? 'succeed' : 'fail'}`;
     case 'deployment':
-      return `Deployment ${condition.name} is rolled out with at least ${countOf(condition.count, 'pod')}`;
+      return `Deployment ${condition.name} is rolled out with at least ${formatCount(condition.count, 'pod')}`;
     case 'variable':
       return `Deployment ${condition.name} sets ${condition.variable} to the expected value`;
     case 'backing':
@@ -69,7 +69,7 @@ export function conditionClause(condition: Condition): string {
     case 'ingress':
       return `Ingress ${condition.name} routes ${condition.host} to a working Service`;
     case 'copies':
-      return `pod ${condition.name} runs on ${countOf(condition.count, 'node')}`;
+      return `pod ${condition.name} runs on ${formatCount(condition.count, 'node')}`;
     case 'api':
       return `the API ${condition.serves ? 'serves' : 'throttles'} ${condition.kind.kind} requests`;
     case 'policies':
@@ -79,7 +79,7 @@ export function conditionClause(condition: Condition): string {
     case 'verdict':
       return verdictClauses.get(condition.state) ?? 'the consistency checks have no result yet';
     case 'hits':
-      return `the fault has had ${comparisonWords[condition.comparison]}${countOf(condition.value, 'hit')}`;
+      return `the fault has had ${comparisonWords[condition.comparison]}${formatCount(condition.value, 'hit')}`;
     case 'report': {
       const { metric, comparison, value } = condition;
       return `${metricNames[metric]} is ${comparisonWords[comparison]}${describeMetric(metric, value)}`;
@@ -121,6 +121,6 @@ export function objectPhrase({ kind, name }: ObjectName): string {
   return `${kind.kind} ${name}`;
 }
 
-export function countOf(count: number, noun: string): string {
+export function formatCount(count: number, noun: string): string {
   return `${count === 0 ? 'no' : count} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -32,7 +32,7 @@ const conditionForms = [
 ] as const;
 
 /** Returns a hint for an invalid condition: the valid forms that begin with the same word. */
-export function conditionAdvice(text: string): string {
+export function syntaxHintFor(text: string): string {
   const firstWord = (form: string) => form.trim().split(' ')[0] ?? '';
   const word = firstWord(text);
   const similar = conditionForms.filter(
@@ -244,7 +244,7 @@ export function describeMetric(metric: Metric, value: number): string {
   return durationMetrics.includes(metric) ? formatDuration(value) : `${value}`;
 }
 
-export function compare(value: number, comparison: Comparison, threshold: number): boolean {
+export function satisfiesComparison(value: number, comparison: Comparison, threshold: number): boolean {
   switch (comparison) {
     case '<':
       return value < threshold;

@@ -11,8 +11,8 @@ import type { FailoverReport, FaultRecord, VerdictReport } from '@kubelab/chaos'
 import type { Client } from '@kubelab/client';
 import { isReady, ownerOf } from '../verdict/convergence.js';
 import { checkAccount, checkPolicies } from './access.js';
-import { compare, describeMetric } from './condition.js';
-import { countOf } from './condition-clause.js';
+import { satisfiesComparison, describeMetric } from './condition.js';
+import { formatCount } from './condition-clause.js';
 import { kindInfoOf, type ScenarioDependencies } from './dependencies.js';
 import { checkDeployment, checkServiceSelector, checkVariable } from './deployments.js';
 import { readObject } from './objects.js';
@@ -117,7 +117,7 @@ function checkHits(
       saw: 'hits are counted only if the last fault is of the kind api, podPartition or podDelay',
       isFinal: true,
     };
-  return { holds: compare(fault.hits, comparison, value), saw: `hits of ${fault.id}: ${fault.hits}` };
+  return { holds: satisfiesComparison(fault.hits, comparison, value), saw: `hits of ${fault.id}: ${fault.hits}` };
 }
 
 async function checkReady({ notReady, client }: EvaluationContext): Promise<ConditionResult> {
@@ -182,7 +182,7 @@ export async function checkPods(
   const podTexts = items.map((pod) => describePod(pod));
   return {
     holds: matching.length === count,
-    saw: `${countOf(matching.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
+    saw: `${formatCount(matching.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
   };
 }
 
@@ -277,7 +277,7 @@ export function checkReport(
     const details = fault.report.text.join('; ');
     return { holds: false, saw: `${metric} is unknown (${details})`, isFinal: true };
   }
-  const holds = compare(value, comparison, threshold);
+  const holds = satisfiesComparison(value, comparison, threshold);
   const subject = metricSubjects[metric] ?? '';
   return { holds, saw: `${metric} was ${describeMetric(metric, value)}${subject}`, isFinal: true };
 }

@@ -52,7 +52,7 @@ export function requiredText(map: YamlMap, field: string): string {
 }
 
 /** Reads a field that must be one of `values`. The first value is the default. */
-export function choice<T>(map: YamlMap, field: string, values: readonly [T, ...T[]]): T {
+export function readChoice<T>(map: YamlMap, field: string, values: readonly [T, ...T[]]): T {
   const node = fieldOf(map, field);
   if (node === undefined) return values[0];
   const chosenValue = values.find((value) => node.is === 'scalar' && value === node.value);

@@ -33,9 +33,9 @@ export async function readWithManifests<T>(
   try {
     const files: Record<string, string> = {};
     for (const name of filesOf(text)) {
-      const applied = join(dirname(path), name);
+      const manifestPath = join(dirname(path), name);
       // The parser reports a missing file, with the line of its step.
-      if (await disk.exists(applied)) files[name] = await readUserFile(disk, applied);
+      if (await disk.exists(manifestPath)) files[name] = await readUserFile(disk, manifestPath);
     }
     return { text, files, scenario: parse(text, files) };
   } catch (error) {

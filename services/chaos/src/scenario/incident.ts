@@ -18,7 +18,7 @@ const kinds = {
 export class IncidentReporter {
   readonly #tracer: ScenarioDependencies['tracer'];
   readonly #undoLog: UndoLog;
-  #causes: StepCause[] = [];
+  #nextCauses: StepCause[] = [];
   #lastMs = 0;
 
   constructor(tracer: ScenarioDependencies['tracer'], undoLog: UndoLog) {
@@ -43,10 +43,10 @@ export class IncidentReporter {
       subject,
       text: `${role === 'change' ? '' : 'finds that '}${text}${observation === '' ? '' : ` (${observation})`}`,
       timeMs: this.#lastMs,
-      causes: this.#causes,
+      causes: this.#nextCauses,
       title: role === 'symptom' ? text : undefined,
     });
-    this.#causes = role === 'recovery' ? [] : [{ kind, subject, inferred: true }];
+    this.#nextCauses = role === 'recovery' ? [] : [{ kind, subject, inferred: true }];
     if (role === 'recovery' && openSymptom !== undefined) await this.#undoLog.remove(openSymptom);
   }
 }

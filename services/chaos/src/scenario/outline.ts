@@ -1,6 +1,6 @@
 /** Describes the steps of a lab in plain sentences, for learners who do not know the scenario syntax. */
 import { describeFault, type Fault, formatDuration, type StepOutline } from '@kubelab/chaos';
-import { conditionClause, countOf, objectPhrase } from './condition-clause.js';
+import { describeCondition, formatCount, objectPhrase } from './condition-clause.js';
 import type { Step, StoreAction } from './scenario.js';
 
 const storeActions: Readonly<Record<StoreAction['action'], string>> = {
@@ -39,7 +39,7 @@ function predicateOf(step: Step): string {
     case 'certificate':
       return `issues a certificate for Service ${step.service}`;
     case 'rewrite':
-      return `rewrites ${objectPhrase(step.target)} ${step.untilFull ? 'until etcd is full' : countOf(step.times, 'time')}`;
+      return `rewrites ${objectPhrase(step.target)} ${step.untilFull ? 'until etcd is full' : formatCount(step.times, 'time')}`;
     case 'store':
       return storeActions[step.request.action];
     case 'fault':
@@ -54,7 +54,7 @@ function predicateOf(step: Step): string {
       return `waits for ${formatDuration(step.ms)}`;
     case 'expect': {
       const { condition, forMs } = step.expectation;
-      return `checks that ${conditionClause(condition)}${forMs > 0 ? ` for ${formatDuration(forMs)}` : ''}`;
+      return `checks that ${describeCondition(condition)}${forMs > 0 ? ` for ${formatDuration(forMs)}` : ''}`;
     }
     default:
       return step satisfies never;
@@ -83,7 +83,7 @@ function faultPredicate(fault: Fault): string {
       return `partitions the network between ${listOf(sides)}`;
     }
     case 'podKill':
-      return `kills ${fault.name ?? countOf(fault.count ?? 1, 'pod')} in namespace ${fault.namespace}`;
+      return `kills ${fault.name ?? formatCount(fault.count ?? 1, 'pod')} in namespace ${fault.namespace}`;
     case 'api':
       return `disrupts API requests${fault.resource ? ` for ${fault.resource}` : ''}${fault.user ? ` from ${fault.user}` : ''}`;
     default:

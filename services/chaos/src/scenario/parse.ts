@@ -12,8 +12,8 @@ import {
 } from '@kubelab/api';
 import { describeFault, FaultError, formatDuration, parseDuration } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
-import { conditionAdvice, isPattern, parseCondition } from './condition.js';
-import { choice, errorAt, fieldOf, itemsOf, rejectUnknownFields, textOf, readStringList } from './fields.js';
+import { syntaxHintFor, isPattern, parseCondition } from './condition.js';
+import { readChoice, errorAt, fieldOf, itemsOf, rejectUnknownFields, textOf, readStringList } from './fields.js';
 import { incidentOf, lessonOf, stageFields, stageOf } from './lesson.js';
 import { needsVerdict } from './needs.js';
 import {
@@ -97,9 +97,9 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
   const root = parseRootMap(text);
   if (root.fields.has('symptom'))
     throw errorAt(root, "this is an exercise; run it with 'kubelab exercise start'");
-  const client = root.fields.get('client');
-  if (client !== undefined && !options.isFailoverTest)
-    throw errorAt(client, "this is a failover test; run it with 'kubelab test --scenario FILE'");
+  const clientField = root.fields.get('client');
+  if (clientField !== undefined && !options.isFailoverTest)
+    throw errorAt(clientField, "this is a failover test; run it with 'kubelab test --scenario FILE'");
   rejectUnknownFields(
     root,
     [...scenarioFields, ...(options.isFailoverTest ? failoverFields : [])],
@@ -108,8 +108,8 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
   const parser = new StepParser(files, { namespace: textOf(root, 'namespace'), ...options });
   const steps = itemsOf(root, 'steps', stepsMax).map((step) => parser.parseStep(step));
   const verdictStep = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
-  const usesVerdict = client === undefined || verdictStep !== undefined;
-  const hasVerdict = choice(root, 'verdict', [usesVerdict, !usesVerdict]);
+  const usesVerdict = clientField === undefined || verdictStep !== undefined;
+  const hasVerdict = readChoice(root, 'verdict', [usesVerdict, !usesVerdict]);
   if (!hasVerdict && verdictStep !== undefined)
     throw errorAt(verdictStep, "this condition needs the live verdict; remove 'verdict: false'");
   return {
@@ -118,8 +118,8 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
     look: readStringList(root, 'look'),
     stage: stageOf(root),
     hasVerdict,
-    hasClient: client !== undefined,
-    runsInTab: choice(root, 'tab', [true, false]),
+    hasClient: clientField !== undefined,
+    runsInTab: readChoice(root, 'tab', [true, false]),
     steps,
   };
 }
@@ -220,17 +220,17 @@ export class StepParser {
       case 'store':
         return storeStep(String(value), valueNode);
       case 'certificate':
-        return this.#certificate(String(value), node);
+        return this.#parseCertificate(String(value), node);
       case 'fault':
         return this.#fault(node, valueNode);
       case 'heal': {
-        const as = value === 'all' || value === null ? undefined : String(value);
-        if (as !== undefined && !this.#faultNames.has(as))
+        const faultName = value === 'all' || value === null ? undefined : String(value);
+        if (faultName !== undefined && !this.#faultNames.has(faultName))
           throw errorAt(
             valueNode,
-            `heal: no earlier fault is called '${as}'; add 'as: ${as}' to the fault, or use 'heal: all'`,
+            `heal: no earlier fault is called '${faultName}'; add 'as: ${faultName}' to the fault, or use 'heal: all'`,
           );
-        return { do: kind, as, text: as === undefined ? 'heal all' : `heal ${as}` };
+        return { do: kind, as: faultName, text: faultName === undefined ? 'heal all' : `heal ${faultName}` };
       }
       case 'sleep': {
         const ms = parseDuration(String(value));
@@ -267,7 +267,7 @@ export class StepParser {
     rejectUnknownFields(valueNode, ['object', 'namespace', 'merge', 'temporary'], 'a patch');
     const target = this.#objectName(value.object, value.namespace, valueNode);
     const text = `patch ${String(value.object)} ${JSON.stringify(value.merge)}`;
-    const isTemporary = choice(valueNode, 'temporary', [false, true]);
+    const isTemporary = readChoice(valueNode, 'temporary', [false, true]);
     return { do: 'patch' as const, target, merge: value.merge, isTemporary, text };
   }
 
@@ -275,7 +275,7 @@ export class StepParser {
     if (valueNode.is !== 'map' || !isObject(value) || typeof value.configMap !== 'string')
       throw errorAt(valueNode, 'rewrite must be a map like { configMap: report, kibibytes: 300, times: 5 }');
     rejectUnknownFields(valueNode, ['configMap', 'namespace', 'kibibytes', 'times', 'untilFull'], 'rewrite');
-    const amount = (field: keyof typeof rewriteLimits) => {
+    const readAmount = (field: keyof typeof rewriteLimits) => {
       const fieldValue = value[field];
       if (typeof fieldValue === 'number' && Number.isInteger(fieldValue) && fieldValue >= 1 && fieldValue <= rewriteLimits[field])
         return fieldValue;
@@ -284,14 +284,14 @@ export class StepParser {
     return {
       do: 'rewrite' as const,
       target: this.#objectName(`configmap/${value.configMap}`, value.namespace, valueNode),
-      bytes: amount('kibibytes') * 1024,
-      times: amount('times'),
-      untilFull: choice(valueNode, 'untilFull', [false, true]),
-      text: `overwrite ConfigMap ${value.configMap} with ${amount('kibibytes')} KiB`,
+      bytes: readAmount('kibibytes') * 1024,
+      times: readAmount('times'),
+      untilFull: readChoice(valueNode, 'untilFull', [false, true]),
+      text: `overwrite ConfigMap ${value.configMap} with ${readAmount('kibibytes')} KiB`,
     };
   }
 
-  #certificate(service: string, node: YamlMap) {
+  #parseCertificate(service: string, node: YamlMap) {
     if (!/^[a-z0-9][-a-z0-9]*$/.test(service)) throw errorAt(node, 'certificate needs the name of a Service');
     const target = this.#objectName(`secret/${service}-tls`, textOf(node, 'namespace'), node);
     return {
@@ -303,11 +303,11 @@ export class StepParser {
   }
 
   #fault(node: YamlMap, valueNode: YamlNode) {
-    const as = textOf(node, 'as');
-    if (as !== undefined) this.#faultNames.add(as);
+    const faultName = textOf(node, 'as');
+    if (faultName !== undefined) this.#faultNames.add(faultName);
     try {
       const fault = faultOf(valueNode);
-      return { do: 'fault' as const, fault, as, text: describeFault(fault) };
+      return { do: 'fault' as const, fault, as: faultName, text: describeFault(fault) };
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       const field = /^fault\.(\w+)/.exec(error.path)?.[1];
@@ -324,7 +324,7 @@ export class StepParser {
     if (typeof value === 'string') {
       const parsed = parseCondition(value, this.#namespace);
       if (parsed === undefined)
-        throw errorAt(valueNode, `'${value}' is not a condition; ${conditionAdvice(value)}`);
+        throw errorAt(valueNode, `'${value}' is not a condition; ${syntaxHintFor(value)}`);
       const { condition, forMs = 0 } = parsed;
       const defaultMs = Math.max(withinDefault, withinMsDefaults[condition.is] ?? 0);
       const withinMs = parsed.withinMs ?? defaultMs;
@@ -424,9 +424,9 @@ export class StepParser {
   /** Parses names like kubectl: `deployment/web`, `deploy/web`. */
   #objectName(value: unknown, namespace: unknown, valueNode: YamlNode): ObjectName {
     const [, resource = '', name = ''] = /^([\w.-]+)\/([\w.:-]+)$/.exec(String(value)) ?? [];
-    const custom = { group: '', version: '', kind: resource, namespaced: true };
+    const customKind = { group: '', version: '', kind: resource, namespaced: true };
     const kindInfo =
-      findResourceByName(resource.toLowerCase()) ?? (this.#options.customKinds ? custom : undefined);
+      findResourceByName(resource.toLowerCase()) ?? (this.#options.customKinds ? customKind : undefined);
     if (kindInfo === undefined || name === '')
       throw errorAt(
         valueNode,
@@ -443,13 +443,13 @@ export class StepParser {
 }
 
 function storeStep(value: string, valueNode: YamlNode) {
-  const common = { do: 'store' as const, text: `store: ${value}` };
+  const commonFields = { do: 'store' as const, text: `store: ${value}` };
   const action = (['compact', 'defragment', 'disarm'] as const).find((known) => known === value);
-  if (action !== undefined) return { ...common, request: { action } };
+  if (action !== undefined) return { ...commonFields, request: { action } };
   const room = /^leave (\d{1,4}) MiB$/.exec(value)?.[1];
   if (room === undefined)
     throw errorAt(valueNode, "store needs compact, defragment, disarm, or a quota such as 'leave 4 MiB'");
-  return { ...common, request: { action: 'limit' as const, roomBytes: Number(room) * 2 ** 20 } };
+  return { ...commonFields, request: { action: 'limit' as const, roomBytes: Number(room) * 2 ** 20 } };
 }
 
 /** Sets the default namespace, like kubectl without -n. */

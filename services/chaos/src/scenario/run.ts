@@ -1,5 +1,5 @@
 import { type ScenarioEvent, type TemporaryGrant, violationOf } from '@kubelab/chaos';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import { CallerTasks } from './caller-tasks.js';
 import { isStepError, type ScenarioDependencies } from './dependencies.js';
 import { IncidentReporter } from './incident.js';
@@ -31,7 +31,7 @@ export class ScenarioRun {
   readonly #emit: (event: ScenarioEvent) => void;
   readonly #isStepwise: boolean;
   readonly #undoLog: UndoLog;
-  #continue: (() => void) | undefined;
+  #resume: (() => void) | undefined;
 
   /** With `stepwise`, the run waits for proceed() before each step that has a lesson. */
   constructor(
@@ -54,8 +54,8 @@ export class ScenarioRun {
 
   /** Resumes a stepwise run that is paused before a step. Returns false if the run is not paused. */
   proceed(): boolean {
-    const resume = this.#continue;
-    this.#continue = undefined;
+    const resume = this.#resume;
+    this.#resume = undefined;
     resume?.();
     return resume !== undefined;
   }
@@ -89,10 +89,10 @@ export class ScenarioRun {
         }
         emitStep(index + 1, 'running', step.text);
         try {
-          const beganMs = tracer.nowMs();
+          const stepStartedAtMs = tracer.nowMs();
           if (hasClient) await runner.requireTargets(step);
           const observation = await runner.take(step, signal);
-          await incident.passed(step, beganMs, observation);
+          await incident.passed(step, stepStartedAtMs, observation);
           passed += 1;
           emitStep(index + 1, 'passed', observation === '' ? step.text : `${step.text}: ${observation}`);
           if (hasClient && step === steps.at(-1)) await runner.waitForFaultsToExpire(signal);
@@ -138,20 +138,20 @@ export class ScenarioRun {
   async #requestGrant(
     grant: TemporaryGrant,
     signal: AbortSignal,
-    announce: (id: string) => void,
+    sendToCaller: (id: string) => void,
   ): Promise<void> {
     try {
-      await this.grants.request(grant, signal, announce);
+      await this.grants.request(grant, signal, sendToCaller);
     } finally {
       if (signal.aborted) await this.#dependencies.world.timers.sleep(lateGrantMs);
     }
   }
 
   async #waitForProceed(signal: AbortSignal): Promise<void> {
-    const continued = new Promise<void>((resolve) => {
-      this.#continue = resolve;
+    const resumed = new Promise<void>((resolve) => {
+      this.#resume = resolve;
     });
-    await Promise.race([continued, aborted(signal)]);
+    await Promise.race([resumed, waitForAbort(signal)]);
   }
 
   async #warmUp(startedMs: number, signal: AbortSignal): Promise<void> {

@@ -113,8 +113,8 @@ export class StepRunner {
     if (!isOut) await this.#undoLog.remove({ is: 'taint', node });
   }
 
-  async #heal(as: string | undefined): Promise<string> {
-    const faultIdsToHeal = [...this.#faults].filter(([, name]) => as === undefined || name === as).map(([id]) => id);
+  async #heal(faultName: string | undefined): Promise<string> {
+    const faultIdsToHeal = [...this.#faults].filter(([, name]) => faultName === undefined || name === faultName).map(([id]) => id);
     const healed: string[] = [];
     for (const id of faultIdsToHeal) {
       const response = await this.#dependencies.engine.heal(id);

@@ -54,11 +54,11 @@ export async function restoreQuota({ calls }: ScenarioDependencies): Promise<voi
     Promise.allSettled(memberNames.map((name) => calls.call(name, 'store.maintain', request)));
   const lifted = await query(members, { action: 'unlimit' });
   const unresponsive = members.filter((_, index) => lifted[index]?.status === 'rejected');
-  const cleared = await query(
+  const disarmResults = await query(
     members.filter((name) => !unresponsive.includes(name)),
     { action: 'disarm' },
   );
-  if (members.length > 0 && cleared.every(({ status }) => status === 'rejected'))
+  if (members.length > 0 && disarmResults.every(({ status }) => status === 'rejected'))
     throw new WireError('unavailable', 'no etcd member can clear the alarm');
   if (unresponsive.length > 0)
     throw new StepFailure(

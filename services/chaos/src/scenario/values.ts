@@ -8,7 +8,7 @@ import { FaultError, parseFault } from '@kubelab/chaos';
 
 /** Converts a node that has no schema. Bigints become numbers. */
 export function plainValue(node: YamlNode): unknown {
-  return convert(node, undefined, ({ word, value }) => word ?? withoutBigint(value));
+  return convertNode(node, undefined, ({ word, value }) => word ?? withoutBigint(value));
 }
 
 /**
@@ -19,7 +19,7 @@ export function objectOf(node: YamlNode): unknown {
   if (!isKubeObject(object)) return object;
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
   const schemaName = findKind({ group, version, kind: object.kind })?.schema;
-  return convert(node, schemaName === undefined ? undefined : { is: 'object', name: schemaName }, ({ word, value }, type) =>
+  return convertNode(node, schemaName === undefined ? undefined : { is: 'object', name: schemaName }, ({ word, value }, type) =>
     type?.is === 'scalar' && typesWithoutText.includes(type.scalar) ? value : (word ?? value),
   );
 }
@@ -32,7 +32,7 @@ const typesWithoutText = ['boolean', 'number', 'int32', 'int64', 'quantity'];
  */
 export function faultOf(node: YamlNode) {
   try {
-    return parseFault(convert(node, undefined, ({ value }) => withoutBigint(value)));
+    return parseFault(convertNode(node, undefined, ({ value }) => withoutBigint(value)));
   } catch (error) {
     if (!(error instanceof FaultError)) throw error;
     return parseFault(plainValue(node));
@@ -45,7 +45,7 @@ function withoutBigint(value: unknown): unknown {
 
 type ScalarReader = (node: Extract<YamlNode, { is: 'scalar' }>, type: FieldType | undefined) => unknown;
 
-function convert(node: YamlNode, type: FieldType | undefined, scalar: ScalarReader): unknown {
+function convertNode(node: YamlNode, type: FieldType | undefined, scalar: ScalarReader): unknown {
   if (node.is === 'scalar') return scalar(node, type);
   const typeOf = (name: string) =>
     type?.is === 'object'
@@ -53,8 +53,8 @@ function convert(node: YamlNode, type: FieldType | undefined, scalar: ScalarRead
       : type?.is === 'scalar'
         ? undefined
         : type?.of;
-  if (node.is === 'list') return node.items.map((item) => convert(item, typeOf(''), scalar));
+  if (node.is === 'list') return node.items.map((item) => convertNode(item, typeOf(''), scalar));
   return Object.fromEntries(
-    [...node.fields].map(([name, field]) => [name, convert(field.node, typeOf(name), scalar)]),
+    [...node.fields].map(([name, field]) => [name, convertNode(field.node, typeOf(name), scalar)]),
   );
 }

@@ -74,10 +74,10 @@ function checkReplicaSet(
     return [
       `the status of ReplicaSet ${nameOf(metadata)} reports ${status?.replicas ?? 0} pods, not ${pods}`,
     ];
-  const available = status?.availableReplicas ?? 0;
+  const availableCount = status?.availableReplicas ?? 0;
   // The availability of a Deployment's ReplicaSet is reported for the Deployment.
-  if (available === desiredReplicas || ownerOf(metadata) !== undefined) return [];
-  return [`ReplicaSet ${nameOf(metadata)}: ${available} of ${desiredReplicas} available`];
+  if (availableCount === desiredReplicas || ownerOf(metadata) !== undefined) return [];
+  return [`ReplicaSet ${nameOf(metadata)}: ${availableCount} of ${desiredReplicas} available`];
 }
 
 function checkStatefulSet(

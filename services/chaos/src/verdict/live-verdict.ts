@@ -8,7 +8,7 @@ import {
 } from '@kubelab/chaos';
 import { type ApiTransport, Client, connectApiserver } from '@kubelab/client';
 import { connectStore } from '@kubelab/store';
-import { currentOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
+import { currentValueOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
 import type { Address, Timer, TlsMaterial } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
 import { failoverReport, type Measurements } from '../report/failover-report.js';
@@ -29,7 +29,7 @@ export const verdictNamespace = 'kubelab-verdict';
 const clientsDefault = 3;
 export const clientsMax = 16;
 /** The interval at which the store's members are polled: during faults, and otherwise. */
-const raftPollMs = { broken: 50, well: 250 };
+const raftPollMs = { duringFault: 50, well: 250 };
 /** After a fault has changed, the members are polled at the faster rate for this long. */
 const fastPollingMs = 10_000;
 const followEveryMs = 500;
@@ -95,7 +95,7 @@ export class LiveVerdict {
     this.#members = derived(dependencies.components, membersOf);
     this.#memberAddresses = derived(this.#members, Object.values<Address>);
     this.#apiservers = derived(dependencies.apiservers, (list) =>
-      indexByComponent(list, currentOf(dependencies.components)),
+      indexByComponent(list, currentValueOf(dependencies.components)),
     );
     this.#poller = new RaftPoller(dependencies.context, dependencies.tls, this.#members);
   }
@@ -134,7 +134,7 @@ export class LiveVerdict {
       namespace: verdictNamespace,
       request: this.#dependencies.httpFailure ?? probeHttp,
       // Only kubelab's own nodes: others, such as one that joined by kubeadm, may have no kube-proxy.
-      nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentOf(components))),
+      nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentValueOf(components))),
       getService: (key) => controllers.getService(key),
       // While no watch works, the known endpoints may be stale.
       readyEndpoints: (key) => (watches.isOpen() ? 0 : controllers.readyEndpoints(key)),
@@ -243,7 +243,7 @@ export class LiveVerdict {
       await waitUntil(() => checkers !== this.#checkers || checkers.store.judgedToMs >= toMs);
     checkers?.store.observe();
     const { context, tls, components } = this.#dependencies;
-    const address = currentOf(components)['history-0'];
+    const address = currentValueOf(components)['history-0'];
     const incident =
       address && !this.#closed ? await incidentOfFault(context, { address, tls }, record.id) : undefined;
     return failoverReport(record, measured, { ...span, judgedToMs: checkers?.store.judgedToMs }, incident);
@@ -283,7 +283,7 @@ export class LiveVerdict {
     const { watches, events, gaps, duplicates, backwards, example } = watch.status();
     const { kinds, converged, waitingFor } = controllers.status();
     const missingKinds = converged ? [] : this.#missingKinds(['controller-manager', 'scheduler']);
-    const absent = missingKinds.map((kind) => `a ${kind}: this cluster has none`);
+    const missingKindMessages = missingKinds.map((kind) => `a ${kind}: this cluster has none`);
     const { isWell, ...serviceStats } = services.status();
     const report: VerdictReport = {
       state: 'watching',
@@ -296,14 +296,14 @@ export class LiveVerdict {
         ...counterexample,
       },
       watch: { watches, events, gaps, duplicates, backwards, ...(example === undefined ? {} : { example }) },
-      controllers: { kinds, converged, waitingFor: [...absent, ...waitingFor] },
+      controllers: { kinds, converged, waitingFor: [...missingKindMessages, ...waitingFor] },
       services: serviceStats,
     };
     return { ...report, state: this.#computeState(report, judged.undecided.length > 0, isWell) };
   }
 
   #missingKinds(kinds: readonly TargetKind[]): TargetKind[] {
-    const present = Object.keys(currentOf(this.#dependencies.components)).map(kindOf);
+    const present = Object.keys(currentValueOf(this.#dependencies.components)).map(kindOf);
     return kinds.filter((kind) => !present.includes(kind));
   }
 
@@ -340,7 +340,7 @@ export class LiveVerdict {
         this.#poll();
       }
     };
-    this.#polling = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.broken : raftPollMs.well);
+    this.#polling = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.duringFault : raftPollMs.well);
   }
 
   async #sample(): Promise<void> {
@@ -351,14 +351,14 @@ export class LiveVerdict {
   }
 }
 
-type ByName = Readonly<Record<string, Address>>;
+type AddressesByName = Readonly<Record<string, Address>>;
 
-function membersOf(components: ByName): ByName {
+function membersOf(components: AddressesByName): AddressesByName {
   return Object.fromEntries(Object.entries(components).filter(([name]) => kindOf(name) === 'etcd-raft'));
 }
 
 /** Names each address after its component, or else `HOST:PORT`. */
-function indexByComponent(addresses: readonly Address[], components: ByName): ByName {
+function indexByComponent(addresses: readonly Address[], components: AddressesByName): AddressesByName {
   const textOf = ({ host, port }: Address) => `${host}:${port}`;
   const namesByAddress = new Map(Object.entries(components).map(([name, address]) => [textOf(address), name]));
   return Object.fromEntries(

@@ -9,7 +9,7 @@ import {
   workloadDefault,
 } from '@kubelab/checker';
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
-import { currentOf, PerEntry } from '@kubelab/wire';
+import { currentValueOf, PerEntry } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
 import { type OperationLog, writeOutcomes } from '../report/operation-log.js';
@@ -26,13 +26,13 @@ const windowMs = 4_000;
 const operationsPerSecondDefault = 50;
 const deadlineMs = 3_000;
 /** Time for a window's last write, and for its watches to report it. */
-const closingMs = 4_000;
+const watchCatchUpMs = 4_000;
 const pollMs = 50;
 /**
  * Maximum number of windows that wait to be checked. They accumulate while etcd is unavailable; at the limit,
  * the current window is extended.
  */
-const closingMax = 3;
+const closingWindowsMax = 3;
 /**
  * Limit of the linearizability search per key, well below a second of CPU time. If it is reached, the result
  * for the key is undecided.
@@ -81,7 +81,7 @@ interface Window {
  * earlier window. To detect it by the order of revisions, the latest response is carried over to the next
  * window.
  *
- * Limits: a window lasts `windowMs`, at most `closingMax` windows wait to be checked, and each contains the
+ * Limits: a window lasts `windowMs`, at most `closingWindowsMax` windows wait to be checked, and each contains the
  * operations of a moderate load.
  */
 export class StoreVerdict {
@@ -90,11 +90,11 @@ export class StoreVerdict {
   readonly #stores: Store[] = [];
   readonly #stopping = new AbortController();
   #window: Window | undefined;
-  #closing: Promise<void> = Promise.resolve();
+  #checkQueue: Promise<void> = Promise.resolve();
   #closingCount = 0;
   /** Windows that are not checked yet. */
   readonly #closingWindows = new Set<Window>();
-  readonly #clients = new Set<Promise<void>>();
+  readonly #clientTasks = new Set<Promise<void>>();
   #memberClients: { stop(): void } | undefined;
   /**
    * Counts the members that have had each name. If a name is reused, its client gets a suffix, because the
@@ -145,11 +145,11 @@ export class StoreVerdict {
     this.#stopping.abort();
     this.#timer?.cancel();
     this.#memberClients?.stop();
-    await Promise.all(this.#clients);
+    await Promise.all(this.#clientTasks);
     const lastWindow = this.#window;
     this.#window = undefined;
-    if (lastWindow !== undefined) this.#close(lastWindow);
-    await this.#closing;
+    if (lastWindow !== undefined) this.#closeWindow(lastWindow);
+    await this.#checkQueue;
     await this.#remove(this.#root);
     await Promise.all(this.#stores.map((store) => store.close()));
   }
@@ -157,7 +157,7 @@ export class StoreVerdict {
   status(): StoreStatus {
     const uncheckedWindows = this.#unjudged();
     return {
-      operations: this.#operations + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.answered, 0),
+      operations: this.#operations + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.completedCount, 0),
       unknown: this.#unknown + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknown, 0),
       checkedTo: Math.round(this.#checkedToMs),
       linearizable: this.#finding !== undefined ? false : this.#judgedWindows > 0 ? true : null,
@@ -215,12 +215,12 @@ export class StoreVerdict {
   /** Opens the next window. The previous one is closed after its last client has left it. */
   #rotateWindow(): void {
     const previousWindow = this.#window;
-    if (previousWindow === undefined || this.#stopping.signal.aborted || this.#closingCount >= closingMax) return;
+    if (previousWindow === undefined || this.#stopping.signal.aborted || this.#closingCount >= closingWindowsMax) return;
     const highestRevision = previousWindow.recorder.revisions.reduce((most, { revision }) => Math.max(most, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
     const startRevision = Math.max(highestRevision, this.#latest?.revision ?? 0, 1);
     this.#window = this.#openWindow(previousWindow.number + 1, startRevision);
-    this.#close(previousWindow);
+    this.#closeWindow(previousWindow);
   }
 
   /** After end(), the client finishes its operation and disconnects. */
@@ -229,8 +229,8 @@ export class StoreVerdict {
     let isFinished = false;
     const clientTask = this.#runClient(name, store, () => isFinished || this.#stopping.signal.aborted)
       .then(() => store.close())
-      .finally(() => this.#clients.delete(clientTask));
-    this.#clients.add(clientTask);
+      .finally(() => this.#clientTasks.delete(clientTask));
+    this.#clientTasks.add(clientTask);
     return {
       end: () => {
         isFinished = true;
@@ -244,7 +244,7 @@ export class StoreVerdict {
       // The longest random pause between a client's operations: twice the mean pause that gives the target
       // rate.
       const thinkMsMax =
-        (2_000 * (clients + Object.keys(currentOf(members)).length)) /
+        (2_000 * (clients + Object.keys(currentValueOf(members)).length)) /
         (this.#dependencies.operationsPerSecond ?? operationsPerSecondDefault);
       const clientWindow = window;
       const { recorder, prefix } = clientWindow;
@@ -257,13 +257,13 @@ export class StoreVerdict {
   }
 
   /** Windows are checked one after the other, because each passes its latest response to the next. */
-  #close(window: Window): void {
+  #closeWindow(window: Window): void {
     const { clock } = this.#dependencies.world;
     // Operations that start from now on belong to the next window.
     const closedAt = { epochMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
     this.#closingCount += 1;
     this.#closingWindows.add(window);
-    this.#closing = this.#closing
+    this.#checkQueue = this.#checkQueue
       .then(() => this.#judge(window, closedAt))
       .finally(() => {
         this.#closingCount -= 1;
@@ -274,13 +274,13 @@ export class StoreVerdict {
     const { world, log } = this.#dependencies;
     const { recorder } = window;
     while (window.clients.size > 0) await world.timers.sleep(pollMs);
-    await this.#catchUp(window);
+    await this.#waitForWatches(window);
     window.watching.abort();
     await Promise.all(window.watchers);
     const { revisions } = recorder;
     log.take(recorder);
     log.judged(writeOutcomes(recorder));
-    const answeredCount = recorder.answered;
+    const answeredCount = recorder.completedCount;
     if (this.#latest !== undefined) revisions.push(this.#latest);
     const bounds = { lateMs: 0, earlyMs: 0, disturbedAtMs: [] };
     const { finding, undecided } = judge(recorder, bounds, { configurationsMax });
@@ -306,10 +306,10 @@ export class StoreVerdict {
    * Writes a last key and waits until the watches have reported it. If the store is unavailable, only the
    * events that the watches have reported so far are checked.
    */
-  async #catchUp({ prefix, recorder }: Window): Promise<void> {
+  async #waitForWatches({ prefix, recorder }: Window): Promise<void> {
     const { clock, timers } = this.#dependencies.world;
     const key = encoder.encode(`${prefix}register/last`);
-    const untilMs = clock.monotonicMs() + closingMs;
+    const untilMs = clock.monotonicMs() + watchCatchUpMs;
     try {
       const put = { type: 'put' as const, key, value: key };
       const response = await this.#maintenanceStore?.txn(
@@ -317,7 +317,7 @@ export class StoreVerdict {
         { deadlineMs },
       );
       const revision = response?.header.revision ?? 0;
-      const isLate = () => recorder.watches.some((watch) => watch.complete < revision);
+      const isLate = () => recorder.watches.some((watch) => watch.completeRevision < revision);
       while (isLate() && clock.monotonicMs() < untilMs) await timers.sleep(pollMs);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;

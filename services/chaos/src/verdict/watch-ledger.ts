@@ -62,7 +62,7 @@ export class WatchLedger {
   #events = 0;
   #gaps = 0;
   #duplicates = 0;
-  #backwards = 0;
+  #outOfOrderCount = 0;
   #forgotten = 0;
   #example: string | undefined;
 
@@ -70,7 +70,7 @@ export class WatchLedger {
    * Starts a watch, or restarts it after its history was compacted. It must report
    * all events after this version.
    */
-  begin(watch: string, resourceVersion: number): void {
+  addWatch(watch: string, resourceVersion: number): void {
     this.#positions.set(watch, {
       startVersion: resourceVersion,
       lastVersion: resourceVersion,
@@ -104,7 +104,7 @@ export class WatchLedger {
     if (resourceVersion <= this.#settledTo) {
       // The events up to this version have been checked and discarded, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
-        this.#backwards += 1;
+        this.#outOfOrderCount += 1;
         this.#recordProblem(`${delivery} after it had delivered everything up to ${position.completeTo}`);
       }
       position.lastVersion = Math.max(position.lastVersion, resourceVersion);
@@ -116,7 +116,7 @@ export class WatchLedger {
       this.#duplicates += 1;
       this.#recordProblem(`${delivery} twice`);
     } else if (resourceVersion <= position.completeTo) {
-      this.#backwards += 1;
+      this.#outOfOrderCount += 1;
       this.#recordProblem(`${delivery} after it had delivered everything up to ${position.completeTo}`);
     } else if (storedEvent.event.type !== event.type || storedEvent.event.content !== event.content) {
       this.#gaps += 1;
@@ -128,11 +128,11 @@ export class WatchLedger {
     this.#settle();
   }
 
-  bookmark(watch: string, resourceVersion: number): void {
+  recordBookmark(watch: string, resourceVersion: number): void {
     const position = this.#positions.get(watch);
     if (position === undefined) return;
     if (resourceVersion < position.completeTo) {
-      this.#backwards += 1;
+      this.#outOfOrderCount += 1;
       this.#recordProblem(
         `${watch} had a bookmark at ${resourceVersion} after reaching ${position.completeTo}`,
       );
@@ -155,7 +155,7 @@ export class WatchLedger {
       events: this.#events,
       gaps: this.#gaps,
       duplicates: this.#duplicates,
-      backwards: this.#backwards,
+      backwards: this.#outOfOrderCount,
       example: this.#example,
       forgotten: this.#forgotten,
     };
@@ -176,10 +176,10 @@ export class WatchLedger {
    * Checks and discards the events that every watch has moved past. Recent events are retained, because a
    * write's acknowledgement may arrive after its watch events.
    */
-  #settle(behind = settledBehind): void {
-    const completes = [...this.#positions.values()].map(({ completeTo }) => completeTo);
-    const cutoffVersion = Math.min(Number.MAX_SAFE_INTEGER, ...completes) - behind;
-    if (completes.length === 0 || (behind > 0 && cutoffVersion < this.#settledTo + settleEvery)) return;
+  #settle(lagVersions = settledBehind): void {
+    const completedVersions = [...this.#positions.values()].map(({ completeTo }) => completeTo);
+    const cutoffVersion = Math.min(Number.MAX_SAFE_INTEGER, ...completedVersions) - lagVersions;
+    if (completedVersions.length === 0 || (lagVersions > 0 && cutoffVersion < this.#settledTo + settleEvery)) return;
     for (const [version, storedEvent] of this.#eventsByVersion) {
       if (version > cutoffVersion) continue;
       for (const [watch, position] of this.#positions) this.#judgeFor(watch, position, storedEvent);

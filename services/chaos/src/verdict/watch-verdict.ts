@@ -76,10 +76,10 @@ export class WatchVerdict {
   #watchThrough(apiserver: string, address: Address): { stop(): void; end(): void } {
     const transport = this.#dependencies.connect(address);
     const controller = new AbortController();
-    const common = { client: new Client(transport), signal: controller.signal };
+    const sharedOptions = { client: new Client(transport), signal: controller.signal };
     const watches: readonly WatchSpec[] = [
-      { ...common, name: `watch of ${apiserver}` },
-      { ...common, name: `reconnecting watch of ${apiserver}`, leaves: true },
+      { ...sharedOptions, name: `watch of ${apiserver}` },
+      { ...sharedOptions, name: `reconnecting watch of ${apiserver}`, leaves: true },
     ];
     const watchTask = Promise.all(watches.map((spec) => this.#watch(spec)))
       .then(() => transport.close())
@@ -154,7 +154,7 @@ export class WatchVerdict {
     const { world, gaps } = this.#dependencies;
     const recordInterruption = () => {
       if (isMeasured && !signal.aborted)
-        gaps.begin(name, this.#lastEventMs.get(name) ?? world.clock.monotonicMs());
+        gaps.beginGap(name, this.#lastEventMs.get(name) ?? world.clock.monotonicMs());
     };
     const maps = mapsOf(client);
     let startVersion: number | undefined;
@@ -166,7 +166,7 @@ export class WatchVerdict {
               .resourceVersion,
           );
           if (signal.aborted) return;
-          this.#ledger.begin(name, startVersion);
+          this.#ledger.addWatch(name, startVersion);
         }
         await this.#watchOnce(spec, maps);
         recordInterruption();
@@ -212,7 +212,7 @@ export class WatchVerdict {
 
   #recordEvent(watch: string, { type, object }: TracedEvent<ConfigMap>): void {
     const resourceVersion = versionOf(object);
-    if (type === 'BOOKMARK') this.#ledger.bookmark(watch, resourceVersion);
+    if (type === 'BOOKMARK') this.#ledger.recordBookmark(watch, resourceVersion);
     else if (type !== 'ERROR')
       this.#ledger.event(watch, {
         type,

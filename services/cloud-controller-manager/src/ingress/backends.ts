@@ -35,7 +35,7 @@ export interface Route {
  * Returns the addresses of the ready endpoints behind a port of a Service. If none is ready, returns those
  * that still serve while they terminate.
  */
-export function backendsOf(
+export function resolveBackends(
   service: Service | undefined,
   slices: readonly EndpointSlice[],
   backendPort: ServiceBackendPort,

@@ -10,7 +10,7 @@ export interface Certificate {
  * Returns the certificate for each host that an Ingress names in `tls`. An entry without hosts applies to the
  * hosts of the Ingress's rules. The key '' stands for any host.
  */
-export function certificatesOf(
+export function collectCertificates(
   ingresses: readonly Ingress[],
   secretOf: (key: string) => Secret | undefined,
 ): Map<string, Certificate> {
@@ -30,7 +30,7 @@ export function certificatesOf(
  * Selects the certificate for a TLS handshake. `host` is the client's SNI name, or empty if the client sent
  * none.
  */
-export function certificateFor(
+export function selectCertificate(
   certificates: ReadonlyMap<string, Certificate>,
   host: string,
 ): Certificate | undefined {

@@ -10,12 +10,12 @@ import {
   secretKind,
   serviceKind,
 } from '@kubelab/api';
-import { type ControllerBase, type ControllerRun, Informer } from '@kubelab/client';
+import { type ControllerDependencies, type ControllerRun, Informer } from '@kubelab/client';
 import { allowed, ingressControllerAt, PolicyFeed, type Verdict, verdictText } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
-import { aborted } from '@kubelab/world';
-import { type Backend, backendsOf, type Route } from './backends.js';
-import { type Certificate, certificateFor, certificatesOf } from './certificates.js';
+import { waitForAbort } from '@kubelab/world';
+import { type Backend, resolveBackends, type Route } from './backends.js';
+import { type Certificate, selectCertificate, collectCertificates } from './certificates.js';
 import { type CheckedNodes, NodeChecks } from './node-checks.js';
 import { PacedSlices } from './paced-slices.js';
 import { RequestReports } from './request-report.adapter.js';
@@ -39,7 +39,7 @@ export interface FrontOptions {
  * proxy and its informers run only while Ingresses exist.
  */
 export class IngressFront {
-  readonly #context: ControllerBase & ControllerRun;
+  readonly #context: ControllerDependencies & ControllerRun;
   readonly #options: FrontOptions;
   readonly #reports: RequestReports;
   readonly #server: IngressServer;
@@ -47,14 +47,14 @@ export class IngressFront {
   readonly #slicesByService: PacedSlices;
   readonly #secrets: Informer<Secret>;
   readonly #policies: PolicyFeed;
-  readonly #checks: NodeChecks | undefined;
+  readonly #nodeChecks: NodeChecks | undefined;
   /** The pod that NetworkPolicies treat as the source of the connections to backends. */
   readonly #controllerPod: Pod;
   #ingresses: readonly Ingress[] = [];
   #routes = new RouteTable([]);
   #certificates: ReadonlyMap<string, Certificate> | undefined;
 
-  constructor(context: ControllerBase & ControllerRun, options: FrontOptions) {
+  constructor(context: ControllerDependencies & ControllerRun, options: FrontOptions) {
     const { client, world, log } = context;
     this.#context = context;
     this.#options = options;
@@ -69,25 +69,25 @@ export class IngressFront {
     this.#secrets.handle({ changed: invalidateCertificates, deleted: invalidateCertificates });
     this.#controllerPod = ingressControllerAt(options.host);
     this.#policies = new PolicyFeed({
-      copy: (kind) => new Informer(client, kind, { world, log }),
+      createCache: (kind) => new Informer(client, kind, { world, log }),
       slices: this.#slices,
       followsNodes: false,
     });
     // Strict mode disables the node health checks, because common Ingress controllers learn of a dead node
     // only through its endpoints.
     const checkedNodes = world.isStrict ? undefined : options.checkedNodes;
-    const checks = checkedNodes && new NodeChecks(world, context.informer<Node>(nodeKind), checkedNodes);
-    this.#checks = checks;
+    const nodeChecks = checkedNodes && new NodeChecks(world, context.informer<Node>(nodeKind), checkedNodes);
+    this.#nodeChecks = nodeChecks;
     this.#reports = new RequestReports(world.timers, options.telemetry);
     this.#server = new IngressServer({
       host: options.host,
       defaultCertificate: options.certificate,
-      whenRoutesReady: checks && ((then) => checks.whenHealthKnown(then)),
+      whenRoutesReady: nodeChecks && ((then) => nodeChecks.whenHealthKnown(then)),
       route: (host, path) => this.#route(host, path),
-      certificate: (host) => this.#certificate(host),
+      findCertificate: (host) => this.#findCertificate(host),
       reports: this.#reports,
       isStrict: world.isStrict,
-      badCertificate: (host, reason) =>
+      onInvalidCertificate: (host, reason) =>
         log.warn({ host, reason }, 'the certificate of an Ingress cannot be used'),
     });
   }
@@ -105,7 +105,7 @@ export class IngressFront {
     );
     try {
       // An informer that was stopped never syncs.
-      await Promise.race([synced, aborted(stopping)]);
+      await Promise.race([synced, waitForAbort(stopping)]);
       this.#slicesByService.start();
       const ports = stopping.aborted ? undefined : await this.#server.listen();
       if (ports !== undefined && !stopping.aborted) return { host: this.#options.host, ...ports };
@@ -135,7 +135,7 @@ export class IngressFront {
     this.#slicesByService.stop();
     this.#secrets.stop();
     this.#policies.stop();
-    this.#checks?.stop();
+    this.#nodeChecks?.stop();
     this.#context.release(endpointSliceKind);
   }
 
@@ -144,9 +144,9 @@ export class IngressFront {
     if (target === undefined) return undefined;
     const key = `${target.namespace}/${target.service}`;
     const service = this.#context.informer<Service>(serviceKind).get(key);
-    const allBackends = backendsOf(service, this.#slicesByService.get(key), target.port);
+    const allBackends = resolveBackends(service, this.#slicesByService.get(key), target.port);
     const permitted = allBackends.filter((backend) => this.#policyVerdictFor(backend)?.allowed ?? true);
-    const backends = this.#checks?.usable(permitted) ?? permitted;
+    const backends = this.#nodeChecks?.usable(permitted) ?? permitted;
     return {
       service: key,
       ingress: target.ingress,
@@ -169,8 +169,8 @@ export class IngressFront {
     );
   }
 
-  #certificate(host: string): Certificate | undefined {
-    this.#certificates ??= certificatesOf(this.#ingresses, (key) => this.#secrets.get(key));
-    return certificateFor(this.#certificates, host);
+  #findCertificate(host: string): Certificate | undefined {
+    this.#certificates ??= collectCertificates(this.#ingresses, (key) => this.#secrets.get(key));
+    return selectCertificate(this.#certificates, host);
   }
 }

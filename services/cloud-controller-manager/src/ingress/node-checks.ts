@@ -1,6 +1,6 @@
 import type { Node } from '@kubelab/api';
 import { HealthChecks, type Informer, type OpenProbe } from '@kubelab/client';
-import { currentOf, type MayChange } from '@kubelab/wire';
+import { currentValueOf, type MayChange } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { Backend } from './backends.js';
 
@@ -14,27 +14,27 @@ export interface CheckedNodes {
  * endpoints alone are not enough: they stay ready for 40 seconds after a node is paused or disconnected.
  */
 export class NodeChecks {
-  readonly #checks: HealthChecks;
+  readonly #healthChecks: HealthChecks;
   readonly #nodes: Pick<Informer<Node>, 'get'>;
   readonly #nodeNames: CheckedNodes['names'];
 
   constructor(world: World, nodes: Pick<Informer<Node>, 'get'>, { names, openProbe }: CheckedNodes) {
-    this.#checks = new HealthChecks(world, openProbe);
+    this.#healthChecks = new HealthChecks(world, openProbe);
     this.#nodes = nodes;
     this.#nodeNames = names;
   }
 
   /** Updates the list of checked nodes, and calls the callback once their health is known. */
   whenHealthKnown(callback: () => void): void {
-    this.#checks.follow(
-      currentOf(this.#nodeNames).flatMap((name) => {
+    this.#healthChecks.follow(
+      currentValueOf(this.#nodeNames).flatMap((name) => {
         const { addresses, daemonEndpoints } = this.#nodes.get(name)?.status ?? {};
         const host = addresses?.find(({ type }) => type === 'InternalIP')?.address;
         const port = daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
         return host === undefined || port < 1 || port > 65_535 ? [] : [{ name, address: { host, port } }];
       }),
     );
-    this.#checks.whenFresh(callback);
+    this.#healthChecks.whenFresh(callback);
   }
 
   /**
@@ -42,11 +42,11 @@ export class NodeChecks {
    * outlive their kubelet.
    */
   usable(backends: readonly Backend[]): readonly Backend[] {
-    const healthy = backends.filter(({ nodeName = '' }) => this.#checks.healthOf(nodeName) === 'well');
+    const healthy = backends.filter(({ nodeName = '' }) => this.#healthChecks.healthOf(nodeName) === 'well');
     return healthy.length > 0 ? healthy : backends;
   }
 
   stop(): void {
-    this.#checks.stop();
+    this.#healthChecks.stop();
   }
 }

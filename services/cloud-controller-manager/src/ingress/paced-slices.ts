@@ -32,7 +32,7 @@ export class PacedSlices {
   start(): void {
     if (this.#pacer === undefined) return;
     this.#snapshot = this.#takeSnapshot();
-    const changed = () => this.#pacer?.changed();
+    const changed = () => this.#pacer?.requestSync();
     this.#slices.handle({ changed, deleted: changed });
   }
 

@@ -16,11 +16,11 @@ import type { Backend, Route } from './backends.js';
  */
 export interface RequestReport {
   backendFailed(backend: Backend, error: unknown): void;
-  answered(backend: Backend, status: number): void;
+  backendResponded(backend: Backend, status: number): void;
   /** No backend handled the request, so the Ingress controller responded with this status. */
   requestRejected(status: number): void;
   /** `isComplete`: the whole response was sent. */
-  closed(isComplete: boolean): void;
+  responseClosed(isComplete: boolean): void;
 }
 
 /** Counts Ingress requests per Service, and records each request as a hop in the traffic trace. */
@@ -66,7 +66,7 @@ export class RequestReports {
     };
     return {
       backendFailed: (backend, error) => recordAttempt(backend, isConnectionRefused(error) ? 'refused' : 'timeout'),
-      answered: (backend, status) => {
+      backendResponded: (backend, status) => {
         recordAttempt(backend, 'connected');
         recordOutcome('succeeded', status);
       },
@@ -74,7 +74,7 @@ export class RequestReports {
         if (route?.forbidden !== undefined) recordAttempt(route.forbidden, 'denied');
         recordOutcome(route?.forbidden === undefined ? 'failed' : 'denied', status);
       },
-      closed: (isComplete) => {
+      responseClosed: (isComplete) => {
         trace?.countBytes('sent', socket.bytesRead - (this.#readBefore.get(socket) ?? 0));
         trace?.countBytes('received', socket.bytesWritten - writtenBefore);
         this.#readBefore.set(socket, socket.bytesRead);

@@ -43,12 +43,12 @@ export class RouteTable {
 
   /** `host` has no port, and `path` no query. Returns undefined if no rule matches. */
   find(host: string, path: string): Target | undefined {
-    const anyHost = this.#hosts.get('');
-    const hostRules = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? anyHost;
+    const catchAllRules = this.#hosts.get('');
+    const hostRules = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? catchAllRules;
     const rule = hostRules?.paths.find((candidate) =>
       candidate.isExact ? candidate.path === path : hasPrefix(path, candidate.path),
     );
-    return rule?.target ?? hostRules?.fallback ?? anyHost?.fallback;
+    return rule?.target ?? hostRules?.fallback ?? catchAllRules?.fallback;
   }
 
   #addIngress(ingress: Ingress): void {

@@ -43,12 +43,12 @@ export interface IngressServerOptions {
   /** Returns undefined if no rule matches. */
   readonly route: (host: string, path: string) => Route | undefined;
   /** Selects the certificate for the client's SNI name. Returns undefined to use the default certificate. */
-  readonly certificate: (host: string) => Certificate | undefined;
+  readonly findCertificate: (host: string) => Certificate | undefined;
   readonly reports: RequestReports;
   /** If true, a failed request is never retried on another backend. */
   readonly isStrict?: boolean | undefined;
   /** Called once for each certificate that OpenSSL refuses. */
-  readonly badCertificate: (host: string, reason: string) => void;
+  readonly onInvalidCertificate: (host: string, reason: string) => void;
 }
 
 /** Serves HTTP and HTTPS, each on a free port, and passes requests and WebSockets on to the backends. */
@@ -63,7 +63,7 @@ export class IngressServer {
   });
   readonly #servers: readonly Server[];
   readonly #sockets = new Set<Socket>();
-  readonly #contexts = new WeakMap<Certificate, SecureContext | Error>();
+  readonly #tlsContexts = new WeakMap<Certificate, SecureContext | Error>();
   readonly #roundRobin = new RoundRobin();
   /** The latest response of each connection. */
   readonly #latest = new WeakMap<Duplex, ServerResponse>();
@@ -145,16 +145,16 @@ export class IngressServer {
     const route = this.#route(request);
     const errorResponse = findRoutingError(route);
     const report = this.#options.reports.start(request, route);
-    response.once('close', () => report.closed(response.writableFinished));
+    response.once('close', () => report.responseClosed(response.writableFinished));
     if (route === undefined || errorResponse !== undefined) {
       report.requestRejected((errorResponse ?? notFound).code);
       respond(response, errorResponse ?? notFound);
       return;
     }
     // Do not retry a request with a body, because the body can be streamed only once.
-    const attempts = hasBody(request) || this.#options.isStrict ? 1 : attemptsMax;
-    for (const backend of this.#roundRobin.next(route.service, route.backends).slice(0, attempts)) {
-      this.#onStatus.set(request, (status) => report.answered(backend, status));
+    const attemptLimit = hasBody(request) || this.#options.isStrict ? 1 : attemptsMax;
+    for (const backend of this.#roundRobin.next(route.service, route.backends).slice(0, attemptLimit)) {
+      this.#onStatus.set(request, (status) => report.backendResponded(backend, status));
       try {
         await this.#proxy.web(request, response, proxyOptionsFor(backend));
         return;
@@ -176,14 +176,14 @@ export class IngressServer {
     const errorResponse = findRoutingError(route);
     const [target] = route === undefined ? [] : this.#roundRobin.next(route.service, route.backends);
     const report = this.#options.reports.start(request, route);
-    socket.once('close', () => report.closed(true));
+    socket.once('close', () => report.responseClosed(true));
     if (errorResponse !== undefined || target === undefined) {
       const { code, text } = errorResponse ?? notFound;
       report.requestRejected(code);
       socket.end(`HTTP/1.1 ${code} ${text}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
       return;
     }
-    this.#onStatus.set(request, (status) => report.answered(target, status));
+    this.#onStatus.set(request, (status) => report.backendResponded(target, status));
     try {
       await this.#proxy.ws(request, socket as Socket, proxyOptionsFor(target), head);
     } catch (error) {
@@ -196,10 +196,10 @@ export class IngressServer {
   /** Finds the route, and removes the client's X-Forwarded-* headers, which could be spoofed. */
   #route(request: IncomingMessage): Route | undefined {
     for (const name of ['for', 'host', 'port', 'proto']) delete request.headers[`x-forwarded-${name}`];
-    const absolute = /^https?:\/\/([^/?#]*)(.*)$/i.exec(request.url ?? '');
-    if (absolute !== null) {
-      request.headers.host = absolute[1];
-      request.url = absolute[2]?.startsWith('/') === true ? absolute[2] : `/${absolute[2] ?? ''}`;
+    const absoluteUrlMatch = /^https?:\/\/([^/?#]*)(.*)$/i.exec(request.url ?? '');
+    if (absoluteUrlMatch !== null) {
+      request.headers.host = absoluteUrlMatch[1];
+      request.url = absoluteUrlMatch[2]?.startsWith('/') === true ? absoluteUrlMatch[2] : `/${absoluteUrlMatch[2] ?? ''}`;
     }
     const host = (request.headers.host ?? '').toLowerCase().replace(/:\d*$/, '').replace(/\.$/, '');
     const [path = '/'] = (request.url ?? '/').split('?');
@@ -207,16 +207,16 @@ export class IngressServer {
   }
 
   #selectCertificate(name: string, done: (error: Error | null, context?: SecureContext) => void): void {
-    const certificate = this.#options.certificate(name.toLowerCase());
+    const certificate = this.#options.findCertificate(name.toLowerCase());
     if (certificate === undefined) {
       done(null);
       return;
     }
-    let context = this.#contexts.get(certificate);
+    let context = this.#tlsContexts.get(certificate);
     if (context === undefined) {
-      context = contextOf(certificate);
-      if (context instanceof Error) this.#options.badCertificate(name, context.message);
-      this.#contexts.set(certificate, context);
+      context = tryCreateTlsContext(certificate);
+      if (context instanceof Error) this.#options.onInvalidCertificate(name, context.message);
+      this.#tlsContexts.set(certificate, context);
     }
     if (context instanceof Error) done(context);
     else done(null, context);
@@ -267,14 +267,14 @@ interface ErrorResponse {
 
 const notFound: ErrorResponse = { code: 404, text: 'Not Found' };
 const badGateway: ErrorResponse = { code: 502, text: 'Bad Gateway' };
-const blocked: ErrorResponse = {
+const deniedByPolicy: ErrorResponse = {
   ...badGateway,
   reason: 'a NetworkPolicy forbids connections from the ingress controller to the pods of this Service',
 };
 
 function findRoutingError(route: Route | undefined): ErrorResponse | undefined {
   if (route === undefined) return notFound;
-  if (route.forbidden !== undefined) return blocked;
+  if (route.forbidden !== undefined) return deniedByPolicy;
   return route.backends.length === 0 ? { code: 503, text: 'Service Unavailable' } : undefined;
 }
 
@@ -292,7 +292,7 @@ function mayRetry({ method = '' }: IncomingMessage, error: unknown): boolean {
   return idempotentMethods.has(method) || propertiesOf(error).syscall === 'connect';
 }
 
-function contextOf(certificate: Certificate): SecureContext | Error {
+function tryCreateTlsContext(certificate: Certificate): SecureContext | Error {
   try {
     return createSecureContext({ ...certificate });
   } catch (error) {

@@ -8,7 +8,7 @@ export class AddressPool {
   readonly range: string;
   readonly #cidr: Cidr;
   readonly #holders = new Map<string, string>();
-  readonly #addresses = new Map<string, string>();
+  readonly #addressesByHolder = new Map<string, string>();
   /**
    * The position of the last address that was given out. Allocation continues after it, so that a released
    * address is not reused at once.
@@ -33,7 +33,7 @@ export class AddressPool {
   }
 
   addressOf(holder: string): string | undefined {
-    return this.#addresses.get(holder);
+    return this.#addressesByHolder.get(holder);
   }
 
   /**
@@ -46,7 +46,7 @@ export class AddressPool {
     if (currentHolder !== undefined) return currentHolder === holder;
     this.release(holder);
     this.#holders.set(address, holder);
-    this.#addresses.set(holder, address);
+    this.#addressesByHolder.set(holder, address);
     return true;
   }
 
@@ -55,7 +55,7 @@ export class AddressPool {
    * exhausted.
    */
   take(holder: string): string | undefined {
-    const existingAddress = this.#addresses.get(holder);
+    const existingAddress = this.#addressesByHolder.get(holder);
     if (existingAddress !== undefined) return existingAddress;
     const usableCount = sizeOfCidr(this.#cidr) - 2;
     for (let step = 1; step <= usableCount; step += 1) {
@@ -69,9 +69,9 @@ export class AddressPool {
   }
 
   release(holder: string): void {
-    const address = this.#addresses.get(holder);
+    const address = this.#addressesByHolder.get(holder);
     if (address === undefined) return;
-    this.#addresses.delete(holder);
+    this.#addressesByHolder.delete(holder);
     this.#holders.delete(address);
   }
 

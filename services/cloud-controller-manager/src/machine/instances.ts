@@ -1,5 +1,5 @@
 import type { Node } from '@kubelab/api';
-import { currentOf, type MayChange, onChange } from '@kubelab/wire';
+import { currentValueOf, type MayChange, onChange } from '@kubelab/wire';
 import type { InstanceMetadata, Instances } from '../provider.js';
 
 const scheme = 'kubelab://';
@@ -23,7 +23,7 @@ export class MachineInstances implements Instances {
 
   metadata({ metadata: { name } }: Node): Promise<InstanceMetadata | undefined> {
     const instanceMetadata = { providerId: `${scheme}${name}`, instanceType: 'kubelab' };
-    return Promise.resolve(currentOf(this.#nodeNames).includes(name) ? instanceMetadata : undefined);
+    return Promise.resolve(currentValueOf(this.#nodeNames).includes(name) ? instanceMetadata : undefined);
   }
 
   /**
@@ -31,7 +31,7 @@ export class MachineInstances implements Instances {
    * existing.
    */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
-    const nodeNames = currentOf(this.#nodeNames);
+    const nodeNames = currentValueOf(this.#nodeNames);
     const isGone = spec?.providerID === `${scheme}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
     return Promise.resolve(!isGone);
   }

@@ -38,7 +38,7 @@ export class MachineLoadBalancers implements LoadBalancers {
    * The IPv4 address whose ports were checked, by Service. The check is not repeated, because a kube-proxy
    * may have bound the ports since.
    */
-  readonly #checked = new Map<string, string>();
+  readonly #checkedAddresses = new Map<string, string>();
 
   constructor({ range, tryPort }: MachineNetwork) {
     const pools = range.split(',').map((cidr) => new AddressPool(cidr));
@@ -67,9 +67,9 @@ export class MachineLoadBalancers implements LoadBalancers {
     // Only IPv4 can be checked: the machine lacks an IPv6 address until a kube-proxy serves it.
     const ipv4Address = addresses.find((address) => ipFamilyOf(address) === 'IPv4');
     if (ipv4Address !== undefined) {
-      if (!publishedAddresses(service).includes(ipv4Address) && this.#checked.get(holder) !== ipv4Address)
+      if (!publishedAddresses(service).includes(ipv4Address) && this.#checkedAddresses.get(holder) !== ipv4Address)
         await this.#checkPorts(ipv4Address, service.spec?.ports ?? []);
-      this.#checked.set(holder, ipv4Address);
+      this.#checkedAddresses.set(holder, ipv4Address);
     }
     return addresses.map((ip) => ({ ip, ipMode: 'VIP' }));
   }
@@ -85,7 +85,7 @@ export class MachineLoadBalancers implements LoadBalancers {
 
   ensureDeleted(service: Service): Promise<void> {
     for (const pool of this.#pools.values()) pool.release(holderOf(service));
-    this.#checked.delete(holderOf(service));
+    this.#checkedAddresses.delete(holderOf(service));
     return Promise.resolve();
   }
 

@@ -30,6 +30,6 @@ function machineDisks(options: DiskOptions): Disks {
   return {
     driver: diskDriver,
     storageClassName: 'disk',
-    connect: async (cluster) => (await import('./disks/connect.js')).connectDisks(options, cluster),
+    connect: async (connectOptions) => (await import('./disks/connect.js')).connectDisks(options, connectOptions),
   };
 }

@@ -3,7 +3,7 @@ import { attachmentName, volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { type CallContext, isNotFound, type ReconcileResult } from '@kubelab/client';
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { CloudError } from '../provider.js';
-import { capabilityOf, failureMessageOf, finalizerPatch, retry, type VolumeContext } from './context.js';
+import { toVolumeCapability, failureMessageOf, finalizerPatch, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
 /**
@@ -64,7 +64,7 @@ async function attach(
       .for(volumeAttachmentKind)
       .patch(metadata, 'merge', { metadata: metadataPatch }, callContext);
   }
-  const request = { volumeId, nodeId: spec.nodeName, volumeCapability: capabilityOf(volume) };
+  const request = { volumeId, nodeId: spec.nodeName, volumeCapability: toVolumeCapability(volume) };
   try {
     await context.csi.controllerPublishVolume(request);
   } catch (error) {

@@ -28,7 +28,7 @@ export function recorderFor({ events }: CloudContext, object: KubeObject, { trac
 }
 
 /** Translates the spec of a PVC or a PV to a CSI VolumeCapability. */
-export function capabilityOf(spec: {
+export function toVolumeCapability(spec: {
   readonly accessModes?: readonly string[];
   readonly volumeMode?: string;
   readonly mountOptions?: readonly string[] | undefined;

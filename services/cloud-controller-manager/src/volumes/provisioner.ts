@@ -7,7 +7,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
 import { CloudError } from '../provider.js';
-import { capabilityOf, failureMessageOf, recorderFor, retry, type VolumeContext } from './context.js';
+import { toVolumeCapability, failureMessageOf, recorderFor, retry, type VolumeContext } from './context.js';
 import { deletionFinalizer } from './deleter.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
 
@@ -76,11 +76,11 @@ async function createDisk(
   if (spec.volumeAttributesClassName) throw new CloudError('volumeAttributesClassName is not supported');
   if (allowedTopologies.length > 0)
     throw new CloudError('allowedTopologies is not supported: every node can attach every disk');
-  const source = cloneSourceOf(context, request.claim);
+  const source = resolveCloneSource(context, request.claim);
   const { volume } = await context.csi.createVolume({
     name: request.name,
     capacityRange: { requiredBytes: Math.ceil(quantityValue(spec.resources?.requests?.storage)) },
-    volumeCapabilities: [capabilityOf({ ...spec, mountOptions })],
+    volumeCapabilities: [toVolumeCapability({ ...spec, mountOptions })],
     parameters,
     volumeContentSource: source === undefined ? undefined : { volume: { volumeId: source } },
   });
@@ -92,7 +92,7 @@ async function createDisk(
  * Returns the volume handle of the PVC's data source, or undefined if the PVC is not a clone. Throws
  * CloudError.
  */
-function cloneSourceOf(
+function resolveCloneSource(
   context: VolumeContext,
   { metadata, spec }: PersistentVolumeClaim,
 ): string | undefined {

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { volumeAttachmentKind } from '@kubelab/api/csi-volumes';
 import { type Informer, keyOf, type Reconcile, type WorkQueue } from '@kubelab/client';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import type { CloudContext } from '../controller.js';
 import type { Disks } from '../provider.js';
 import { reconcileAttachment } from './attacher.js';
@@ -23,24 +23,24 @@ import { resize } from './resizer.js';
  * queue, with keys such as `claim default/data`.
  */
 export async function startVolumeControllers(
-  cloud: CloudContext,
+  cloudContext: CloudContext,
   disks: Disks,
   queue: WorkQueue,
 ): Promise<Reconcile> {
   const { driver } = disks;
-  const claims = cloud.informer<PersistentVolumeClaim>(claimKind);
-  const volumes = cloud.informer<PersistentVolume>(volumeKind);
-  const attachments = cloud.informer<VolumeAttachment>(volumeAttachmentKind);
-  const nodes = cloud.informer<Node>(nodeKind);
-  const synced = [attachments, nodes, cloud.informer(storageClassKind)].map((informer) =>
+  const claims = cloudContext.informer<PersistentVolumeClaim>(claimKind);
+  const volumes = cloudContext.informer<PersistentVolume>(volumeKind);
+  const attachments = cloudContext.informer<VolumeAttachment>(volumeAttachmentKind);
+  const nodes = cloudContext.informer<Node>(nodeKind);
+  const synced = [attachments, nodes, cloudContext.informer(storageClassKind)].map((informer) =>
     informer.whenSynced(),
   );
-  await Promise.race([Promise.all(synced), aborted(cloud.stopping)]);
+  await Promise.race([Promise.all(synced), waitForAbort(cloudContext.stopping)]);
   const csi = await disks.connect({
     hasNode: (name) => nodes.get(name) !== undefined,
-    signal: cloud.stopping,
+    signal: cloudContext.stopping,
   });
-  const context = { ...cloud, driver, csi };
+  const context = { ...cloudContext, driver, csi };
   const follow = <T extends KubeObject>(
     kind: string,
     informer: Informer<T>,

@@ -16,15 +16,15 @@ function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] | undefined {
 
 /**
  * Sorts pods for a scale-down, with the pod to delete first at the front. In order of precedence, it prefers
- * pods that are unscheduled, are not running, are not ready, have lower values from `costs`, became ready
+ * pods that are unscheduled, are not running, are not ready, have lower values from `costsOf`, became ready
  * more recently, have restarted more often, or are newer.
  */
-export function deletionOrder(pods: readonly Pod[], costs: (pod: Pod) => number[] = () => []): Pod[] {
+export function deletionOrder(pods: readonly Pod[], costsOf: (pod: Pod) => number[] = () => []): Pod[] {
   const rankOf = (pod: Pod): number[] => [
     (pod.spec?.nodeName ?? '') === '' ? 0 : 1,
     phases.indexOf(pod.status?.phase ?? 'Pending'),
     isReady(pod) ? 1 : 0,
-    ...costs(pod),
+    ...costsOf(pod),
     isReady(pod) ? -Date.parse(readyCondition(pod)?.lastTransitionTime ?? '9999') : 0,
     -mostRestarts(pod.status?.containerStatuses),
     -mostRestarts(sidecarStatuses(pod)),

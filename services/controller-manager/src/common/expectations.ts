@@ -10,22 +10,22 @@ const expectationMs = 30_000;
  * informer never causes duplicates. Deletions are identified by uid.
  */
 export class Expectations {
-  readonly #byKey = new Map<
+  readonly #expectationsByOwner = new Map<
     string,
     { creations: number; readonly deletions: Set<string>; readonly atMs: number }
   >();
 
   expect(ownerKey: string, creations: number, deletions: readonly string[], nowMs: number): void {
-    this.#byKey.set(ownerKey, { creations, deletions: new Set(deletions), atMs: nowMs });
+    this.#expectationsByOwner.set(ownerKey, { creations, deletions: new Set(deletions), atMs: nowMs });
   }
 
   creationObserved(ownerKey: string): void {
-    const expectation = this.#byKey.get(ownerKey);
+    const expectation = this.#expectationsByOwner.get(ownerKey);
     if (expectation !== undefined) expectation.creations -= 1;
   }
 
   deleted(ownerKey: string, uid: string): void {
-    this.#byKey.get(ownerKey)?.deletions.delete(uid);
+    this.#expectationsByOwner.get(ownerKey)?.deletions.delete(uid);
   }
 
   /**
@@ -33,12 +33,12 @@ export class Expectations {
    * never arrive, so callers must reconcile again after this time.
    */
   waitMs(ownerKey: string, nowMs: number): number {
-    const expectation = this.#byKey.get(ownerKey);
+    const expectation = this.#expectationsByOwner.get(ownerKey);
     if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0)) return 0;
     return Math.max(0, expectation.atMs + expectationMs - nowMs);
   }
 
   forget(ownerKey: string): void {
-    this.#byKey.delete(ownerKey);
+    this.#expectationsByOwner.delete(ownerKey);
   }
 }

@@ -23,12 +23,12 @@ const jobBackOff = {
 interface Loss {
   readonly pod: Pick<Pod, 'metadata'>;
   readonly owner: string | undefined;
-  readonly atMs: number;
+  readonly lostAtMs: number;
   /** The pod was lost before this controller-manager became active, so it may have been replaced already. */
   readonly predatesLeadership: boolean;
 }
 
-const byInformer = new WeakMap<Informer<Pod>, LostPods>();
+const trackersByInformer = new WeakMap<Informer<Pod>, LostPods>();
 
 /**
  * Returns the tracker that all controllers share, and creates it on first use. Call this before the first
@@ -36,8 +36,8 @@ const byInformer = new WeakMap<Informer<Pod>, LostPods>();
  */
 export function lostPodsOf(context: ControllerContext): LostPods {
   const pods = context.informer<Pod>(podKind);
-  const tracker = byInformer.get(pods) ?? new LostPods(context, pods);
-  byInformer.set(pods, tracker);
+  const tracker = trackersByInformer.get(pods) ?? new LostPods(context, pods);
+  trackersByInformer.set(pods, tracker);
   return tracker;
 }
 
@@ -108,7 +108,7 @@ export class LostPods {
     for (const [uid, loss] of this.#losses) {
       if (loss.owner !== metadata.uid) continue;
       const isSame = loss.pod.metadata.name === pod.metadata.name;
-      if (!isSame && (hasFixedName || loss.atMs < oldestMs)) continue;
+      if (!isSame && (hasFixedName || loss.lostAtMs < oldestMs)) continue;
       this.#losses.delete(uid);
       return loss;
     }
@@ -122,8 +122,8 @@ export class LostPods {
     // already been replaced.
     const needsNoReplacement = (pod.status?.phase === 'Succeeded' || predatesLeadership) && deletionTimestamp === undefined;
     if (owner === undefined || needsNoReplacement || this.#deletedByOwner.has(uid)) return;
-    const atMs = this.#context.world.clock.monotonicMs();
-    this.#losses.set(uid, { pod: { metadata: { namespace, name } }, owner, atMs, predatesLeadership });
+    const lostAtMs = this.#context.world.clock.monotonicMs();
+    this.#losses.set(uid, { pod: { metadata: { namespace, name } }, owner, lostAtMs, predatesLeadership });
     const [oldest = ''] = this.#losses.keys();
     if (this.#losses.size > lostMax) this.#losses.delete(oldest);
   }

@@ -134,15 +134,15 @@ export async function slowStart<T>(
 ): Promise<ApiError | undefined> {
   const { trace: _, ...untraced } = callContext;
   const totalCount = items.length;
-  for (let attemptedCount = 0, batch = 1; attemptedCount < totalCount; ) {
-    const size = Math.min(batch, totalCount - attemptedCount);
+  for (let attemptedCount = 0, batchSizeMax = 1; attemptedCount < totalCount; ) {
+    const size = Math.min(batchSizeMax, totalCount - attemptedCount);
     const creations = items
       .slice(attemptedCount, attemptedCount + size)
       .map((item, index) => create(item, attemptedCount + index < tracedMax ? callContext : untraced));
     const failures = (await Promise.all(creations)).filter((failure) => failure !== undefined);
     const [firstFailure] = failures;
     attemptedCount += size;
-    batch = Math.min(2 * batch, inFlightMax);
+    batchSizeMax = Math.min(2 * batchSizeMax, inFlightMax);
     if (firstFailure === undefined) continue;
     const definiteFailures = failures.filter((failure) => !mayHaveHappened(failure)).length;
     for (let notCreatedCount = definiteFailures + totalCount - attemptedCount; notCreatedCount > 0; notCreatedCount -= 1) onNotCreated();

@@ -48,7 +48,7 @@ export const garbageCollector: Controller = {
     const graph = new Graph(context, queue);
     for (const kind of collectedKinds) if (servesKind(context.world, kind)) graph.follow(kind);
     followCustomKinds(context, {
-      came: (kind) => {
+      added: (kind) => {
         graph.follow(kind);
         graph.revisitDependentsOf(kind);
       },
@@ -62,7 +62,7 @@ export const garbageCollector: Controller = {
       if (node === undefined) return undefined;
       if (isBeingDeleted(node.object))
         await processFinalizers(context, queue, node, graph.dependents(uid), callContext);
-      else await collect(context, graph, node, callContext);
+      else await collectIfUnowned(context, graph, node, callContext);
       return undefined;
     };
   },
@@ -170,13 +170,13 @@ async function processFinalizers(
     for (const dependent of dependents) await dropOwners(context, dependent, [uid], callContext);
     await removeFinalizer(context, { kind, object }, orphan, callContext);
   } else if (finalizersOf(object).includes(foreground)) {
-    const blocks = (dependent: GraphNode) =>
+    const blocksOwner = (dependent: GraphNode) =>
       ownersOf(dependent.object).some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
-    const blocking = dependents.filter(blocks);
-    if (blocking.length === 0) await removeFinalizer(context, { kind, object }, foreground, callContext);
+    const blockingDependents = dependents.filter(blocksOwner);
+    if (blockingDependents.length === 0) await removeFinalizer(context, { kind, object }, foreground, callContext);
     // Queue the dependents instead of deleting them here: one that has another owner must stay.
     else
-      for (const dependent of blocking)
+      for (const dependent of blockingDependents)
         if (!isBeingDeleted(dependent.object)) queue.add(dependent.object.metadata.uid ?? '');
   }
 }
@@ -185,7 +185,7 @@ async function processFinalizers(
  * Deletes an object if none of its owners exists, or if the existing ones are waiting for its deletion. If a
  * live owner remains, only the stale owner references are removed (attemptToDeleteItem).
  */
-async function collect(
+async function collectIfUnowned(
   context: ControllerContext,
   graph: Graph,
   node: GraphNode,
@@ -203,10 +203,10 @@ async function collect(
   }
   const dependents = graph.dependents(node.object.metadata.uid ?? '');
   const isChain = has('waiting') && dependents.length > 0;
-  const blocks = owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true);
+  const blocksAnyOwner = owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true);
   // Objects that own each other would wait for each other forever, so clear blockOwnerDeletion. The patch
   // triggers another reconciliation.
-  if (isChain && blocks && dependents.some(({ object }) => waitsForDependents(object))) {
+  if (isChain && blocksAnyOwner && dependents.some(({ object }) => waitsForDependents(object))) {
     const nonBlocking = owners.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
     await patchOwners(context, node, nonBlocking, callContext);
   } else await remove(context, node, isChain ? 'Foreground' : propagationPolicyOf(node.object), callContext);

@@ -1,7 +1,7 @@
 import {
   ApiError,
   addResources,
-  countedBy,
+  quotaAppliesToKind,
   deepEqual,
   type KindInfo,
   type KubeObject,
@@ -57,13 +57,13 @@ export const resourceQuotaController: Controller = {
     });
     for (const kind of watched) watchUsage(kind);
     const served = new Set(kindsOf(context.world));
-    const countedKinds = (quota: ResourceQuota) =>
+    const limitedKindsOf = (quota: ResourceQuota) =>
       [...served].filter((kind) => kind.namespaced && limitsKind(quota, kind));
     const recountFor = (kind: KindInfo) => {
       for (const quota of quotas.list()) if (limitsKind(quota, kind)) queue.add(keyOf(quota));
     };
     followCustomKinds(context, {
-      came: (kind) => {
+      added: (kind) => {
         served.add(kind);
         recountFor(kind);
       },
@@ -82,8 +82,8 @@ export const resourceQuotaController: Controller = {
     return async (key, callContext) => {
       const quota = quotas.get(key);
       if (quota === undefined) return undefined;
-      for (const kind of countedKinds(quota)) watchUsage(kind);
-      return recount(context, quota, countedKinds, callContext);
+      for (const kind of limitedKindsOf(quota)) watchUsage(kind);
+      return recount(context, quota, limitedKindsOf, callContext);
     };
   },
 };
@@ -101,10 +101,10 @@ function follower(
     if (followed.has(kind)) return;
     followed.add(kind);
     const namespaceOf = (object: KubeObject) => object.metadata.namespace ?? '';
-    const chargeOf = (object: KubeObject) => [quotaUsage(kind, object), mutableScopeFields(kind, object)];
+    const usageAndScopesOf = (object: KubeObject) => [quotaUsage(kind, object), mutableScopeFields(kind, object)];
     context.informer<KubeObject>(kind).handle({
       changed: (object, old) => {
-        if (old !== undefined && !deepEqual(chargeOf(object), chargeOf(old)))
+        if (old !== undefined && !deepEqual(usageAndScopesOf(object), usageAndScopesOf(old)))
           onUsageChange(namespaceOf(object), kind);
       },
       deleted: (object) => onUsageChange(namespaceOf(object), kind),
@@ -113,23 +113,23 @@ function follower(
 }
 
 function limitsKind({ spec }: ResourceQuota, kind: KindInfo): boolean {
-  return Object.keys(spec?.hard ?? {}).some((name) => countedBy(name, kind));
+  return Object.keys(spec?.hard ?? {}).some((name) => quotaAppliesToKind(name, kind));
 }
 
 async function recount(
   context: ControllerContext,
   { metadata: { namespace = '', name } }: ResourceQuota,
-  countedKinds: (quota: ResourceQuota) => readonly KindInfo[],
+  limitedKindsOf: (quota: ResourceQuota) => readonly KindInfo[],
   callContext: CallContext,
 ): Promise<{ requeueAfterMs: number } | undefined> {
   const client = context.client.for<ResourceQuota>(knownKind('', 'v1', 'ResourceQuota'));
   try {
     const quota = await client.get(namespace, name, callContext);
     const hard = quota.spec?.hard ?? {};
-    const counted = countedKinds(quota);
+    const counted = limitedKindsOf(quota);
     // Only resources of a served kind are counted from 0. Other resources keep the usage in the status, if
     // any.
-    const countableResources = Object.keys(hard).filter((resource) => counted.some((kind) => countedBy(resource, kind)));
+    const countableResources = Object.keys(hard).filter((resource) => counted.some((kind) => quotaAppliesToKind(resource, kind)));
     let used: Resources = {
       ...limitedTo(quota.status?.used ?? {}, hard),
       ...Object.fromEntries(countableResources.map((resource) => [resource, '0'])),

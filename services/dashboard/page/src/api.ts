@@ -170,7 +170,7 @@ export interface ExecHandlers {
   /** `stream` is 1 for stdout and 2 for stderr. */
   readonly output: (data: Uint8Array, stream: 1 | 2) => void;
   /** Called when the command or the connection has ended. `code` is null if it is unknown. */
-  readonly closed: (message: string, code: number | null) => void;
+  readonly onClose: (message: string, code: number | null) => void;
 }
 
 export interface Exec {
@@ -226,7 +226,7 @@ export function exec(
       message: reason === '' ? 'the connection ended' : reason,
       code: null,
     };
-    handlers.closed(message, code);
+    handlers.onClose(message, code);
   });
   return {
     write: (text) => send(0, encoder.encode(text)),

@@ -4,7 +4,7 @@ import './styles/frame.css';
 import { type Lazy, LazyView, preloadView } from './lazy.js';
 import { LabNotice } from './learn/lab-notice.js';
 import { guidePath, hasOnlyCustomMaterial, isAtGuide } from './learn/open-guide.js';
-import { components, connection, startLive } from './live/live.js';
+import { components, socketState, startLive } from './live/live.js';
 import { ServiceHealth } from './live/service-health.js';
 import { tab } from './tab/tab.js';
 import './live/happenings.js';
@@ -102,7 +102,7 @@ function Logo() {
   );
 }
 
-const currentEntry = computed(() => {
+const currentMenuEntry = computed(() => {
   const view = viewOf(route.value.path);
   return menu.find((entry) => view !== undefined && entry.views.includes(view));
 });
@@ -124,7 +124,7 @@ function Navigation() {
             <a
               href={targetOf(entry)}
               title={entry.question}
-              aria-current={currentEntry.value === entry ? 'page' : undefined}
+              aria-current={currentMenuEntry.value === entry ? 'page' : undefined}
             >
               <Icon path={entry.icon} />
               {entry.title}
@@ -147,7 +147,7 @@ function Navigation() {
 /** A one-line summary of the cluster's health. Screen readers announce its changes. */
 function Health() {
   const summary = useComputed(() => {
-    if (connection.value === 'closed') return { tone: 'bad', words: 'Connection lost' };
+    if (socketState.value === 'closed') return { tone: 'bad', words: 'Connection lost' };
     const allComponents = components.value;
     if (allComponents.length === 0) return { tone: 'plain', words: 'Connecting' };
     const unready = allComponents.filter(({ ready }) => !ready);
@@ -205,7 +205,7 @@ function Content() {
  * topology.
  */
 function ViewTabs({ current }: { readonly current: View | undefined }) {
-  const entry = currentEntry.value;
+  const entry = currentMenuEntry.value;
   if (entry === undefined || entry.views.length === 1 || isAtGuide.value) return null;
   return (
     <nav class="view-tabs" aria-label={entry.title}>

@@ -14,7 +14,7 @@ export interface ClockReading {
  * Animation speed is clamped to this range, so that animated messages neither look frozen nor move too fast
  * to see.
  */
-const animationSpeeds = { min: 0.2, max: 2 };
+const animationSpeedRange = { min: 0.2, max: 2 };
 
 /**
  * The value of each clock at the last `setClusterClock` call. Current times are extrapolated from these
@@ -36,6 +36,6 @@ export function clusterNowMs(): number {
 /** A time for animations. It slows down and stops with the cluster's clock, but never jumps. */
 export function animationNowMs(): number {
   const speed = clockSpeed.peek();
-  const pace = speed === 0 ? 0 : Math.min(animationSpeeds.max, Math.max(animationSpeeds.min, speed));
+  const pace = speed === 0 ? 0 : Math.min(animationSpeedRange.max, Math.max(animationSpeedRange.min, speed));
   return latest.animationMs + (performance.now() - latest.frameMs) * pace;
 }

@@ -9,14 +9,14 @@ const storageKey = 'kubelab-session';
  * Kubernetes' method of sending a bearer token over a WebSocket, because browsers cannot set WebSocket
  * headers.
  */
-const bearerProtocol = 'base64url.bearer.authorization.k8s.io.';
+const bearerProtocolPrefix = 'base64url.bearer.authorization.k8s.io.';
 /**
  * Offered when the caller names no subprotocol. The server must select a subprotocol, and never selects the
  * bearer token.
  */
 const pageProtocol = 'v1.page.kubelab.dev';
 
-export function authorization(): { readonly authorization?: string } {
+export function authorizationHeader(): { readonly authorization?: string } {
   const token = localStorage.getItem(storageKey);
   return token === null ? {} : { authorization: `Bearer ${token}` };
 }
@@ -30,7 +30,7 @@ export function openServerSocket(path: string, protocols: readonly string[] = []
   const encoded = btoa(token).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
   return new WebSocket(url, [
     ...(protocols.length === 0 ? [pageProtocol] : protocols),
-    `${bearerProtocol}${encoded}`,
+    `${bearerProtocolPrefix}${encoded}`,
   ]);
 }
 
@@ -40,5 +40,5 @@ export function storeSession(session: string): void {
 
 /** Removes the session of a rejected request, unless another tab has signed in since then. */
 export function forget(rejectedHeaders: { readonly authorization?: string }): void {
-  if (rejectedHeaders.authorization === authorization().authorization) localStorage.removeItem(storageKey);
+  if (rejectedHeaders.authorization === authorizationHeader().authorization) localStorage.removeItem(storageKey);
 }

@@ -14,9 +14,9 @@ import { viewOf } from './views.js';
 
 reloadAfterFailedLoad();
 // `kubelab site` adds this element to a static build, in which the cluster runs inside the browser tab.
-const build = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
+const buildHash = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
 // Load the session and the first view in parallel.
-void (build === undefined ? loadSession() : startTab(build).then(loadSession));
+void (buildHash === undefined ? loadSession() : startTab(buildHash).then(loadSession));
 preloadView(viewOf(route.value.path));
 startTheme();
 const root = document.getElementById('app');

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { ApiError, json } from './api.js';
-import { authorization, forget, storeSession } from './credentials.js';
+import { authorizationHeader, forget, storeSession } from './credentials.js';
 
 export interface Session {
   readonly user: string;
@@ -21,7 +21,7 @@ export async function loadSession(): Promise<void> {
   let sentAuthorization = {};
   try {
     linkError = await signInByLink();
-    sentAuthorization = authorization();
+    sentAuthorization = authorizationHeader();
     session.value = await json<Session>('/dashboard/session');
   } catch (error) {
     if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;

@@ -15,13 +15,13 @@ export const theme = signal<Theme>(stored());
 export const effectiveTheme = signal<'light' | 'dark'>('light');
 
 export function startTheme(): void {
-  const apply = () => {
+  const applyTheme = () => {
     const resolvedTheme = theme.value === 'system' ? (dark.matches ? 'dark' : 'light') : theme.value;
     document.documentElement.dataset.theme = resolvedTheme;
     effectiveTheme.value = resolvedTheme;
   };
-  dark.addEventListener('change', apply);
-  theme.subscribe(apply);
+  dark.addEventListener('change', applyTheme);
+  theme.subscribe(applyTheme);
 }
 
 export function setTheme(newTheme: Theme): void {

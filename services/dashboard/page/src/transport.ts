@@ -1,4 +1,4 @@
-import { authorization, openServerSocket } from './credentials.js';
+import { authorizationHeader, openServerSocket } from './credentials.js';
 
 /** The part of a WebSocket that the dashboard uses. */
 export type Socket = Pick<WebSocket, 'addEventListener' | 'binaryType' | 'readyState' | 'send' | 'close'>;
@@ -22,7 +22,7 @@ export interface Transport {
  * to its Web Worker.
  */
 export let transport: Transport = {
-  fetch: (path, request) => fetch(path, { ...request, headers: { ...request.headers, ...authorization() } }),
+  fetch: (path, request) => fetch(path, { ...request, headers: { ...request.headers, ...authorizationHeader() } }),
   openSocket: openServerSocket,
 };
 

@@ -18,7 +18,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Kind } from '../../page/src/objects/model/kinds.js';
 import type { HistorySources } from './history-service.js';
 
-const collectionPath = /^\/(?:api|apis\/([^/]+))\/([^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/;
+const collectionPathPattern = /^\/(?:api|apis\/([^/]+))\/([^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/;
 
 /**
  * Handles the requests below /dashboard/last-known/, which replace API reads during an outage. history-0
@@ -39,7 +39,7 @@ async function lastKnownTable(
   queryHistory: HistorySources['query'],
   request: Readonly<Record<string, unknown>>,
 ) {
-  const [, group = '', version = '', namespace, resource] = collectionPath.exec(textOf(request.path)) ?? [];
+  const [, group = '', version = '', namespace, resource] = collectionPathPattern.exec(textOf(request.path)) ?? [];
   if (resource === undefined) throw new WireError('invalidArgument', "'path' must be the API path of a list");
   const { labels, fields } = selectorsOf(request);
   const { items, asOfMs, isComplete } = (await queryHistory('objects', {
@@ -90,8 +90,8 @@ async function lastKnownKinds(queryHistory: HistorySources['query']): Promise<Ki
     group,
     resource,
   })) as LastKnownObjects<CustomResourceDefinition>;
-  const builtIn = kinds.map((kind) => ({ ...kind, subresources: kind.subresources.map(({ name }) => name) }));
-  return [...builtIn, ...items.flatMap(customKindOf)];
+  const builtInKinds = kinds.map((kind) => ({ ...kind, subresources: kind.subresources.map(({ name }) => name) }));
+  return [...builtInKinds, ...items.flatMap(customKindOf)];
 }
 
 function customKindOf({ spec }: CustomResourceDefinition): Kind[] {

@@ -3,7 +3,7 @@ import { Agent, request as httpsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Logger } from '@kubelab/telemetry';
-import { currentOf, type MayChange } from '@kubelab/wire';
+import { currentValueOf, type MayChange } from '@kubelab/wire';
 import type { Address, Identity, TlsMaterial } from '@kubelab/world';
 import { dataHeaders } from './guard.js';
 import { impersonationHeaders } from './impersonation.js';
@@ -108,7 +108,7 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
     serve: async (request, response, path, identity) => {
       const visitor = impersonationHeaders(identity);
       if (visitor === undefined)
-        return refuse(response, { code: 403, reason: 'Forbidden', message: cannotImpersonate });
+        return refuse(response, { code: 403, reason: 'Forbidden', message: cannotImpersonateMessage });
       const body = await readBody(request);
       const address = proxy.preferred;
       if (body === undefined) response.writeHead(413, dataHeaders).end();
@@ -118,7 +118,7 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
           reason: 'ServiceUnavailable',
           message: 'the cluster has no apiserver',
         });
-      else proxy.attempt(request, response, { path, visitor, address, attempt: 0 }, body);
+      else proxy.forward(request, response, { path, visitor, address, attempt: 0 }, body);
     },
     upgrade: (request, socket, head, path, identity) => {
       const visitor = impersonationHeaders(identity);
@@ -160,7 +160,7 @@ class UpstreamPool {
   }
 
   get #apiservers(): readonly Address[] {
-    return currentOf(this.#options.apiservers);
+    return currentValueOf(this.#options.apiservers);
   }
 
   leave(address: Address): void {
@@ -168,7 +168,7 @@ class UpstreamPool {
     for (const [socket, to] of this.#sockets) if (isSameAddress(address, to)) socket.destroy();
   }
 
-  attempt(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
+  forward(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
     const { log } = this.#options;
     const upstream = this.#createRequest(request, target);
     const dial = watchDial(upstream);
@@ -190,7 +190,7 @@ class UpstreamPool {
       // A request that reached a server may have been executed, so only reads are repeated.
       const mayRepeat = !dial.connected || request.method === 'GET';
       if (mayRepeat && target.attempt + 1 < roundsMax * this.#apiservers.length) {
-        this.attempt(request, response, this.#nextAttempt(target), body);
+        this.forward(request, response, this.#nextAttempt(target), body);
         return;
       }
       log.warn({ error }, 'no apiserver responds');
@@ -236,12 +236,12 @@ class UpstreamPool {
     const { tls } = this.#options;
     const headers = { ...headersFor(request, visitor), ...(accept === undefined ? {} : { accept }) };
     const { caPem: ca, certPem: cert, keyPem: key } = tls;
-    const common = { ...address, method: request.method, path };
+    const commonOptions = { ...address, method: request.method, path };
     const upgrading = { ...headers, connection: 'Upgrade', upgrade };
     const upstream =
       upgrade === undefined
-        ? httpsRequest({ ...common, agent: this.#agent, headers })
-        : httpsRequest({ ...common, agent: false, ca, cert, key, headers: upgrading });
+        ? httpsRequest({ ...commonOptions, agent: this.#agent, headers })
+        : httpsRequest({ ...commonOptions, agent: false, ca, cert, key, headers: upgrading });
     upstream.on('socket', (socket) => this.#trackSocket(socket, address));
     return upstream;
   }
@@ -346,7 +346,7 @@ async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
   return Buffer.concat(chunks);
 }
 
-const cannotImpersonate =
+const cannotImpersonateMessage =
   'the name or a group of your certificate is empty, or has spaces at its ends or control characters: ' +
   'no request can tell an apiserver who you are';
 

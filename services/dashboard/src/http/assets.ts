@@ -51,10 +51,10 @@ export async function loadAssets(world: World, site: string): Promise<ReadonlyMa
 }
 
 /** Returns the smallest version that the browser accepts. */
-export function bestEncoding({ bytes }: Asset, accepted: string): { encoding: Encoding; body: Uint8Array } {
+export function chooseEncoding({ bytes }: Asset, acceptEncoding: string): { encoding: Encoding; body: Uint8Array } {
   for (const encoding of ['br', 'gzip'] as const) {
     const body = bytes[encoding];
-    if (body !== undefined && accepted.includes(encoding)) return { encoding, body };
+    if (body !== undefined && acceptEncoding.includes(encoding)) return { encoding, body };
   }
   return { encoding: 'identity', body: bytes.identity ?? new Uint8Array(0) };
 }

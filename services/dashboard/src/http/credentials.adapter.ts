@@ -5,7 +5,7 @@ interface CredentialRequest {
 }
 
 /** Kubernetes' method of receiving a bearer token from browsers, whose WebSockets cannot set headers. */
-const bearerProtocol = 'base64url.bearer.authorization.k8s.io.';
+const bearerProtocolPrefix = 'base64url.bearer.authorization.k8s.io.';
 
 /**
  * Returns the session token from the header `Authorization: Bearer` or from a WebSocket subprotocol. Removes
@@ -14,15 +14,15 @@ const bearerProtocol = 'base64url.bearer.authorization.k8s.io.';
 export function takeBearer({ headers }: CredentialRequest): string | undefined {
   const [, token] = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? [];
   const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map((protocol) => protocol.trim());
-  const tokenProtocol = offered.find((protocol) => protocol.startsWith(bearerProtocol));
+  const tokenProtocol = offered.find((protocol) => protocol.startsWith(bearerProtocolPrefix));
   if (tokenProtocol === undefined) return token;
   const otherProtocols = offered.filter((protocol) => protocol !== tokenProtocol);
   if (otherProtocols.length === 0) delete headers['sec-websocket-protocol'];
   else headers['sec-websocket-protocol'] = otherProtocols.join(', ');
-  return token ?? Buffer.from(tokenProtocol.slice(bearerProtocol.length), 'base64url').toString();
+  return token ?? Buffer.from(tokenProtocol.slice(bearerProtocolPrefix.length), 'base64url').toString();
 }
 
-export function cookie({ headers }: CredentialRequest, name: string): string | undefined {
+export function readCookie({ headers }: CredentialRequest, name: string): string | undefined {
   const pairs = (headers.cookie ?? '').split(';').map((pair) => pair.trim().split(/=(.*)/s));
   return pairs.find(([key]) => key === name)?.[1];
 }

@@ -11,7 +11,7 @@ export interface RequestFacts {
   readonly origin: string | undefined;
   readonly upgrade: boolean;
   /** Whether the client presented a valid certificate. Such a client may omit the Origin header. */
-  readonly certificate: boolean;
+  readonly hasCertificate: boolean;
 }
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD']);
@@ -19,14 +19,14 @@ const loopbackHosts: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', '[
 
 /** Returns why the request is rejected, or undefined if its origin is acceptable. */
 export function rejectionReason(facts: RequestFacts): string | undefined {
-  const { method, secure, host, origin, upgrade, certificate } = facts;
+  const { method, secure, host, origin, upgrade, hasCertificate } = facts;
   if (!secure && !loopbackHosts.has(host.replace(/:\d+$/, '')))
     return `'${host}' is not a local host name: over plain HTTP, the dashboard accepts only local browsers`;
   const expectedOrigin = `${secure ? 'https' : 'http'}://${host}`;
   if (origin !== undefined && origin !== expectedOrigin)
     return `requests from ${origin} are not allowed; the dashboard's origin is ${expectedOrigin}`;
   const wantsOrigin = upgrade || !safeMethods.has(method);
-  if (wantsOrigin && origin === undefined && !certificate)
+  if (wantsOrigin && origin === undefined && !hasCertificate)
     return 'a request that changes something, or opens a WebSocket, must have an Origin';
   return undefined;
 }

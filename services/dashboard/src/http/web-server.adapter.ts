@@ -22,14 +22,14 @@ import { codeOf } from '@kubelab/world/helpers';
 import { failureResponse } from '../respond.js';
 import type { Sessions } from '../sessions.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
-import { type Asset, bestEncoding } from './assets.js';
-import { cookie, isBrowser, takeBearer } from './credentials.adapter.js';
+import { type Asset, chooseEncoding } from './assets.js';
+import { readCookie, isBrowser, takeBearer } from './credentials.adapter.js';
 import { pageHeaders, rejectionReason } from './guard.js';
 
 const connectionsMax = 500;
 const headersTimeoutMs = 10_000;
 const bodyBytesMax = 1 << 20;
-const apiPaths = /^\/(apis?|openapi|version|readyz|livez|healthz|metrics)(\/|\?|$)/;
+const apiPathPattern = /^\/(apis?|openapi|version|readyz|livez|healthz|metrics)(\/|\?|$)/;
 const notBuilt = 'The dashboard is not built: run `npm run build` and restart dashboard-0.\n';
 
 /** The dashboard's own API for signed-in users. Paths are relative to /dashboard/. */
@@ -99,9 +99,9 @@ export async function serveWeb(
   };
   await startServer(createHttpsServer(tlsOptions), secure);
   if (plain !== undefined) await startServer(createHttpServer(), plain);
-  const bound = servers[1]?.address();
+  const httpAddress = servers[1]?.address();
   return {
-    plainPort: typeof bound === 'object' ? bound?.port : undefined,
+    plainPort: typeof httpAddress === 'object' ? httpAddress?.port : undefined,
     close: () => {
       for (const server of servers) {
         server.close();
@@ -142,7 +142,7 @@ function authenticate(
     const visitor = { commonName: toArray(subject.CN)[0] ?? '', organizations: toArray(subject.O) };
     return { secure, url, cookieName, certificate: true, visitor, sealed: undefined };
   }
-  const sealed = bearer ?? cookie(request, cookieName);
+  const sealed = bearer ?? readCookie(request, cookieName);
   const visitor = sealed === undefined ? undefined : sessions.verifySession(sealed);
   return { secure, url, cookieName, certificate: false, visitor, sealed };
 }
@@ -158,7 +158,7 @@ function checkOrigin(
     host: request.headers.host ?? '',
     origin: request.headers.origin,
     upgrade: upgrades,
-    certificate: context.certificate,
+    hasCertificate: context.certificate,
   });
 }
 
@@ -175,7 +175,7 @@ async function serve(
     return isBrowser(request)
       ? serveSignInPage(options, request, response, url)
       : signInWithCookie(options, context, response);
-  const isApi = apiPaths.test(url.pathname);
+  const isApi = apiPathPattern.test(url.pathname);
   if (!isApi && !url.pathname.startsWith('/dashboard/'))
     return serveAsset(options, request, response, url.pathname);
   if (url.pathname === '/dashboard/login') return signIn(options, request, response);
@@ -207,7 +207,7 @@ function upgrade(options: WebServerOptions, request: IncomingMessage, socket: Du
   if (checkOrigin(request, context, true) !== undefined) return refuse(403);
   const { visitor, url } = context;
   if (visitor === undefined) return refuse(401);
-  if (apiPaths.test(url.pathname))
+  if (apiPathPattern.test(url.pathname))
     return options.proxy.upgrade(request, socket, head, `${url.pathname}${url.search}`, visitor);
   options.service.upgrade(url, visitor, { request, socket, head }, refuse);
 }
@@ -277,8 +277,8 @@ function serveAsset(
     return sendText(response, 405, 'only GET is allowed\n');
   const asset = options.assets.get(path === '/' ? '/index.html' : path);
   if (asset === undefined) {
-    const built = options.assets.size > 0;
-    return sendText(response, built ? 404 : 503, built ? `there is no ${path}\n` : notBuilt);
+    const isBuilt = options.assets.size > 0;
+    return sendText(response, isBuilt ? 404 : 503, isBuilt ? `there is no ${path}\n` : notBuilt);
   }
   const headers = {
     ...pageHeaders,
@@ -288,7 +288,7 @@ function serveAsset(
     vary: 'Accept-Encoding',
   };
   if (request.headers['if-none-match'] === asset.etag) return void response.writeHead(304, headers).end();
-  const { encoding, body } = bestEncoding(asset, String(request.headers['accept-encoding'] ?? ''));
+  const { encoding, body } = chooseEncoding(asset, String(request.headers['accept-encoding'] ?? ''));
   response.writeHead(200, {
     ...headers,
     'content-length': body.byteLength,

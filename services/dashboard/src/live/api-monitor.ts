@@ -3,7 +3,7 @@ import type { ApiHealth } from '../../page/src/model/api-health.js';
 import type { SocketHandler } from './socket.adapter.js';
 import { type ComponentState, isResponding } from './status-polls.js';
 
-const checkMs = 500;
+const checkIntervalMs = 500;
 
 /** Derives from the components' states whether the API can serve current objects. */
 export class ApiMonitor {
@@ -43,15 +43,15 @@ export class ApiMonitor {
     let sent = '';
     return {
       opened: (send) => {
-        const check = () => {
+        const sendIfChanged = () => {
           const health = this.health();
           if (health.state !== sent && send(JSON.stringify(health))) sent = health.state;
         };
-        timer = this.#world.timers.setInterval(check, checkMs);
-        check();
+        timer = this.#world.timers.setInterval(sendIfChanged, checkIntervalMs);
+        sendIfChanged();
       },
       message: () => undefined,
-      closed: () => timer?.cancel(),
+      onClose: () => timer?.cancel(),
     };
   }
 }

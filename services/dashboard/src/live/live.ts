@@ -39,14 +39,14 @@ export function createLiveData(
 ): LiveData {
   const feed = new MessageFeed(context, clients);
   const viewers = new Viewers(context, clients, feed, () => polls.states());
-  const api: ApiMonitor = new ApiMonitor(context.world, () => polls.states());
+  const apiMonitor: ApiMonitor = new ApiMonitor(context.world, () => polls.states());
   const polls = pollStatus(context, clients, {
-    changed: () => viewers.statesChanged(),
+    onChange: () => viewers.statesChanged(),
     responded: (state, previousState) => {
-      api.responded(state);
+      apiMonitor.responded(state);
       // An apiserver that is cut off from etcd would keep its watches open without sending events.
       const hasLostEtcd = state.component === 'apiserver' && previousState.ready && !state.ready;
-      if (hasLostEtcd && api.health().state === 'current') leave(state.name);
+      if (hasLostEtcd && apiMonitor.health().state === 'current') leave(state.name);
     },
     silent: leave,
   });
@@ -55,7 +55,7 @@ export function createLiveData(
     freshStates: () => polls.fresh(),
     used: () => polls.used(),
     join: () => viewers.join(),
-    joinApiHealth: () => api.join(),
+    joinApiHealth: () => apiMonitor.join(),
     relay: (component, method, visitor) => relay(clients, component, method, visitor),
     openMessage: (messageRef) => feed.getDetails(messageRef),
     stop: () => {

@@ -50,7 +50,7 @@ export class MessageFeed {
   }
 
   /** Turns the capture of message contents on or off. Either change discards the contents captured so far. */
-  capture(wantsContents: boolean): void {
+  setCapture(wantsContents: boolean): void {
     if (wantsContents === this.#wantsContents) return;
     this.#wantsContents = wantsContents;
     this.archive.forgetContents();
@@ -75,7 +75,7 @@ export class MessageFeed {
   }
 
   stop(): void {
-    this.capture(false);
+    this.setCapture(false);
     this.#runController?.abort();
     for (const stream of this.#streams) stream.abort();
     this.#runController = undefined;
@@ -87,8 +87,8 @@ export class MessageFeed {
     const client = this.#clients.client(name);
     if (client === undefined) return;
     while (!signal.aborted && this.#clients.client(name) === client) {
-      const contents = this.#wantsContents && { contentsOf: this.#clients.names };
-      const request = { head: { ...contents, since: this.#since.get(name) ?? 0 }, payload: noBytes };
+      const captureOptions = this.#wantsContents && { contentsOf: this.#clients.names };
+      const request = { head: { ...captureOptions, since: this.#since.get(name) ?? 0 }, payload: noBytes };
       const controller = new AbortController();
       this.#streams.add(controller);
       try {

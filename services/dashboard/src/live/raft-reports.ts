@@ -45,13 +45,13 @@ export class RaftReports {
   }
 
   async poll(states: readonly ComponentState[]): Promise<void> {
-    const configured = states.filter(({ component }) => component === 'etcd-raft');
+    const configuredMembers = states.filter(({ component }) => component === 'etcd-raft');
     // Only the status polls decide whether a member responds. Two sources would make its state flicker.
-    const respondingNames = configured.filter(isResponding).map(({ name }) => name);
+    const respondingNames = configuredMembers.filter(isResponding).map(({ name }) => name);
     await this.#query(respondingNames);
     // Also check the connection, which closes as soon as a member is killed. The outage is then reported
     // before the new leader is.
-    const disconnected = configured
+    const disconnected = configuredMembers
       .map(({ name }) => name)
       .filter((name) => !respondingNames.includes(name) || this.#clients.client(name)?.connected === false);
     for (const name of this.#latest.keys())

@@ -47,6 +47,6 @@ export function relay(
       const as = visitor && { commonName: visitor.commonName, organizations: visitor.organizations };
       void follow(as === undefined ? head : { ...propertiesOf(head), as });
     },
-    closed: () => controller.abort(),
+    onClose: () => controller.abort(),
   };
 }

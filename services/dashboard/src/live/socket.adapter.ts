@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { closeReason } from '@kubelab/world';
+import { truncateCloseReason } from '@kubelab/world';
 import { WebSocketServer } from 'ws';
 
 const messageBytesMax = 1 << 20;
@@ -11,10 +11,10 @@ const bufferedBytesMax = 4 << 20;
 export interface SocketHandler {
   opened(send: (frame: string) => boolean, close: (reason: string) => void): void;
   message(value: unknown): void;
-  closed(): void;
+  onClose(): void;
 }
 
-const acceptor = new WebSocketServer({
+const webSocketServer = new WebSocketServer({
   noServer: true,
   maxPayload: messageBytesMax,
   perMessageDeflate: false,
@@ -24,7 +24,7 @@ export function serveSocket(
   client: { readonly request: IncomingMessage; readonly socket: Duplex; readonly head: Buffer },
   handler: SocketHandler,
 ): void {
-  acceptor.handleUpgrade(client.request, client.socket, client.head, (ws) => {
+  webSocketServer.handleUpgrade(client.request, client.socket, client.head, (ws) => {
     ws.on('message', (data) => {
       const value = tryParseJson(String(data));
       try {
@@ -35,14 +35,14 @@ export function serveSocket(
       }
     });
     ws.on('error', () => ws.terminate());
-    ws.on('close', () => handler.closed());
+    ws.on('close', () => handler.onClose());
     handler.opened(
       (frame) => {
         if (ws.readyState !== ws.OPEN || ws.bufferedAmount > bufferedBytesMax) return false;
         ws.send(frame);
         return true;
       },
-      (reason) => ws.close(1000, closeReason(reason)),
+      (reason) => ws.close(1000, truncateCloseReason(reason)),
     );
   });
 }

@@ -53,7 +53,7 @@ export interface StatusPolls {
 }
 
 export interface StatusListener {
-  readonly changed: () => void;
+  readonly onChange: () => void;
   /** Called after each response. */
   readonly responded?: (state: ComponentState, previousState: ComponentState) => void;
   /** Called once when a component has not responded for a while, and again only after it has responded. */
@@ -78,7 +78,7 @@ export function pollStatus(
   const updateState = (newState: ComponentState) => {
     const previousState = stateOf(newState.name);
     states.set(newState.name, newState);
-    if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(newState))) listener.changed();
+    if (JSON.stringify(urgentFields(previousState)) !== JSON.stringify(urgentFields(newState))) listener.onChange();
   };
   const poll = async (name: string) => {
     const requestedAtMs = clock.nowMs();
@@ -111,7 +111,7 @@ export function pollStatus(
     if (change === 'added' || change === 'removed') {
       for (const map of [states, missedPolls, respondedAtMs, addedAtMs]) map.delete(name);
       if (change === 'added') addedAtMs.set(name, clock.nowMs());
-      listener.changed();
+      listener.onChange();
     } else if (change === 'opened') void poll(name);
     else if (!isStarting(name))
       updateState(stateWithoutResponse(stateOf(name), change === 'refused' ? 'down' : 'silent', clock.nowMs()));

@@ -77,7 +77,7 @@ export class Viewers {
       message: (value) => {
         if (viewer !== undefined) this.#handleRequest(viewer, value);
       },
-      closed: () => {
+      onClose: () => {
         if (viewer !== undefined) this.#viewers.delete(viewer);
         if (this.#viewers.size > 0) return this.#updateCapture();
         this.#linger?.cancel();
@@ -119,7 +119,7 @@ export class Viewers {
   }
 
   #updateCapture(): void {
-    this.#feed.capture([...this.#viewers].some(({ wantsContents }) => wantsContents));
+    this.#feed.setCapture([...this.#viewers].some(({ wantsContents }) => wantsContents));
   }
 
   #startStreams(): void {

@@ -8,7 +8,7 @@ const bytesMax = 2 * 2 ** 20;
 
 interface Entry {
   readonly answer: UpstreamResponse;
-  readonly atMs: number;
+  readonly storedAtMs: number;
   readonly expiresAtMs: number;
 }
 
@@ -26,7 +26,7 @@ export class ResponseCache {
     this.#drop(key, entry);
     if (nowMs >= entry.expiresAtMs) return undefined;
     this.#put(key, entry);
-    return { answer: entry.answer, ageSeconds: Math.floor((nowMs - entry.atMs) / 1_000) };
+    return { answer: entry.answer, ageSeconds: Math.floor((nowMs - entry.storedAtMs) / 1_000) };
   }
 
   /** Caches only complete responses with the rcode NOERROR (0) or NXDOMAIN (3). */
@@ -39,7 +39,7 @@ export class ResponseCache {
     if (keepMs === 0) return;
     const existingEntry = this.#entries.get(key);
     if (existingEntry !== undefined) this.#drop(key, existingEntry);
-    this.#put(key, { answer, atMs: nowMs, expiresAtMs: nowMs + keepMs });
+    this.#put(key, { answer, storedAtMs: nowMs, expiresAtMs: nowMs + keepMs });
     for (const [oldest, entry] of this.#entries) {
       if (this.#entries.size <= entriesMax && this.#totalBytes <= bytesMax) break;
       this.#drop(oldest, entry);

@@ -70,11 +70,11 @@ export class Publisher {
     this.#enqueue(() => this.#createService());
     this.#enqueue(() => this.#publishOwnSlice());
     const sliceKey = `${dnsNamespace}/${sliceNameOf(name)}`;
-    const check = ({ metadata }: EndpointSlice) => {
+    const onSliceEvent = ({ metadata }: EndpointSlice) => {
       if (`${metadata.namespace}/${metadata.name}` === sliceKey && this.#isReady)
         this.#enqueue(() => this.#publishOwnSlice());
     };
-    slices.handle({ changed: check, deleted: check });
+    slices.handle({ changed: onSliceEvent, deleted: onSliceEvent });
     this.#peers = new PerEntry(peers, (peer, address) => this.#watch(peer, address));
   }
 
@@ -84,10 +84,10 @@ export class Publisher {
       address,
       ended: () => this.#enqueue(() => this.#markNotReady(peer, () => watched.confirmExited())),
     });
-    const checks = this.#watchResponsiveness(peer, watched);
+    const checkTimer = this.#watchResponsiveness(peer, watched);
     const close = () => {
       watched.close();
-      checks.cancel();
+      checkTimer.cancel();
     };
     const end = () => {
       close();
@@ -102,10 +102,10 @@ export class Publisher {
    * stays.
    */
   #watchResponsiveness(peer: string, watched: ProcessWatch): Timer {
-    let checks = 0;
+    let failedChecks = 0;
     return this.#options.world.timers.setInterval(() => {
-      checks = watched.isConnected ? 0 : checks + 1;
-      if (checks === unresponsiveAfterChecks)
+      failedChecks = watched.isConnected ? 0 : failedChecks + 1;
+      if (failedChecks === unresponsiveAfterChecks)
         this.#enqueue(() => this.#markNotReady(peer, async () => !watched.isConnected));
     }, checkIntervalMs);
   }

@@ -48,16 +48,16 @@ export async function listenForQueries(
     socket.once('close', () => sockets.delete(socket));
     serveConnection(world, socket, handle);
   };
-  const { tcp, udp } = await bindBoth({ host, port }, accept).catch((error: NodeJS.ErrnoException) => {
+  const { tcp, udp } = await bindTcpAndUdp({ host, port }, accept).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EADDRINUSE') throw error;
-    return bindBoth({ host, port: 0 }, accept);
+    return bindTcpAndUdp({ host, port: 0 }, accept);
   });
-  let closed = false;
+  let isClosed = false;
   udp.on('message', (message, { address, port }) => {
     if (port === 0) return; // send() would throw for port 0.
     const reply = (response: Buffer | undefined) => {
       // Ignore send errors, such as an unreachable client. They affect only this packet.
-      if (response !== undefined && !closed) udp.send(response, port, address, () => {});
+      if (response !== undefined && !isClosed) udp.send(response, port, address, () => {});
     };
     const answer = handle(message, 'udp', socketText({ address, port }));
     if (answer instanceof Promise) void answer.then(reply);
@@ -66,8 +66,8 @@ export async function listenForQueries(
   return {
     address: { host, port: udp.address().port },
     close: async () => {
-      if (closed) return;
-      closed = true;
+      if (isClosed) return;
+      isClosed = true;
       udp.close();
       const tcpClosed = new Promise((resolve) => tcp.close(resolve));
       for (const socket of sockets) socket.destroy();
@@ -80,15 +80,15 @@ export async function listenForQueries(
  * Binds TCP and UDP to one port. Retries for port 0: the system chooses a port that is free for TCP, but
  * another program may use it for UDP.
  */
-async function bindBoth(
+async function bindTcpAndUdp(
   { host, port }: Address,
   accept: (socket: Socket) => void,
 ): Promise<{ readonly tcp: Server; readonly udp: UdpSocket }> {
   for (let attempt = 1; ; attempt += 1) {
     const tcp = await listenTcp({ host, port }, accept);
-    const bound = tcp.address();
+    const boundAddress = tcp.address();
     try {
-      const boundPort = typeof bound === 'object' && bound !== null ? bound.port : port;
+      const boundPort = typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : port;
       return { tcp, udp: await bindUdp(host, boundPort) };
     } catch (error) {
       tcp.close();

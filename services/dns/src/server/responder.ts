@@ -14,7 +14,7 @@ import {
   writeError,
   writeResponse,
 } from '../wire/response.js';
-import { type Answer, answerOf, authority, isAboutCluster, ttlSeconds, withTtl } from '../zone/answer.js';
+import { type Answer, answerQuestion, soaRecord, isAboutCluster, ttlSeconds, withTtl } from '../zone/answer.js';
 import type { ClusterObjects } from '../zone/objects.js';
 import { type FaultEffect, faultEffectOf, wrongAddress } from './disturbance.js';
 
@@ -108,7 +108,7 @@ export class Responder {
       case 'SERVFAIL':
         return encodeResponse({ rcode: rcodes.serverFailure });
       case 'NXDOMAIN':
-        return encodeResponse({ rcode: rcodes.nameError, authorities: [authority(this.#options.zone)] });
+        return encodeResponse({ rcode: rcodes.nameError, authorities: [soaRecord(this.#options.zone)] });
       case 'wrong':
         if (type === 'A')
           return encodeResponse({ answers: [{ type, name: labels.join('.'), ttl: ttlSeconds, data: wrongAddress }] });
@@ -129,7 +129,7 @@ export class Responder {
     const clusterObjects = objects();
     if (clusterObjects === undefined && isAboutCluster(zone, query.question)) return encodeResponse(rcodes.serverFailure);
     const answer: Answer =
-      clusterObjects === undefined ? { kind: 'outside' } : withTtl(answerOf(clusterObjects, zone, query.question), ttl);
+      clusterObjects === undefined ? { kind: 'outside' } : withTtl(answerQuestion(clusterObjects, zone, query.question), ttl);
     switch (answer.kind) {
       case 'records': {
         const answers = rotateRandomly(answer.answers, random);
@@ -138,7 +138,7 @@ export class Responder {
       case 'noData':
       case 'noName': {
         const rcode = answer.kind === 'noData' ? rcodes.noError : rcodes.nameError;
-        return encodeResponse(rcode, { authorities: [authority(zone, ttl)], isAuthoritative: true });
+        return encodeResponse(rcode, { authorities: [soaRecord(zone, ttl)], isAuthoritative: true });
       }
       case 'alias':
         // As in CoreDNS, the alias is the whole response if no upstream server has usable records for it.
@@ -216,9 +216,9 @@ function formatRecords(answer: Buffer): string[] {
  * first.
  */
 function rotateRandomly(answers: readonly ResourceRecord[], random: Random): readonly ResourceRecord[] {
-  const aliases = answers.filter(({ type }) => type === 'CNAME').length;
-  const otherCount = answers.length - aliases;
+  const aliasCount = answers.filter(({ type }) => type === 'CNAME').length;
+  const otherCount = answers.length - aliasCount;
   if (otherCount < 2) return answers;
-  const start = aliases + random.int(otherCount);
-  return [...answers.slice(0, aliases), ...answers.slice(start), ...answers.slice(aliases, start)];
+  const start = aliasCount + random.int(otherCount);
+  return [...answers.slice(0, aliasCount), ...answers.slice(start), ...answers.slice(aliasCount, start)];
 }

@@ -65,19 +65,19 @@ export function readQuery(message: Buffer): Received | undefined {
   const headerFlags = message.readUInt16BE(2);
   if ((headerFlags & responseFlag) !== 0) return undefined;
   const flags = headerFlags & (opcodeMask | RECURSION_DESIRED | CHECKING_DISABLED);
-  const broken = (rcode: Rcode): Received => ({ kind: 'broken', id, flags, rcode });
-  if ((headerFlags & opcodeMask) !== 0) return broken(rcodes.notImplemented);
+  const invalidRequest = (rcode: Rcode): Received => ({ kind: 'broken', id, flags, rcode });
+  if ((headerFlags & opcodeMask) !== 0) return invalidRequest(rcodes.notImplemented);
   const sectionCounts = [4, 6, 8, 10].map((offset) => message.readUInt16BE(offset));
   const [questions, answers, authorities, additionals = 0] = sectionCounts;
   if (questions !== 1 || answers !== 0 || authorities !== 0 || additionals > additionalsMax)
-    return broken(rcodes.formatError);
+    return invalidRequest(rcodes.formatError);
   const labels = labelsOf(message);
-  if (labels === undefined) return broken(rcodes.formatError);
+  if (labels === undefined) return invalidRequest(rcodes.formatError);
   const questionEnd = headerBytes + labels.reduce((bytes, label) => bytes + 1 + label.length, 1) + 4;
   const packet = decoded(message);
   const type = packet?.questions?.[0]?.type;
-  if (packet === undefined || type === undefined) return broken(rcodes.formatError);
-  if (message.readUInt16BE(questionEnd - 2) !== classInternet) return broken(rcodes.refused);
+  if (packet === undefined || type === undefined) return invalidRequest(rcodes.formatError);
+  if (message.readUInt16BE(questionEnd - 2) !== classInternet) return invalidRequest(rcodes.refused);
   const option = packet.additionals?.find((record) => record.type === 'OPT');
   const edns = option === undefined ? undefined : ednsOf(option);
   return {

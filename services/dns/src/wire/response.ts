@@ -45,13 +45,13 @@ export function writeResponse(query: Query, response: Response, bytesMax: number
   const option = edns === undefined ? undefined : optionRecord(response.rcode, edns.dnssecOk);
   const writer = new Writer(questionBytes, bytesMax - (option?.length ?? 0));
   const answerCount = writer.write(response.answers);
-  const authorities = answerCount === response.answers.length ? writer.write(response.authorities) : 0;
-  const isWhole = answerCount + authorities === response.answers.length + response.authorities.length;
-  const additionals = isWhole ? writer.write(response.additionals) : 0;
-  const authoritative = response.isAuthoritative ? AUTHORITATIVE_ANSWER : 0;
+  const authorityCount = answerCount === response.answers.length ? writer.write(response.authorities) : 0;
+  const isWhole = answerCount + authorityCount === response.answers.length + response.authorities.length;
+  const additionalCount = isWhole ? writer.write(response.additionals) : 0;
+  const authoritativeFlag = response.isAuthoritative ? AUTHORITATIVE_ANSWER : 0;
   const truncated = isWhole && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
-  const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritative | truncated | (response.rcode & 15);
-  const counts = [1, answerCount, authorities, additionals + (option === undefined ? 0 : 1)];
+  const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritativeFlag | truncated | (response.rcode & 15);
+  const counts = [1, answerCount, authorityCount, additionalCount + (option === undefined ? 0 : 1)];
   return Buffer.concat([
     header(id, headerFlags, counts),
     ...writer.parts,

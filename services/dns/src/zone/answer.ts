@@ -45,7 +45,7 @@ const noData: Answer = { kind: 'noData' };
 const noName: Answer = { kind: 'noName' };
 
 /** Answers a question from the cluster's objects; README.md lists the rules. `zone` is `cluster.local`. */
-export function answerOf(objects: ClusterObjects, zone: string, question: Question): Answer {
+export function answerQuestion(objects: ClusterObjects, zone: string, question: Question): Answer {
   return resolve(objects, zone, question, 0);
 }
 
@@ -56,12 +56,12 @@ export function isAboutCluster(zone: string, { labels, type }: Question): boolea
   return type === 'PTR' || labelsBelow(labels, zone) !== undefined;
 }
 
-function resolve(objects: ClusterObjects, zone: string, question: Question, aliases: number): Answer {
+function resolve(objects: ClusterObjects, zone: string, question: Question, aliasDepth: number): Answer {
   const { labels, type } = question;
-  const below = labelsBelow(labels, zone);
-  if (below === undefined) return type === 'PTR' ? answerPtr(objects, zone, labels) : { kind: 'outside' };
+  const relativeLabels = labelsBelow(labels, zone);
+  if (relativeLabels === undefined) return type === 'PTR' ? answerPtr(objects, zone, labels) : { kind: 'outside' };
   // The remaining labels are read from right to left: `svc`, the namespace, the Service.
-  const [kind, ...remainingLabels] = below.toReversed();
+  const [kind, ...remainingLabels] = relativeLabels.toReversed();
   const name = labels.join('.');
   if (kind === undefined) return answerZone(objects, zone, type);
   if (kind === 'dns-version' && remainingLabels.length === 0) return type === 'TXT' ? answerVersion(name) : noData;
@@ -74,9 +74,9 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
   const targetRecords = answerTargets(lookup.targets, { name, type, zone });
   // A name can have only one CNAME, and no other records beside it.
   const alias = lookup.targets.find(({ address }) => isIP(address) === 0)?.address;
-  if (alias === undefined || aliases === aliasesMax) return targetRecords;
+  if (alias === undefined || aliasDepth === aliasesMax) return targetRecords;
   const query = (requested: string) =>
-    resolve(objects, zone, { labels: alias.split('.'), type: requested }, aliases + 1);
+    resolve(objects, zone, { labels: alias.split('.'), type: requested }, aliasDepth + 1);
   if (targetRecords.kind !== 'records') return answerAlias({ name, type, alias }, query);
   const hosts = type === 'SRV' ? query('A') : noData;
   return hosts.kind === 'records'
@@ -178,7 +178,7 @@ function answerVersion(name: string): Answer {
 }
 
 function answerZone(objects: ClusterObjects, zone: string, type: string): Answer {
-  if (type === 'SOA') return recordsAnswer([authority(zone)]);
+  if (type === 'SOA') return recordsAnswer([soaRecord(zone)]);
   if (type !== 'NS') return noData;
   const name = `ns.dns.${zone}`;
   return recordsAnswer(
@@ -208,7 +208,7 @@ function serverAddresses(objects: ClusterObjects): readonly string[] {
  * The zone's SOA record, which negative responses include. Its `minimum` limits how long clients cache such
  * responses (RFC 2308).
  */
-export function authority(zone: string, ttl = ttlSeconds): SoaAnswer {
+export function soaRecord(zone: string, ttl = ttlSeconds): SoaAnswer {
   return {
     type: 'SOA',
     name: zone,
@@ -228,10 +228,10 @@ export function authority(zone: string, ttl = ttlSeconds): SoaAnswer {
 /** Overrides the TTL of a response's records. */
 export function withTtl(answer: Answer, ttl = ttlSeconds): Answer {
   if (ttl === ttlSeconds || !('answers' in answer)) return answer;
-  const changed = (record: ResourceRecord) =>
+  const overrideTtl = (record: ResourceRecord) =>
     'ttl' in record && record.ttl === ttlSeconds ? { ...record, ttl } : record;
-  const answers = answer.answers.map(changed);
+  const answers = answer.answers.map(overrideTtl);
   return answer.kind === 'records'
-    ? { ...answer, answers, additionals: answer.additionals.map(changed) }
+    ? { ...answer, answers, additionals: answer.additionals.map(overrideTtl) }
     : { ...answer, answers };
 }

@@ -13,16 +13,16 @@ interface Informers {
  * query sees the latest cached state.
  */
 export function informedObjects({ namespaces, services, slices }: Informers): ClusterObjects {
-  const byService = slices.index(({ metadata }) => [
+  const slicesByService = slices.index(({ metadata }) => [
     `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`,
   ]);
-  const byClusterIp = services.index(clusterIpsOf);
-  const byEndpointIp = slices.index(endpointIpsOf);
+  const servicesByIp = services.index(clusterIpsOf);
+  const slicesByIp = slices.index(endpointIpsOf);
   return {
     hasNamespace: (name) => namespaces.get(name) !== undefined,
     service: (namespace, name) => services.get(`${namespace}/${name}`),
-    slicesOf: (namespace, service) => byService.get(`${namespace}/${service}`),
-    servicesAt: (address) => byClusterIp.get(address),
-    slicesAt: (address) => byEndpointIp.get(address),
+    slicesOf: (namespace, service) => slicesByService.get(`${namespace}/${service}`),
+    servicesAt: (address) => servicesByIp.get(address),
+    slicesAt: (address) => slicesByIp.get(address),
   };
 }

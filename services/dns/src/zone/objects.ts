@@ -9,7 +9,7 @@ export interface ClusterObjects {
   service(namespace: string, name: string): Service | undefined;
   /** The EndpointSlices of a Service. */
   slicesOf(namespace: string, service: string): readonly EndpointSlice[];
-  /** The Services with this ClusterIP (in the form of `canonical`): normally at most one. */
+  /** The Services with this ClusterIP (in the form of `canonicalIp`): normally at most one. */
   servicesAt(address: string): readonly Service[];
   /** The EndpointSlices with an endpoint at this address. */
   slicesAt(address: string): readonly EndpointSlice[];
@@ -18,25 +18,25 @@ export interface ClusterObjects {
 export const serviceNameLabel = 'kubernetes.io/service-name';
 
 /** Returns the canonical form of an IP address, for comparisons. Undefined if the text is not an address. */
-export function canonical(address: string): string | undefined {
+export function canonicalIp(address: string): string | undefined {
   const parsed = parseIp(standardIp(address));
   return parsed === undefined ? undefined : formatIp(parsed);
 }
 
 /**
- * Like `canonical`, for an address inside a queried name. Rejects IPv4 octets with leading zeros, which are
+ * Like `canonicalIp`, for an address inside a queried name. Rejects IPv4 octets with leading zeros, which are
  * only accepted in stored objects.
  */
 export function queriedAddress(text: string): string | undefined {
-  return /(^|\.)0\d/.test(text) && text.includes('.') ? undefined : canonical(text);
+  return /(^|\.)0\d/.test(text) && text.includes('.') ? undefined : canonicalIp(text);
 }
 
 export function clusterIpsOf({ spec }: Service): readonly string[] {
   if (spec?.type === 'ExternalName') return [];
   const addresses = spec?.clusterIPs ?? [spec?.clusterIP ?? ''];
-  return addresses.flatMap((address) => canonical(address) ?? []);
+  return addresses.flatMap((address) => canonicalIp(address) ?? []);
 }
 
 export function endpointIpsOf({ endpoints = [] }: EndpointSlice): readonly string[] {
-  return endpoints.flatMap(({ addresses }) => addresses.flatMap((address) => canonical(address) ?? []));
+  return endpoints.flatMap(({ addresses }) => addresses.flatMap((address) => canonicalIp(address) ?? []));
 }

@@ -1,5 +1,5 @@
 import { formatIp } from '@kubelab/api';
-import { type ClusterObjects, canonical, queriedAddress, serviceNameLabel } from './objects.js';
+import { type ClusterObjects, canonicalIp, queriedAddress, serviceNameLabel } from './objects.js';
 import { hostOf, isReady } from './targets.js';
 
 /**
@@ -29,7 +29,7 @@ export function reverseNames(objects: ClusterObjects, address: string): readonly
       .filter(
         (endpoint) =>
           isReady(endpoint) &&
-          endpoint.addresses.some((endpointAddress) => canonical(endpointAddress) === address),
+          endpoint.addresses.some((endpointAddress) => canonicalIp(endpointAddress) === address),
       )
       .map((endpoint) => [hostOf(endpoint, address), service, metadata.namespace ?? '']);
   });

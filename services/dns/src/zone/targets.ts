@@ -1,5 +1,5 @@
 import { type Endpoint, type EndpointSlice, isHollowEndpoint, isIP, type Service } from '@kubelab/api';
-import { type ClusterObjects, canonical, clusterIpsOf } from './objects.js';
+import { type ClusterObjects, canonicalIp, clusterIpsOf } from './objects.js';
 
 /** An address, with an optional port, that the DNS name of a Service resolves to. */
 export interface Target {
@@ -102,7 +102,7 @@ function sliceTargets(
   if (ports.length === 0 && requested.port === undefined) portNumbers.push(undefined);
   return endpoints.filter(isReady).flatMap((endpoint) =>
     endpoint.addresses.flatMap((text) => {
-      const address = canonical(text) ?? normalizeDomain(text);
+      const address = canonicalIp(text) ?? normalizeDomain(text);
       if (address === undefined) return [];
       const host = hostOf(endpoint, address);
       if (requested.host !== undefined && requested.host !== host) return [];

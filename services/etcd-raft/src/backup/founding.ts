@@ -22,7 +22,7 @@ export type BootstrapState = {
 } | null;
 
 /** Responds from the member's own state, so it needs no quorum. */
-export function bootstrapService(getState: () => BootstrapState): WireService {
+export function createBootstrapService(getState: () => BootstrapState): WireService {
   return {
     authorize: ({ organizations, commonName }) => {
       if (organizations.includes(membersGroup)) return;
@@ -45,9 +45,9 @@ export async function queryBootstrapState(
   context: WireContext,
   { to, address, tls, retryUntil }: BootstrapRequest,
 ): Promise<BootstrapState | undefined> {
-  const absent = new AbortController();
-  const client = dialWire(context, { addresses: [address], tls, to, onRefused: () => absent.abort() });
-  const options = { deadlineMs: requestDeadlineMs, signal: retryUntil ?? absent.signal };
+  const abortOnRefusal = new AbortController();
+  const client = dialWire(context, { addresses: [address], tls, to, onRefused: () => abortOnRefusal.abort() });
+  const options = { deadlineMs: requestDeadlineMs, signal: retryUntil ?? abortOnRefusal.signal };
   try {
     for (;;) {
       try {

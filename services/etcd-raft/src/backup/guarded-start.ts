@@ -14,7 +14,7 @@ import { fetchCluster } from '../server/peers/peers.js';
 import { type EtcdRaftConfig, startMember } from '../server/start.js';
 import { WalCorruptionError } from '../wal/wal.js';
 import { lostDataRemedy, UnusableDataError } from './contract.js';
-import { type BootstrapState, bootstrapService, queryBootstrapState } from './founding.js';
+import { type BootstrapState, createBootstrapService, queryBootstrapState } from './founding.js';
 import { isFenced, MemberFolder } from './member-folder.js';
 import { restoreService } from './restore-service.js';
 import { withRetainedPort } from './retained-port.js';
@@ -58,7 +58,7 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
     const debug = config.initialClusterState === 'existing' ? withJoinStatus(config.debug) : config.debug;
     interimServer = await serveWithoutStore(context, { ...config, debug }, [
       ...services,
-      bootstrapService(() => null),
+      createBootstrapService(() => null),
     ]);
   };
   try {
@@ -106,7 +106,7 @@ function restoreServices(world: World, config: GuardedConfig, isStandingBy: bool
 async function standBy(context: WireContext, config: GuardedConfig, role: string): Promise<RunningComponent> {
   const server = await serveWithoutStore(context, config, [
     ...restoreServices(context.world, config, true),
-    bootstrapService(() => ({ clusterId: '', started: [] })),
+    createBootstrapService(() => ({ clusterId: '', started: [] })),
   ]);
   return { address: server.address, role: () => role, ready: () => false, stop: () => server.close(0) };
 }

@@ -2,7 +2,7 @@
 
 export { BoltError } from '../bolt/format.js';
 export type { SnapshotSource } from '../bolt/load-state.js';
-export { checkingHash } from '../bolt/with-hash.js';
+export { verifyTrailingHash } from '../bolt/with-hash.js';
 export { backupMethods, type NewStore, type RestorableMember } from './contract.js';
 export { MemberFolder } from './member-folder.js';
 export { SavedKeys } from './saved-keys.js';

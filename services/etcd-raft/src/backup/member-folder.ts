@@ -1,6 +1,6 @@
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { checkingHash } from '../bolt/with-hash.js';
+import { verifyTrailingHash } from '../bolt/with-hash.js';
 import { restoreSnapshot } from '../server/bootstrap/saved-snapshot.js';
 import type { NewStore, RestorableMember } from './contract.js';
 
@@ -45,7 +45,7 @@ export class MemberFolder implements RestorableMember {
     try {
       let position = 0;
       const damaged = () => new Error('the copy of the backup is damaged');
-      for await (const chunk of checkingHash(snapshot, damaged)) {
+      for await (const chunk of verifyTrailingHash(snapshot, damaged)) {
         await file.write(position, [chunk]);
         position += chunk.byteLength;
       }
@@ -79,7 +79,7 @@ export class MemberFolder implements RestorableMember {
         initialCluster: members,
         // New ids, so that no message of the old store reaches a member of the new one.
         initialClusterToken: `restore-${id}`,
-        continuesAt: revision,
+        revisionMin: revision,
       });
     await this.#requireFence(id);
     await this.unstage(id);

@@ -7,7 +7,7 @@ import { backupMethods, type NewStore, type RestorableMember } from './contract.
  * Only this group has access. Other privileged clients, such as the chaos controller and the dashboard, must
  * not replace the store.
  */
-const administrators = 'system:masters';
+const adminGroup = 'system:masters';
 
 /**
  * Serves the restore steps over RPC, for when `kubelab restore` has no direct access to the etcd member's
@@ -29,8 +29,8 @@ export function restoreService(
   };
   return {
     authorize: ({ organizations, commonName }, method) => {
-      if (organizations.includes(administrators)) return;
-      throw new WireError('permissionDenied', `${method} is for ${administrators}; this is ${commonName}`);
+      if (organizations.includes(adminGroup)) return;
+      throw new WireError('permissionDenied', `${method} is for ${adminGroup}; this is ${commonName}`);
     },
     unary: {
       [backupMethods.unstage]: ({ head }) => runStep(head, (id) => folder.unstage(id)),

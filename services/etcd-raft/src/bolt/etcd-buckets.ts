@@ -47,7 +47,7 @@ export const lease = protobuf.message({
   remainingTtl: protobuf.int(3),
 });
 
-export const alarmMember = protobuf.message({
+export const alarmCodec = protobuf.message({
   memberId: protobuf.hex(1),
   alarm: protobuf.choice(2, ['none', 'noSpace', 'corrupt']),
 });

@@ -24,7 +24,7 @@ export const pageKinds = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 
 
 const magic = 0xed0c_daed;
 const formatVersion = 2;
-const checksumAt = 56;
+const checksumOffset = 56;
 
 /** The file is damaged or is not a bbolt database, or the data does not fit into this format. */
 export class BoltError extends Error {
@@ -74,14 +74,14 @@ export function writeMeta(target: Buffer, offset: number, meta: Meta): void {
   writeUint64(target, offset + 32, meta.freelist);
   writeUint64(target, offset + 40, meta.pages);
   writeUint64(target, offset + 48, meta.transaction);
-  target.writeBigUInt64LE(fnv64a(target.subarray(offset, offset + checksumAt)), offset + checksumAt);
+  target.writeBigUInt64LE(fnv64a(target.subarray(offset, offset + checksumOffset)), offset + checksumOffset);
 }
 
 /** Returns undefined for an invalid meta page; a file has two meta pages, so the caller can try the other. */
 export function readMeta(bytes: Buffer): Meta | undefined {
   if (bytes.byteLength < metaBytes || bytes.readUInt32LE(0) !== magic) return undefined;
   if (bytes.readUInt32LE(4) !== formatVersion) return undefined;
-  if (bytes.readBigUInt64LE(checksumAt) !== fnv64a(bytes.subarray(0, checksumAt))) return undefined;
+  if (bytes.readBigUInt64LE(checksumOffset) !== fnv64a(bytes.subarray(0, checksumOffset))) return undefined;
   return {
     pageBytes: bytes.readUInt32LE(8),
     root: readUint64(bytes, 16),

@@ -93,8 +93,8 @@ export class BucketPlanner {
       nodeCount = Math.ceil(nodeCount / fanout);
       levels.push(nodeCount);
     }
-    const branches = levels.reduce((sum, nodeCount) => sum + nodeCount, 0);
-    return { leaves: this.#leaves, levels, branchPages, pages: this.#pages + branches * branchPages };
+    const branchCount = levels.reduce((sum, nodeCount) => sum + nodeCount, 0);
+    return { leaves: this.#leaves, levels, branchPages, pages: this.#pages + branchCount * branchPages };
   }
 
   #endLeaf(): void {

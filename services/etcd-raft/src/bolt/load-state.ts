@@ -7,7 +7,7 @@ import { MvccStore } from '../mvcc/mvcc-store.js';
 import type { Version } from '../mvcc/version.js';
 import { isValidRange } from '../state/permissions.js';
 import { StoreState } from '../state/state-machine.js';
-import { alarmMember, authKeys, bucketNames, lease, metaKeys, role, user } from './etcd-buckets.js';
+import { alarmCodec, authKeys, bucketNames, lease, metaKeys, role, user } from './etcd-buckets.js';
 import { BoltError } from './format.js';
 import { readRevisionKey, readVersion } from './key-value.js';
 import { type BoltReader, openBolt } from './reader.js';
@@ -35,7 +35,7 @@ export interface LoadOptions {
    * Maps the snapshot's revision to a higher revision, at which the restored store starts. All earlier
    * revisions count as compacted.
    */
-  readonly bump?: ((revision: number) => number) | undefined;
+  readonly bumpRevision?: ((revision: number) => number) | undefined;
 }
 
 export interface LoadedState {
@@ -56,7 +56,7 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
   const database = await openBolt(file, bytes);
   if (!(await database.bucketNames()).includes(bucketNames.keys))
     throw new BoltError(`${file.path} is a database, but not one of etcd`);
-  const backend = await readVersions(database, options.bump);
+  const backend = await readVersions(database, options.bumpRevision);
   const state = new StoreState({
     openStore: (leases) =>
       new MvccStore({
@@ -74,7 +74,7 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
     if (remainingTtl > 0) state.lessor.checkpoint([{ id, remainingTtl }], options.nowMs());
   }
   for (const [key] of await entriesOf(bucketNames.alarms)) {
-    const { memberId, alarm } = alarmMember.decode(key);
+    const { memberId, alarm } = alarmCodec.decode(key);
     state.alarms.activate(memberId, alarm);
   }
   const foreignPasswords = loadAuth(state, {
@@ -111,22 +111,22 @@ async function checkHash(
   return { bytes, digest };
 }
 
-async function readVersions(database: BoltReader, bump: LoadOptions['bump']): Promise<LoadedBackend> {
+async function readVersions(database: BoltReader, bumpRevision: LoadOptions['bumpRevision']): Promise<LoadedBackend> {
   const meta = new Map(
     (await readBucket(database, bucketNames.meta)).map(([key, value]) => [key.toString(), value]),
   );
-  const compactions = [metaKeys.scheduledCompaction, metaKeys.finishedCompaction].map((key) => {
+  const compactRevisions = [metaKeys.scheduledCompaction, metaKeys.finishedCompaction].map((key) => {
     const encodedRevision = meta.get(key);
     return encodedRevision === undefined ? 0 : readRevisionKey(encodedRevision).main;
   });
-  const compactRevision = Math.max(0, ...compactions);
+  const compactRevision = Math.max(0, ...compactRevisions);
   const backend = new LoadedBackend();
   for await (const entries of database.entries(bucketNames.keys))
     for (const { key, value } of entries) {
       const { version, parts } = readVersion(key, value);
       backend.take(version, parts);
     }
-  backend.begin(compactRevision, bump);
+  backend.setRevisions(compactRevision, bumpRevision);
   return backend;
 }
 
@@ -141,14 +141,14 @@ class LoadedBackend extends MemoryBackend {
   }
 
   /** Sets the revisions that load() reports. An empty store is at revision 1. */
-  begin(compactRevision: number, bump: LoadOptions['bump']): void {
+  setRevisions(compactRevision: number, bumpRevision: LoadOptions['bumpRevision']): void {
     const revision = Math.max(1, compactRevision, this.#versions.at(-1)?.main ?? 0);
-    const bumped = bump?.(revision);
-    if (bumped !== undefined && !Number.isSafeInteger(bumped))
-      throw new BoltError(`the revision would be ${bumped}, but must stay below 2^53`);
+    const bumpedRevision = bumpRevision?.(revision);
+    if (bumpedRevision !== undefined && !Number.isSafeInteger(bumpedRevision))
+      throw new BoltError(`the revision would be ${bumpedRevision}, but must stay below 2^53`);
     this.#state = {
-      revision: bumped ?? revision,
-      compactRevision: bumped ?? compactRevision,
+      revision: bumpedRevision ?? revision,
+      compactRevision: bumpedRevision ?? compactRevision,
       appliedIndex: 0,
     };
   }
@@ -198,7 +198,7 @@ function loadAuth(
     if (!supportedHash.test(password)) foreign.push(name);
   }
   const revision = authData.auth.get(authKeys.revision);
-  auth.begin({
+  auth.restoreSettings({
     enabled: authData.auth.get(authKeys.enabled)?.[0] === 1,
     revision: revision?.byteLength === 8 ? Number(revision.readBigUInt64BE()) : auth.revision,
     tokenKey: authData.tokenKey,

@@ -90,7 +90,7 @@ export class BoltReader {
    * exist. Later reads do not overwrite the yielded buffers.
    */
   async *entries(bucket: string): AsyncGenerator<readonly BoltEntry[], void, undefined> {
-    const value = await this.#bucket(bucket);
+    const value = await this.#findBucket(bucket);
     if (value === undefined) return;
     if (value.byteLength < bucketBytes) throw this.#damaged(`bucket ${bucket} is too short`);
     const root = readUint64(value, 0);
@@ -112,7 +112,7 @@ export class BoltReader {
     }
   }
 
-  async #bucket(name: string): Promise<Buffer | undefined> {
+  async #findBucket(name: string): Promise<Buffer | undefined> {
     const bucketKey = Buffer.from(name);
     for await (const elements of this.#elements(this.#meta.root, 0))
       for (const { key, value, isBucket } of elements) if (isBucket && key.equals(bucketKey)) return value;

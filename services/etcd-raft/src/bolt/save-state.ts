@@ -4,7 +4,7 @@ import type { Version } from '../mvcc/version.js';
 import { rootName } from '../state/auth.js';
 import type { StoreState } from '../state/state-machine.js';
 import {
-  alarmMember,
+  alarmCodec,
   authKeys,
   bucketNames,
   clusterVersion,
@@ -33,7 +33,7 @@ export interface SavedState {
 export async function saveState(state: StoreState, yieldToEventLoop: () => Promise<void>): Promise<SavedState> {
   const view = state.store.view();
   try {
-    const plan = await planBolt(bucketsOf(state, view), yieldToEventLoop);
+    const plan = await planBolt(buildBuckets(state, view), yieldToEventLoop);
     return { bytes: plan.bytes, chunks: releasingIterator(writeBolt(plan), view.release, yieldToEventLoop) };
   } catch (error) {
     view.release();
@@ -75,30 +75,30 @@ function releasingIterator(
   };
 }
 
-function bucketsOf(state: StoreState, view: StoreView): readonly BoltBucket[] {
+function buildBuckets(state: StoreState, view: StoreView): readonly BoltBucket[] {
   const { compactRevision, appliedIndex } = view.state;
-  const compacted = compactRevision === 0 ? [] : [metaKeys.scheduledCompaction, metaKeys.finishedCompaction];
+  const compactionKeys = compactRevision === 0 ? [] : [metaKeys.scheduledCompaction, metaKeys.finishedCompaction];
   const { auth } = state;
   return [
     { name: bucketNames.keys, pieces: view.pieces.map((piece) => new VersionPiece(piece, view)) },
-    bucketOf(bucketNames.meta, [
+    buildBucket(bucketNames.meta, [
       [metaKeys.consistentIndex, uint64(BigInt(appliedIndex))],
-      ...compacted.map((key) => [key, revisionKey(compactRevision)] as const),
+      ...compactionKeys.map((key) => [key, revisionKey(compactRevision)] as const),
     ]),
-    bucketOf(bucketNames.leases, leaseEntries(state)),
-    bucketOf(
+    buildBucket(bucketNames.leases, leaseEntries(state)),
+    buildBucket(
       bucketNames.alarms,
-      state.alarms.list().map((alarm) => [alarmMember.encode(alarm), noBytes]),
+      state.alarms.list().map((alarm) => [alarmCodec.encode(alarm), noBytes]),
     ),
-    bucketOf(bucketNames.auth, [
+    buildBucket(bucketNames.auth, [
       [authKeys.enabled, Buffer.of(auth.enabled ? 1 : 0)],
       [authKeys.revision, uint64(BigInt(auth.revision))],
     ]),
-    bucketOf(bucketNames.users, userEntries(state)),
-    bucketOf(bucketNames.roles, roles(state)),
-    bucketOf(bucketNames.members, memberEntries(state)),
-    bucketOf(bucketNames.removedMembers, []),
-    bucketOf(bucketNames.cluster, [['clusterVersion', Buffer.from(clusterVersion)]]),
+    buildBucket(bucketNames.users, userEntries(state)),
+    buildBucket(bucketNames.roles, roles(state)),
+    buildBucket(bucketNames.members, memberEntries(state)),
+    buildBucket(bucketNames.removedMembers, []),
+    buildBucket(bucketNames.cluster, [['clusterVersion', Buffer.from(clusterVersion)]]),
   ];
 }
 
@@ -145,7 +145,7 @@ function uint64(value: bigint): Buffer {
   return bytes;
 }
 
-export function bucketOf(name: string, entries: readonly Entry[]): BoltBucket {
+export function buildBucket(name: string, entries: readonly Entry[]): BoltBucket {
   const sorted = entries
     .map(([key, value]) => [typeof key === 'string' ? Buffer.from(key) : key, value] as const)
     .sort(([a], [b]) => Buffer.compare(a, b));
@@ -198,7 +198,7 @@ class VersionPiece implements EntryPiece {
   write(index: number, target: Buffer, offset: number): void {
     const version = this.#version(index);
     writeRevisionKey(target, offset, version);
-    writeTracedKeyValue(target, offset + revisionKeyBytes(version), version, this.#view.body(version));
+    writeTracedKeyValue(target, offset + revisionKeyBytes(version), version, this.#view.readBody(version));
   }
 
   /** Computed only when the batch is needed, because there may be a million versions. */
@@ -209,7 +209,7 @@ class VersionPiece implements EntryPiece {
 
   #dropCompacted(): readonly Version[] {
     const { compactRevision } = this.#view.state;
-    const isCompacted = (version: Version) => version.compactedBy(compactRevision);
+    const isCompacted = (version: Version) => version.isCompactedAt(compactRevision);
     return this.#allVersions.some(isCompacted) ? this.#allVersions.filter((version) => !isCompacted(version)) : this.#allVersions;
   }
 

@@ -19,7 +19,7 @@ export async function* withHash(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
 }
 
 /** Passes on the chunks of a saved snapshot. Throws after the last one if the hash at the end is wrong. */
-export async function* checkingHash(
+export async function* verifyTrailingHash(
   chunks: AsyncIterable<Uint8Array>,
   makeError: () => Error,
 ): AsyncGenerator<Uint8Array> {

@@ -73,7 +73,7 @@ export async function planBolt(
  */
 export function* writeBolt(plan: BoltPlan): Generator<Uint8Array, void, undefined> {
   yield encodeReservedPages(plan);
-  for (const bucket of plan.buckets) yield* bucketPages(bucket);
+  for (const bucket of plan.buckets) yield* encodeBucket(bucket);
   const root = rootBucketPiece(plan.buckets);
   const leaf = new Leaf(bucketFlag);
   for (let at = 0; at < root.length; at += 1) leaf.add(root, at, root.keyBytes(at), root.valueBytes(at));
@@ -109,7 +109,7 @@ function rootBucketPiece(buckets: readonly PlannedBucket[]): EntryPiece {
   };
 }
 
-function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefined> {
+function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undefined> {
   const out = new ChunkBuffer();
   const leaf = new Leaf(0);
   let page = bucket.firstPage;
@@ -139,11 +139,11 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
   }
   const lastLeafChunk = flushLeaf();
   if (lastLeafChunk !== undefined) yield lastLeafChunk;
-  for (const branches of bucket.levels) {
+  for (const branchCount of bucket.levels) {
     const parentLevel = new TreeLevel();
-    for (let at = 0; at < branches; at += 1) {
-      const from = Math.floor((at * nodes.length) / branches);
-      const to = Math.floor(((at + 1) * nodes.length) / branches);
+    for (let at = 0; at < branchCount; at += 1) {
+      const from = Math.floor((at * nodes.length) / branchCount);
+      const to = Math.floor(((at + 1) * nodes.length) / branchCount);
       const full = out.reserve(bucket.branchPages * pageBytes);
       if (full !== undefined) yield full;
       writeBranch(out, nodes, { from, to, page, pages: bucket.branchPages });

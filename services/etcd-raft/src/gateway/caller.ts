@@ -13,7 +13,7 @@ export interface CallInfo {
  * Extracts the caller from a gRPC call. etcd's clients send the result of Authenticate as `token`; the trace
  * context is in `traceparent` (W3C).
  */
-export function callerOf({ metadata, identity, signal }: CallInfo): Caller {
+export function extractCaller({ metadata, identity, signal }: CallInfo): Caller {
   const trace = metadata('traceparent');
   return {
     identity,

@@ -164,8 +164,8 @@ async function createCandidate(
   if (succeeded || existing === undefined) return { key, revision: header.revision, header };
   const candidate = { key, revision: existing.createRevision };
   if (Buffer.compare(existing.value, value) === 0) return { ...candidate, header };
-  const changed = await runIfKeyOwned(server, candidate, { type: 'put', key, value, lease }, caller);
-  return { ...candidate, ...changed };
+  const putResult = await runIfKeyOwned(server, candidate, { type: 'put', key, value, lease }, caller);
+  return { ...candidate, ...putResult };
 }
 
 /** Executes one operation if the candidate's key is still the one that it created. */
@@ -248,7 +248,7 @@ function waitForChange(
         return true;
       },
       writable: () => Promise.resolve(),
-      canceled: () => resolve(),
+      onCanceled: () => resolve(),
     });
     caller.signal.addEventListener('abort', onAbort, { once: true });
     if (caller.signal.aborted) resolve();

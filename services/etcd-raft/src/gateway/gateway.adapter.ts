@@ -13,7 +13,7 @@ import type { Telemetry } from '@kubelab/telemetry';
 import type { Address, Identity, TlsMaterial, World } from '@kubelab/world';
 import type { Caller, EtcdServer, KnownLeader } from '../etcd-server.js';
 import { refuseAccess } from '../server/wire/access.js';
-import { callerOf } from './caller.js';
+import { extractCaller } from './caller.js';
 import type { Output, StreamGrpcHandler, UnaryGrpcHandler } from './calls.js';
 import { gatewayHandlers } from './index.js';
 
@@ -49,31 +49,31 @@ export function createGrpcServer(server: EtcdServer, options: GatewayOptions): G
     'grpc.max_receive_message_length': maxRequestBytes + overheadBytes,
     'grpc.max_send_message_length': -1,
   });
-  const context: Context = { ...options, leader: server.leader, closing: new AbortController() };
+  const context: Context = { ...options, leader: server.leader, shutdown: new AbortController() };
   for (const handler of gatewayHandlers(server))
     if (handler.type === 'unary') registerUnary(grpc, handler, context);
     else registerStream(grpc, handler, context);
   const injector = grpc.createConnectionInjector(credentialsOf(tls));
-  let closed: Promise<void> | undefined;
+  let closePromise: Promise<void> | undefined;
   return {
     accept: (socket) => injector.injectConnection(socket),
     close: () => {
-      closed ??= new Promise<void>((resolve) => {
-        context.closing.abort();
+      closePromise ??= new Promise<void>((resolve) => {
+        context.shutdown.abort();
         const forceTimer = world.timers.setTimeout(() => grpc.forceShutdown(), closeGraceMs);
         grpc.tryShutdown(() => {
           forceTimer.cancel();
           resolve();
         });
       });
-      return closed;
+      return closePromise;
     },
   };
 }
 
 interface Context extends GatewayOptions {
   readonly leader: KnownLeader;
-  readonly closing: AbortController;
+  readonly shutdown: AbortController;
 }
 
 function credentialsOf(tls: TlsMaterial): ServerCredentials {
@@ -86,14 +86,14 @@ function credentialsOf(tls: TlsMaterial): ServerCredentials {
 
 type AnyCall = ServerUnaryCall<Buffer, Buffer> | ServerDuplexStream<Buffer, Buffer>;
 
-const asBuffer = (message: Buffer): Buffer => message;
+const passThrough = (message: Buffer): Buffer => message;
 
 function registerUnary(grpc: Server, handler: UnaryGrpcHandler, context: Context): void {
   const handle = (incoming: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const { caller, over } = beginCall(handler.path, incoming, context);
     recordMessage(handler.path, incoming.request.byteLength, caller, context);
     const rejection =
-      accessError(caller, handler.path, context) ??
+      checkAccess(caller, handler.path, context) ??
       (requiresLeader(incoming) && !context.leader.isKnown ? storeError('noLeader') : undefined);
     (rejection === undefined ? handler.handle(incoming.request, caller) : Promise.reject(rejection))
       .then(
@@ -102,7 +102,7 @@ function registerUnary(grpc: Server, handler: UnaryGrpcHandler, context: Context
       )
       .finally(over);
   };
-  grpc.register(handler.path, handle, asBuffer, asBuffer, 'unary');
+  grpc.register(handler.path, handle, passThrough, passThrough, 'unary');
 }
 
 /**
@@ -113,7 +113,7 @@ function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Conte
   const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
     const { caller, over, abortCall } = beginCall(handler.path, incoming, context);
     recordMessage(handler.path, 0, caller, context);
-    const rejection = accessError(caller, handler.path, context);
+    const rejection = checkAccess(caller, handler.path, context);
     if (rejection !== undefined) {
       over();
       incoming.emit('error', toGrpcStatus(rejection));
@@ -145,7 +145,7 @@ function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Conte
         over();
       });
   };
-  grpc.register(handler.path, handle, asBuffer, asBuffer, 'bidi');
+  grpc.register(handler.path, handle, passThrough, passThrough, 'bidi');
 }
 
 /**
@@ -155,20 +155,20 @@ function registerStream(grpc: Server, handler: StreamGrpcHandler, context: Conte
 function beginCall(
   path: string,
   incoming: AnyCall,
-  { closing, telemetry }: Context,
+  { shutdown, telemetry }: Context,
 ): { readonly caller: Caller; readonly over: () => void; readonly abortCall: (reason: StoreError) => void } {
-  const closed = new AbortController();
-  const abortCall = (reason: StoreError) => closed.abort(reason);
+  const callController = new AbortController();
+  const abortCall = (reason: StoreError) => callController.abort(reason);
   const stop = () => abortCall(serverStopped());
-  incoming.on('cancelled', () => closed.abort());
-  closing.signal.addEventListener('abort', stop, { once: true });
-  if (closing.signal.aborted) stop();
+  incoming.on('cancelled', () => callController.abort());
+  shutdown.signal.addEventListener('abort', stop, { once: true });
+  if (shutdown.signal.aborted) stop();
   incoming.on('error', (error: unknown) => telemetry.log.debug({ error, path }, 'a gRPC call failed'));
   const identity = identityOf(incoming);
   const metadata = (key: string) => firstMetadataValue(incoming.metadata, key);
   return {
-    caller: callerOf({ metadata, identity, signal: closed.signal }),
-    over: () => closing.signal.removeEventListener('abort', stop),
+    caller: extractCaller({ metadata, identity, signal: callController.signal }),
+    over: () => shutdown.signal.removeEventListener('abort', stop),
     abortCall,
   };
 }
@@ -177,7 +177,7 @@ function beginCall(
  * Returns the error for a client without access. Clients compare the whole error text with etcd's, so the
  * detailed reason only goes to the log.
  */
-function accessError({ identity }: Caller, path: string, { telemetry }: Context): StoreError | undefined {
+function checkAccess({ identity }: Caller, path: string, { telemetry }: Context): StoreError | undefined {
   const error = refuseAccess(identity, path);
   if (error === undefined) return undefined;
   telemetry.log.warn({ error, path }, 'a client was refused: it may not use the store');
@@ -223,8 +223,8 @@ function serverStopped(): StoreError {
 }
 
 /** Unexpected errors are logged in full; the client gets only their message. */
-function statusOf(path: string, error: unknown, caller: Caller, { telemetry, closing }: Context): GrpcStatus {
-  if (closing.signal.aborted && !(error instanceof StoreError)) return toGrpcStatus(serverStopped());
+function statusOf(path: string, error: unknown, caller: Caller, { telemetry, shutdown }: Context): GrpcStatus {
+  if (shutdown.signal.aborted && !(error instanceof StoreError)) return toGrpcStatus(serverStopped());
   if (!(error instanceof StoreError) && !caller.signal.aborted)
     telemetry.log.warn({ error, path, trace: caller.trace }, 'a gRPC call failed with an unexpected error');
   return toGrpcStatus(error);

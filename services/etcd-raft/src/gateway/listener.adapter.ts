@@ -32,9 +32,9 @@ export async function serveGateway(server: EtcdServer, options: GatewayOptions):
     const target = `${host.includes(':') ? `[${host}]` : host}:${port}`;
     throw new Error(`cannot serve etcd's gRPC at ${target}: ${messageOf(cause)}`, { cause });
   });
-  const bound = listener.address();
+  const boundAddress = listener.address();
   return {
-    address: { host, port: typeof bound === 'object' && bound !== null ? bound.port : port },
+    address: { host, port: typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : port },
     close: async () => {
       listener.close();
       await (await grpc)?.close();

@@ -7,7 +7,7 @@ import {
   type Message,
   type MessageInput,
 } from '@kubelab/store/etcd';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import type { Caller, EtcdServer, ServerWatch } from '../etcd-server.js';
 import { type GrpcHandler, type MessageOutput, stream } from './calls.js';
 
@@ -29,7 +29,7 @@ export function watchHandlers(server: EtcdServer): readonly GrpcHandler[] {
       try {
         for await (const request of input) session.handle(request);
         // The client sends nothing more, but still receives events.
-        await aborted(caller.signal);
+        await waitForAbort(caller.signal);
       } finally {
         session.close();
       }
@@ -70,7 +70,7 @@ export class WatchSession {
 
   handle(request: WatchRequest): void {
     if (request.create !== undefined) this.#createWatch(request.create);
-    else if (request.cancel !== undefined) this.#cancel(request.cancel.watchId);
+    else if (request.cancel !== undefined) this.#cancelWatch(request.cancel.watchId);
     else if (request.progress !== undefined) this.#requestProgress();
   }
 
@@ -113,7 +113,7 @@ export class WatchSession {
         return true;
       },
       writable: () => this.#output.drained(),
-      canceled: (reason) => {
+      onCanceled: (reason) => {
         const sendCanceled = () => this.#onCanceled(id, reason);
         if (isCreatedSent) sendCanceled();
         else deferredCancels.push(sendCanceled);
@@ -151,7 +151,7 @@ export class WatchSession {
     this.#recordProgress(id, undefined);
   }
 
-  #cancel(id: WatchId): void {
+  #cancelWatch(id: WatchId): void {
     const openWatch = this.#watches.get(id);
     if (openWatch === undefined) return;
     this.#watches.delete(id);

@@ -52,7 +52,7 @@ export interface Backend {
   /** Copies the parts (key, value, trace), so the caller may reuse its buffers. */
   add(version: Version, parts: readonly Uint8Array[]): void;
   /** Reads the body of a version whose `slab` is undefined. */
-  body(version: Version): Uint8Array;
+  readBody(version: Version): Uint8Array;
   /**
    * Removes versions that a compaction dropped. Only committed versions may be removed. The removal is
    * written after earlier commits. It need not be atomic with the next commit, because compacted versions are

@@ -9,7 +9,7 @@ import type { Version } from './version.js';
 export interface HashedVersions {
   readonly pieces: readonly (readonly Version[])[];
   readonly kept: (version: Version) => boolean;
-  readonly body: (version: Version) => Uint8Array;
+  readonly readBody: (version: Version) => Uint8Array;
 }
 
 /**
@@ -27,7 +27,7 @@ export function createHashFilter(options: {
   return (version) => {
     if (version.main > revision) return false;
     if (version.main > compactRevision) return true;
-    if (isEmpty) return !version.compactedBy(compactRevision);
+    if (isEmpty) return !version.isCompactedAt(compactRevision);
     return !version.deleted && !version.supersededBy(revision);
   };
 }
@@ -35,7 +35,7 @@ export function createHashFilter(options: {
 /**
  * Computes the hash. Yields after each segment of the version log, so that the caller can let other work run.
  */
-export function* hashVersions({ pieces, kept, body }: HashedVersions): Generator<void, number, undefined> {
+export function* hashVersions({ pieces, kept, readBody }: HashedVersions): Generator<void, number, undefined> {
   let crc = crc32c(Buffer.from('key'));
   let scratch = Buffer.allocUnsafe(4096);
   for (const piece of pieces) {
@@ -45,7 +45,7 @@ export function* hashVersions({ pieces, kept, body }: HashedVersions): Generator
       const entryBytes = keyBytes + keyValueBytes(version);
       if (scratch.byteLength < entryBytes) scratch = Buffer.allocUnsafe(2 * entryBytes);
       writeRevisionKey(scratch, 0, version);
-      writeKeyValue(scratch, keyBytes, version, body(version));
+      writeKeyValue(scratch, keyBytes, version, readBody(version));
       crc = crc32c(scratch.subarray(0, entryBytes), crc);
     }
     yield;

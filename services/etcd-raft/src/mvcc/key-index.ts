@@ -119,13 +119,13 @@ export class KeyIndex {
   }
 
   /** Whether any key exists at `revision`. */
-  anyAt(revision: number): boolean {
-    let any = false;
+  hasKeysAt(revision: number): boolean {
+    let hasKeys = false;
     this.visit({ low: '', high: undefined }, revision, () => {
-      any = true;
+      hasKeys = true;
       return false;
     });
-    return any;
+    return hasKeys;
   }
 
   /** Number of keys in the range that exist at `revision`. */
@@ -163,10 +163,10 @@ export class KeyIndex {
     const versions = leaf.versions[position];
     if (versions === undefined || leaf.names[position] !== name) return;
     if (!Array.isArray(versions)) {
-      if (versions.compactedBy(revision)) this.#remove(leafIndex, leaf, position);
+      if (versions.isCompactedAt(revision)) this.#remove(leafIndex, leaf, position);
       return;
     }
-    const retainedVersions = versions.filter((version) => !version.compactedBy(revision));
+    const retainedVersions = versions.filter((version) => !version.isCompactedAt(revision));
     const [only] = retainedVersions;
     if (only === undefined) this.#remove(leafIndex, leaf, position);
     else leaf.versions[position] = retainedVersions.length === 1 ? only : retainedVersions;
@@ -208,9 +208,9 @@ export class KeyIndex {
    * Splits a leaf in half. If keys are added in order, it splits off only the newest
    * name, so that leaves stay full.
    */
-  #split(leafIndex: number, leaf: Leaf, addedAt: number): void {
-    const appended = leafIndex === this.#leaves.length - 1 && addedAt === leaf.names.length - 1;
-    const middle = appended ? leaf.names.length - 1 : leaf.names.length >> 1;
+  #split(leafIndex: number, leaf: Leaf, addedPosition: number): void {
+    const isAppend = leafIndex === this.#leaves.length - 1 && addedPosition === leaf.names.length - 1;
+    const middle = isAppend ? leaf.names.length - 1 : leaf.names.length >> 1;
     const names = leaf.names.splice(middle);
     const versions = leaf.versions.splice(middle);
     const live = countLive(versions);

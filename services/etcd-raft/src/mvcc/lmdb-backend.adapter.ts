@@ -59,16 +59,16 @@ interface WriteBatch {
    * Undefined: unchanged. An undefined `value` deletes the stored state, which marks an unfinished restore.
    */
   state: { readonly value: BackendState | undefined } | undefined;
-  readonly added: Set<Version>;
+  readonly addedVersions: Set<Version>;
   readonly removed: Version[];
   readonly meta: Map<string, Uint8Array | undefined>;
   /** Removes all earlier data first. */
-  clears: boolean;
+  clearsDatabase: boolean;
   bytes: number;
 }
 
 function emptyBatch(): WriteBatch {
-  return { state: undefined, added: new Set(), removed: [], meta: new Map(), clears: false, bytes: 0 };
+  return { state: undefined, addedVersions: new Set(), removed: [], meta: new Map(), clearsDatabase: false, bytes: 0 };
 }
 
 /**
@@ -90,7 +90,7 @@ export class LmdbBackend implements Backend {
   /** Versions added after the last commit(). */
   #uncommitted: Version[] = [];
   #uncommittedBytes = 0;
-  #cleared = false;
+  #isClearPending = false;
   /** Committed changes, one element per transaction, in order. */
   #queue: WriteBatch[] = [];
   #queuedBytes = 0;
@@ -99,7 +99,7 @@ export class LmdbBackend implements Backend {
   #writeTimer: NodeJS.Timeout | undefined;
   #lastWriteMs = Number.NEGATIVE_INFINITY;
   /** Bodies that are durable but still in memory, oldest first. */
-  readonly #cached: { readonly versions: readonly Version[]; readonly bytes: number }[] = [];
+  readonly #cachedBatches: { readonly versions: readonly Version[]; readonly bytes: number }[] = [];
   #cachedBytes = 0;
   #durableIndex = 0;
   /** Size of the file after the last transaction. */
@@ -159,7 +159,7 @@ export class LmdbBackend implements Backend {
     this.#uncommittedBytes += recordBytes(version);
   }
 
-  body(version: Version): Uint8Array {
+  readBody(version: Version): Uint8Array {
     writeVersionKey(this.#scratchKey, version);
     const record = this.#database.getBinaryFast(this.#scratchKey);
     if (record?.length !== recordBytes(version))
@@ -172,7 +172,7 @@ export class LmdbBackend implements Backend {
     for (const version of versions) {
       if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
       version.slab = undefined;
-      if (this.#queue.some(({ added }) => added.delete(version))) continue;
+      if (this.#queue.some(({ addedVersions }) => addedVersions.delete(version))) continue;
       batch.removed.push(version);
       this.#addQueuedBytes(batch, versionKeyBytes);
     }
@@ -182,20 +182,20 @@ export class LmdbBackend implements Backend {
   commit(state: BackendState | undefined): void {
     if (this.#failure !== undefined)
       throw new Error(`${this.#path} cannot be written`, { cause: this.#failure });
-    if (this.#cleared) {
-      this.#queue = [{ ...emptyBatch(), clears: true }];
+    if (this.#isClearPending) {
+      this.#queue = [{ ...emptyBatch(), clearsDatabase: true }];
       this.#queuedBytes = 0;
     }
     const batch = this.#currentBatch();
     batch.state = { value: state };
-    for (const version of this.#uncommitted) batch.added.add(version);
+    for (const version of this.#uncommitted) batch.addedVersions.add(version);
     this.#addQueuedBytes(batch, this.#uncommittedBytes);
     for (const key of this.meta.takeDirty()) {
       const value = this.meta.get(key);
       batch.meta.set(key, value);
       this.#addQueuedBytes(batch, key.length + (value?.byteLength ?? 0));
     }
-    this.#cleared = false;
+    this.#isClearPending = false;
     this.#uncommitted = [];
     this.#uncommittedBytes = 0;
     this.#writeSoon();
@@ -214,11 +214,11 @@ export class LmdbBackend implements Backend {
     this.meta.clear();
     this.#arena = new Arena();
     this.#epoch += 1;
-    this.#cached.length = 0;
+    this.#cachedBatches.length = 0;
     this.#cachedBytes = 0;
     this.#uncommitted = [];
     this.#uncommittedBytes = 0;
-    this.#cleared = true;
+    this.#isClearPending = true;
   }
 
   /** Bodies in memory are a first-in, first-out cache, so slabs do not stay sparse for long. */
@@ -297,7 +297,7 @@ export class LmdbBackend implements Backend {
   async #writeBatch(batch: WriteBatch): Promise<void> {
     const database = this.#database;
     const epoch = this.#epoch;
-    if (batch.clears) {
+    if (batch.clearsDatabase) {
       this.#durableIndex = 0;
       await database.remove(stateKey);
       await database.clearAsync();
@@ -308,19 +308,19 @@ export class LmdbBackend implements Backend {
     this.#fileBytes = measureFile(database);
     if (epoch !== this.#epoch) return;
     if (batch.state !== undefined) this.#durableIndex = batch.state.value?.appliedIndex ?? 0;
-    this.#cache(batch);
+    this.#addToCache(batch);
   }
 
   /** Resolves when the transaction is durable. False if it was not executed. */
   #transaction(database: RootDatabase<Buffer, Buffer>, batch: WriteBatch): Promise<boolean> {
-    const { state, added, removed, meta } = batch;
+    const { state, addedVersions, removed, meta } = batch;
     let bytes = 0;
-    for (const version of added) bytes += recordBytes(version);
+    for (const version of addedVersions) bytes += recordBytes(version);
     // Allocate a new buffer, because the library holds on to it until it is written.
     const records = Buffer.allocUnsafeSlow(bytes);
     return database.batch(() => {
       let offset = 0;
-      for (const version of added) {
+      for (const version of addedVersions) {
         const { slab, bodyLength } = version;
         // A compaction has removed this version meanwhile.
         if (slab === undefined) continue;
@@ -339,13 +339,13 @@ export class LmdbBackend implements Backend {
   }
 
   /** Adds the bodies of a written batch to the cache, and evicts the oldest batches if the cache is full. */
-  #cache({ added }: WriteBatch): void {
+  #addToCache({ addedVersions }: WriteBatch): void {
     let bytes = 0;
-    for (const { bodyLength } of added) bytes += bodyLength;
-    this.#cached.push({ versions: [...added], bytes });
+    for (const { bodyLength } of addedVersions) bytes += bodyLength;
+    this.#cachedBatches.push({ versions: [...addedVersions], bytes });
     this.#cachedBytes += bytes;
     while (this.#cachedBytes > this.#cacheBytesMax) {
-      const oldest = this.#cached.shift();
+      const oldest = this.#cachedBatches.shift();
       if (oldest === undefined) return;
       this.#cachedBytes -= oldest.bytes;
       for (const version of oldest.versions) {

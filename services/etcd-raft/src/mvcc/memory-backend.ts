@@ -40,7 +40,7 @@ export class MemoryBackend implements Backend {
     this.#versions += 1;
   }
 
-  body(version: Version): Uint8Array {
+  readBody(version: Version): Uint8Array {
     throw new Error(`version ${version.main}.${version.sub} has lost its slab`);
   }
 

@@ -75,7 +75,7 @@ export class MvccStore {
   #appliedIndex: number;
   readonly #sweeper: Sweeper;
   #restoring = false;
-  #closed = false;
+  #isClosed = false;
 
   /** Loads the backend's state synchronously. If it is on disk, a million versions take some seconds. */
   constructor(options: MvccStoreOptions) {
@@ -87,7 +87,7 @@ export class MvccStore {
       index: this.#index,
       log: this.#log,
       readers: this.#readers,
-      isPaused: () => this.#closed || this.#restoring,
+      isPaused: () => this.#isClosed || this.#restoring,
     });
     this.#txnTarget = {
       currentVersion: (name) => this.#index.versionAt(name, now),
@@ -267,9 +267,9 @@ export class MvccStore {
    * change. The caller must read it to the end or call return(): until then compaction frees nothing.
    */
   snapshot(options?: SnapshotOptions): IterableIterator<Uint8Array> {
-    const bodies = (version: Version) => this.#body(version);
+    const readBody = (version: Version) => this.#readBody(version);
     const parts = { state: this.#currentState(), meta: this.meta.entries(''), pieces: this.#log.pieces() };
-    const chunks = writeSnapshot(parts, bodies, options);
+    const chunks = writeSnapshot(parts, readBody, options);
     return this.#readers.held(chunks);
   }
 
@@ -281,11 +281,11 @@ export class MvccStore {
     this.#throwIfRestoring();
     const { generation } = this.#readers;
     const release = this.#readers.hold();
-    const body = (version: Version) => {
+    const readBody = (version: Version) => {
       if (generation !== this.#readers.generation) throw storeError('unavailable');
-      return this.#body(version);
+      return this.#readBody(version);
     };
-    return { state: this.#currentState(), pieces: this.#log.pieces(), body, release };
+    return { state: this.#currentState(), pieces: this.#log.pieces(), readBody, release };
   }
 
   /**
@@ -295,7 +295,7 @@ export class MvccStore {
    */
   async restore(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     this.#restoring = true;
-    this.#readers.abandon();
+    this.#readers.abortAll();
     this.hub.pause();
     await this.physicallyCompacted();
     this.#clear();
@@ -361,8 +361,8 @@ export class MvccStore {
 
   /** Cancels all watches with `reason`. Everything committed is durable when it resolves. */
   async close(reason: string): Promise<void> {
-    this.#closed = true;
-    this.#readers.abandon();
+    this.#isClosed = true;
+    this.#readers.abortAll();
     this.hub.close(reason);
     await this.physicallyCompacted();
     await this.#backend.close();
@@ -408,15 +408,15 @@ export class MvccStore {
     };
   }
 
-  #body(version: Version): Uint8Array {
+  #readBody(version: Version): Uint8Array {
     const { slab, offset, bodyLength } = version;
-    return slab === undefined ? this.#backend.body(version) : slab.bytes.subarray(offset, offset + bodyLength);
+    return slab === undefined ? this.#backend.readBody(version) : slab.bytes.subarray(offset, offset + bodyLength);
   }
 
   readonly #toKv = (version: Version): KeyValue => {
     const { slab } = version;
     if (slab !== undefined) return toKeyValue(version, slab.bytes, version.offset);
-    return toKeyValue(version, this.#backend.body(version), 0);
+    return toKeyValue(version, this.#backend.readBody(version), 0);
   };
 
   /** `prevKv` is omitted if a compaction removed it. */
@@ -438,8 +438,8 @@ export class MvccStore {
     readonly result: Omit<HashResult, 'hash'>;
   } {
     const compactRevision = this.#compactRevision;
-    const kept = createHashFilter({ revision, compactRevision, isEmpty: !this.#index.anyAt(revision) });
-    const hashed = { pieces: this.#log.pieces(), kept, body: (version: Version) => this.#body(version) };
+    const kept = createHashFilter({ revision, compactRevision, isEmpty: !this.#index.hasKeysAt(revision) });
+    const hashed = { pieces: this.#log.pieces(), kept, readBody: (version: Version) => this.#readBody(version) };
     return { hashed, result: { revision, compactRevision } };
   }
 }
@@ -449,7 +449,7 @@ export interface StoreView {
   readonly state: BackendState;
   readonly pieces: readonly (readonly Version[])[];
   /** The concatenation of key, value and trace context. */
-  body(version: Version): Uint8Array;
+  readBody(version: Version): Uint8Array;
   release(): void;
 }
 

@@ -25,7 +25,7 @@ export class Readers {
   }
 
   /** Aborts all work on the current state. */
-  abandon(): void {
+  abortAll(): void {
     this.#generation += 1;
     this.#wake();
   }

@@ -52,7 +52,7 @@ export class Slab {
   /**
    * Returns whether the slab has not been read since the last call. If so, its decompressed copy is released.
    */
-  cool(): boolean {
+  releaseIfCold(): boolean {
     const isCold = !this.#wasRead;
     this.#wasRead = false;
     if (isCold) this.#unpacked = undefined;
@@ -141,8 +141,8 @@ export class Arena {
 
   /** Compresses a full slab that was not read since the last call. Returns false if there is none. */
   packNext(): boolean {
-    const cold = [...this.#slabs].filter((slab) => slab.cool() && slab !== this.#currentSlab);
-    return this.#bytes <= packedArenaBytesMax && cold.some((slab) => slab.pack());
+    const coldSlabs = [...this.#slabs].filter((slab) => slab.releaseIfCold() && slab !== this.#currentSlab);
+    return this.#bytes <= packedArenaBytesMax && coldSlabs.some((slab) => slab.pack());
   }
 
   clear(): void {

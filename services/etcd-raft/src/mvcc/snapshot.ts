@@ -41,7 +41,7 @@ export interface SnapshotOptions {
 
 export function* writeSnapshot(
   { state, meta, pieces }: SnapshotParts,
-  body: (version: Version) => Uint8Array,
+  readBody: (version: Version) => Uint8Array,
   { reusesMemory = false }: SnapshotOptions = {},
 ): Generator<Uint8Array, void, undefined> {
   let crc = 0;
@@ -67,7 +67,7 @@ export function* writeSnapshot(
   let used = frameHeaderBytes;
   for (const piece of pieces)
     for (const version of piece) {
-      if (version.compactedBy(compactRevision)) continue;
+      if (version.isCompactedAt(compactRevision)) continue;
       const bytes = recordBytes(version);
       if (used + 4 + bytes > framed.byteLength) {
         if (used > frameHeaderBytes) yield sealFrame(kinds.versions, framed.subarray(0, used));
@@ -76,7 +76,7 @@ export function* writeSnapshot(
         used = frameHeaderBytes;
       }
       framed.writeUInt32BE(bytes, used);
-      writeRecord(framed, used + 4, version, body(version));
+      writeRecord(framed, used + 4, version, readBody(version));
       used += 4 + bytes;
       versions += 1;
     }

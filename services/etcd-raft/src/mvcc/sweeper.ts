@@ -54,7 +54,7 @@ export class Sweeper {
     const { generation } = readers;
     const through = this.#targetRevision;
     await readers.nextTurn();
-    const steps = log.compact(through, (version) => version.compactedBy(through));
+    const steps = log.compact(through, (version) => version.isCompactedAt(through));
     for (;;) {
       await readers.ended(generation);
       if (generation !== readers.generation) return;

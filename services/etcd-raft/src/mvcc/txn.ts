@@ -105,21 +105,21 @@ function collectChanges(branch: readonly Operation[]): Changes | undefined {
   const deletes: KeyRange[] = branch.flatMap((operation) =>
     operation.type === 'deleteRange' && !isOpenEnded(operation) ? [operation] : [],
   );
-  const clashes = (put: PutOperation) => deletes.some((range) => inRange(put.key, range));
+  const isDeleted = (put: PutOperation) => deletes.some((range) => inRange(put.key, range));
   for (const nested of branch) {
     if (nested.type !== 'txn') continue;
     const onSuccess = collectChanges(nested.success);
     const onFailure = collectChanges(nested.failure);
     if (onSuccess === undefined || onFailure === undefined) return undefined;
-    for (const [name, put] of onSuccess.puts) if (puts.has(name) || clashes(put)) return undefined;
-    for (const [name, put] of onFailure.puts) if (puts.has(name) || clashes(put)) return undefined;
+    for (const [name, put] of onSuccess.puts) if (puts.has(name) || isDeleted(put)) return undefined;
+    for (const [name, put] of onFailure.puts) if (puts.has(name) || isDeleted(put)) return undefined;
     for (const [name, put] of [...onSuccess.puts, ...onFailure.puts]) puts.set(name, put);
     deletes.push(...onSuccess.deletes, ...onFailure.deletes);
   }
   for (const put of branch) {
     if (put.type !== 'put') continue;
     const name = keyName(put.key);
-    if (puts.has(name) || clashes(put)) return undefined;
+    if (puts.has(name) || isDeleted(put)) return undefined;
     puts.set(name, put);
   }
   return { puts, deletes };

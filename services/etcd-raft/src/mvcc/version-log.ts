@@ -25,8 +25,8 @@ export class VersionLog {
 
   /** Visits versions from main revision `fromRevision` on, until `visitor` returns false. */
   visit(fromRevision: number, visitor: (version: Version) => boolean): void {
-    for (let chunk = this.#seek(fromRevision); chunk < this.#chunks.length; chunk += 1) {
-      const versions = this.#chunks[chunk] ?? [];
+    for (let chunkIndex = this.#seek(fromRevision); chunkIndex < this.#chunks.length; chunkIndex += 1) {
+      const versions = this.#chunks[chunkIndex] ?? [];
       let index = (versions[0]?.main ?? 0) >= fromRevision ? 0 : lowerBound(versions, fromRevision);
       for (; index < versions.length; index += 1) {
         const version = versions[index];
@@ -105,8 +105,8 @@ export class VersionLog {
     return low;
   }
 
-  #lastMainUpTo(chunk: number): number {
-    for (let index = chunk; index >= 0; index -= 1) {
+  #lastMainUpTo(chunkIndex: number): number {
+    for (let index = chunkIndex; index >= 0; index -= 1) {
       const lastVersion = this.#chunks[index]?.at(-1);
       if (lastVersion !== undefined) return lastVersion.main;
     }

@@ -73,7 +73,7 @@ export class Version implements VersionFields {
    * put at 2, deleted at 4 and put at 7. A compaction at 5 keeps [7], since the delete adds nothing. A
    * compaction at 4 keeps [4 deleted, 7].
    */
-  compactedBy(revision: number): boolean {
+  isCompactedAt(revision: number): boolean {
     if (this.main > revision) return false;
     return this.supersededBy(revision) || (this.version === 0 && this.main < revision);
   }

@@ -78,7 +78,7 @@ export function acceptsEventType(filter: WatchFilter, version: Version): boolean
   return version.deleted ? !filter.noDelete : !filter.noPut;
 }
 
-export function covers(filter: WatchFilter, name: KeyName): boolean {
+export function coversKey(filter: WatchFilter, name: KeyName): boolean {
   if (filter.isSingle) return name === filter.low;
   return name >= filter.low && (filter.high === undefined || name < filter.high);
 }

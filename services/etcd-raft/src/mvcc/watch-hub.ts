@@ -5,7 +5,7 @@ import { IntervalIndex } from './interval-index.js';
 import type { KeyName, Version } from './version.js';
 import {
   acceptsEventType,
-  covers,
+  coversKey,
   groupKeyOf,
   type Position,
   responseBytesMax,
@@ -340,7 +340,7 @@ export class WatchHub {
       main = version.main;
       visited += 1;
       if (main === position.main && version.sub < position.sub) return true;
-      if (!covers(filter, version.name) || !acceptsEventType(filter, version)) return true;
+      if (!coversKey(filter, version.name) || !acceptsEventType(filter, version)) return true;
       versions.push(version);
       bytes += version.bodyLength;
       return true;
@@ -384,6 +384,6 @@ export class WatchHub {
 
   #cancel(watcher: Watcher, reason: { readonly compactRevision: number; readonly message: string }): void {
     this.#removeWatcher(watcher);
-    watcher.sink.canceled(reason);
+    watcher.sink.onCanceled(reason);
   }
 }

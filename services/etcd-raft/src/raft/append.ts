@@ -1,7 +1,7 @@
 import type { RaftLog } from './log.js';
 import type { RaftMessage } from './types.js';
 
-type Append = RaftMessage & { type: 'appendEntries' };
+type AppendMessage = RaftMessage & { type: 'appendEntries' };
 type Reply = RaftMessage & { type: 'appendReply' };
 
 export type AppendOutcome =
@@ -14,7 +14,7 @@ export type AppendOutcome =
  */
 export function appendToFollower(
   log: RaftLog,
-  { prevIndex, prevTerm, entries, commit }: Append,
+  { prevIndex, prevTerm, entries, commit }: AppendMessage,
 ): AppendOutcome {
   // A stale message: it starts before the commit index, so reply with that index instead.
   if (prevIndex < log.commit) return { ok: true, matchIndex: log.commit, firstNew: log.lastIndex + 1 };

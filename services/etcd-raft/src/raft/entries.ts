@@ -78,8 +78,8 @@ export function decodeEntries(bytes: Uint8Array, count: number): Entry[] {
   if (count > bytes.byteLength) throw new BytesError('more entries than bytes');
   for (let decodedCount = 0; decodedCount < count; decodedCount += 1) {
     const start = reader.position;
-    const code = reader.u8();
-    if (code !== 0 && code !== 1) throw new BytesError('no such type of entry');
+    const typeCode = reader.u8();
+    if (typeCode !== 0 && typeCode !== 1) throw new BytesError('no such type of entry');
     const index = reader.uint();
     const term = reader.uint();
     const length = reader.uint();
@@ -88,7 +88,7 @@ export function decodeEntries(bytes: Uint8Array, count: number): Entry[] {
     if (headBytes !== 1 + varintBytes(index) + varintBytes(term) + varintBytes(length))
       throw new BytesError('number not in its shortest form');
     const data = reader.take(length);
-    entries.push({ index, term, type: code === 0 ? 'normal' : 'configuration', data, headBytes });
+    entries.push({ index, term, type: typeCode === 0 ? 'normal' : 'configuration', data, headBytes });
   }
   if (!reader.done) throw new BytesError('bytes after the last entry');
   return entries;

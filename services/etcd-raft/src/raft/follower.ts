@@ -18,7 +18,7 @@ export class Follower {
     this.#handover = handover;
   }
 
-  append(message: RaftMessage & { type: 'appendEntries' }): void {
+  handleAppend(message: RaftMessage & { type: 'appendEntries' }): void {
     if (this.#handover.restoring) return; // Drop the message: a snapshot is replacing the log.
     const outcome = appendToFollower(this.#core.log, message);
     if (!outcome.ok) {

@@ -53,7 +53,7 @@ export class Handover {
     this.#applyingIndex = index;
   }
 
-  configurationApplied(): void {
+  onConfigurationApplied(): void {
     this.#mustPersistCommit = true;
   }
 
@@ -68,18 +68,18 @@ export class Handover {
   }
 
   takeToPersist(hardState: HardState): Pick<Ready, 'hardState' | 'entries'> {
-    const entries = this.#restoring ? [] : this.#log.between(this.#writingIndex + 1, this.#log.lastIndex);
+    const entries = this.#restoring ? [] : this.#log.entriesBetween(this.#writingIndex + 1, this.#log.lastIndex);
     // A new commit index alone is not worth a sync; it is written with the next entries.
-    const changed = entries.length > 0 || this.#hasChanged(hardState);
+    const hasChanged = entries.length > 0 || this.#hasChanged(hardState);
     this.#hardState = hardState;
     this.#mustPersistCommit = false;
     this.#writingIndex = this.#log.lastIndex;
-    return { hardState: changed ? hardState : undefined, entries };
+    return { hardState: hasChanged ? hardState : undefined, entries };
   }
 
   takeCommitted(): Ready['committed'] {
     const appliableIndex = this.#maxAppliableIndex();
-    const committed = this.#log.between(this.#applyingIndex + 1, appliableIndex);
+    const committed = this.#log.entriesBetween(this.#applyingIndex + 1, appliableIndex);
     this.#applyingIndex = Math.max(this.#applyingIndex, appliableIndex);
     return committed;
   }

@@ -189,7 +189,7 @@ export class Leader {
 
   /* ------------------------------------------------------------ membership */
 
-  configurationApplied(): void {
+  onConfigurationApplied(): void {
     const members = new Set(this.#peers());
     for (const member of this.#progress.keys()) if (!members.has(member)) this.#progress.delete(member);
     // A new member counts as active, because it has had no time to respond yet.
@@ -278,13 +278,13 @@ export class Leader {
     return true;
   }
 
-  appendReply(message: RaftMessage & { type: 'appendReply' }): void {
+  handleAppendReply(message: RaftMessage & { type: 'appendReply' }): void {
     const progress = this.#progress.get(message.from);
     if (progress === undefined) return; // The member was removed meanwhile.
     const { log } = this.#core;
     progress.recentActive = true;
     if (message.ok) {
-      if (progress.acknowledged(Math.min(message.matchIndex, log.lastIndex))) this.maybeCommit();
+      if (progress.recordAck(Math.min(message.matchIndex, log.lastIndex))) this.maybeCommit();
       this.#sendCommit(message.from, progress);
       this.#maybeTimeoutNow(message.from, progress);
     } else {
@@ -303,7 +303,7 @@ export class Leader {
     const index = quorum.reached((member) => (member === id ? log.stable : this.#matchOf(member)));
     if (index <= log.commit) return;
     if (log.termAt(index) !== term) return;
-    this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - sizeOf(log.between(log.commit + 1, index)));
+    this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - sizeOf(log.entriesBetween(log.commit + 1, index)));
     log.commit = index;
     this.releaseReads();
     for (const [member, progress] of this.#progress) this.#sendCommit(member, progress);
@@ -404,7 +404,7 @@ export class Leader {
   #leaseHolds(confirmedRound: number): boolean {
     const { leaseMs, nowMs } = this.#core.config;
     if (leaseMs <= 0 || this.#leaseBroken) return false;
-    const sinceMs = this.#reads.confirmedAtMs(confirmedRound);
+    const sinceMs = this.#reads.roundSentAtMs(confirmedRound);
     return sinceMs !== undefined && nowMs() - sinceMs < leaseMs;
   }
 
@@ -428,7 +428,7 @@ export class Leader {
     if (memberProgress === undefined || member === this.#transferee) return false;
     if (isJoint(configuration) || !isVoter(configuration, id)) return false;
     if (!isVoter(configuration, member)) return true;
-    let ahead = 0;
+    let aheadCount = 0;
     let earlier = true; // Among equally advanced members, earlier ones count as needed.
     for (const [other, { match }] of this.#progress) {
       if (other === member) earlier = false;
@@ -436,9 +436,9 @@ export class Leader {
         isVoter(configuration, other) &&
         (match > memberProgress.match || (earlier && match === memberProgress.match))
       )
-        ahead += 1;
+        aheadCount += 1;
     }
-    return ahead >= Math.floor(configuration.voters.length / 2);
+    return aheadCount >= Math.floor(configuration.voters.length / 2);
   }
 
   #peers(): MemberId[] {

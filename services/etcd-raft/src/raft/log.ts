@@ -91,7 +91,7 @@ export class RaftLog {
     return this.#entries.slice(start, end).map(unpackEntry);
   }
 
-  between(fromIndex: number, to: number): Entry[] {
+  entriesBetween(fromIndex: number, to: number): Entry[] {
     return this.#entries.slice(fromIndex - this.firstIndex, to - this.firstIndex + 1).map(unpackEntry);
   }
 

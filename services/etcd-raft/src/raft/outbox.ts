@@ -24,7 +24,7 @@ interface Outgoing {
  */
 export class Outbox {
   #messages: RaftMessage[] = [];
-  #afterPersist: RaftMessage[] = [];
+  #messagesAfterPersist: RaftMessage[] = [];
   #readStates: ReadState[] = [];
   #snapshotsWanted: MemberId[] = [];
 
@@ -33,7 +33,7 @@ export class Outbox {
    * progress.
    */
   isEmpty(diskFree: boolean): boolean {
-    const deferredCount = diskFree ? this.#afterPersist.length : 0;
+    const deferredCount = diskFree ? this.#messagesAfterPersist.length : 0;
     return (
       this.#messages.length + deferredCount + this.#readStates.length + this.#snapshotsWanted.length === 0
     );
@@ -46,11 +46,11 @@ export class Outbox {
   send(message: RaftMessage, termDurable: boolean): void {
     const mustPersistFirst =
       typesAfterPersist.has(message.type) || (message.type === 'heartbeatReply' && !termDurable);
-    (mustPersistFirst ? this.#afterPersist : this.#messages).push(message);
+    (mustPersistFirst ? this.#messagesAfterPersist : this.#messages).push(message);
   }
 
   toJSON(): unknown {
-    return [this.#messages, this.#afterPersist, this.#readStates, this.#snapshotsWanted];
+    return [this.#messages, this.#messagesAfterPersist, this.#readStates, this.#snapshotsWanted];
   }
 
   readState(state: ReadState): void {
@@ -68,12 +68,12 @@ export class Outbox {
   take(diskFree: boolean): Outgoing {
     const outgoing = {
       messages: this.#messages,
-      messagesAfterPersist: diskFree ? this.#afterPersist : [],
+      messagesAfterPersist: diskFree ? this.#messagesAfterPersist : [],
       readStates: this.#readStates,
       snapshotsWanted: this.#snapshotsWanted,
     };
     this.#messages = [];
-    if (diskFree) this.#afterPersist = [];
+    if (diskFree) this.#messagesAfterPersist = [];
     this.#readStates = [];
     this.#snapshotsWanted = [];
     return outgoing;

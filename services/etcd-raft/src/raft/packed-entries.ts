@@ -3,16 +3,16 @@
 
 import type { Entry } from './types.js';
 
-interface Block {
+interface CompressedBlock {
   unpack(): Uint8Array;
 }
 
 /** Compresses the concatenation of `parts`. The block must not refer to their buffers. */
-export type Compress = (parts: readonly Uint8Array[]) => Block;
+export type Compress = (parts: readonly Uint8Array[]) => CompressedBlock;
 
 /** An entry whose header and data are in a compressed block. */
 interface PackedEntry extends Omit<Entry, 'data'> {
-  readonly block: Block;
+  readonly block: CompressedBlock;
   readonly dataStart: number;
   readonly dataBytes: number;
 }

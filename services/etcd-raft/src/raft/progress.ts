@@ -85,7 +85,7 @@ export class Progress {
   }
 
   /** Records that the follower has all entries up to `index`. Returns whether `match` has advanced. */
-  acknowledged(index: number): boolean {
+  recordAck(index: number): boolean {
     while (this.#inflight[0] !== undefined && this.#inflight[0].lastIndex <= index) {
       this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;
     }
@@ -116,21 +116,21 @@ export class Progress {
   becomeProbe(next: number): void {
     this.state = 'probe';
     this.next = next;
-    this.#clear();
+    this.#clearInflight();
   }
 
   becomeReplicate(): void {
     this.state = 'replicate';
     this.next = this.match + 1;
-    this.#clear();
+    this.#clearInflight();
   }
 
   becomeSnapshot(): void {
     this.state = 'snapshot';
-    this.#clear();
+    this.#clearInflight();
   }
 
-  #clear(): void {
+  #clearInflight(): void {
     this.#probing = false;
     this.#inflight = [];
     this.#inflightBytes = 0;

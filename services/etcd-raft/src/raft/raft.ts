@@ -225,8 +225,8 @@ export class Raft {
    */
   applyConfiguration(configuration: Configuration): void {
     this.#core.setConfiguration(configuration);
-    this.#handover.configurationApplied();
-    this.#leading?.configurationApplied();
+    this.#handover.onConfigurationApplied();
+    this.#leading?.onConfigurationApplied();
   }
 
   /**
@@ -261,7 +261,7 @@ export class Raft {
   }
 
   /** Reports the end of this log to the leader, after a snapshot. */
-  acknowledge(index: number): void {
+  acknowledgeSnapshot(index: number): void {
     if (this.leader !== undefined && this.role === 'follower')
       this.#core.send(this.leader, { type: 'appendReply', ok: true, matchIndex: index });
   }
@@ -363,7 +363,7 @@ export class Raft {
         break;
       case 'appendEntries':
         this.#followLeader(message.from);
-        this.#following.append(message);
+        this.#following.handleAppend(message);
         break;
       case 'heartbeat':
         this.#followLeader(message.from);
@@ -374,7 +374,7 @@ export class Raft {
         this.#following.commit(message.commit);
         break;
       case 'appendReply':
-        this.#leading?.appendReply(message);
+        this.#leading?.handleAppendReply(message);
         break;
       case 'heartbeatReply':
         this.#leading?.heartbeatReply(message);
@@ -411,7 +411,7 @@ export class Raft {
     if (this.#handover.restoring || this.#isDiskStalled || !isVoter(this.configuration, this.id))
       return false;
     const { applied, commit } = this.log;
-    return !this.log.between(applied + 1, commit).some((entry) => entry.type === 'configuration');
+    return !this.log.entriesBetween(applied + 1, commit).some((entry) => entry.type === 'configuration');
   }
 
   #campaign(kind: 'preVote' | 'requestVote', transfer = false): void {

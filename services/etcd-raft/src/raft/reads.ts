@@ -57,7 +57,7 @@ export class ReadBarriers {
   /**
    * Returns when `round`, which a majority has acknowledged, was sent. Forgets the times of earlier rounds.
    */
-  confirmedAtMs(round: number): number | undefined {
+  roundSentAtMs(round: number): number | undefined {
     while (this.#sentRounds.length > 1 && (this.#sentRounds[1]?.round ?? unassignedRound) <= round)
       this.#sentRounds.shift();
     const oldest = this.#sentRounds[0];
@@ -75,21 +75,21 @@ export class ReadBarriers {
    * Assigns the next round and the commit index to reads that have none yet. Returns true if there were any;
    * then the next round must be sent.
    */
-  number(commit: number): boolean {
+  number(commitIndex: number): boolean {
     let hasAssigned = false;
     for (const read of this.#reads) {
       if (read.round !== unassignedRound) continue;
       hasAssigned = true;
       read.round = this.#round + 1;
-      read.index = commit;
+      read.index = commitIndex;
     }
     return hasAssigned;
   }
 
   /** Removes and returns the reads that a majority has confirmed. */
   takeConfirmed(round: number): PendingRead[] {
-    const confirmed = this.#reads.filter((read) => read.round <= round);
-    if (confirmed.length > 0) this.#reads = this.#reads.filter((read) => read.round > round);
-    return confirmed;
+    const confirmedReads = this.#reads.filter((read) => read.round <= round);
+    if (confirmedReads.length > 0) this.#reads = this.#reads.filter((read) => read.round > round);
+    return confirmedReads;
   }
 }

@@ -42,10 +42,10 @@ const noTls: TlsMaterial = {
  */
 export function openSoloStore(world: World, telemetry: Telemetry): Store & SoloSnapshots {
   const { server, snapshots, close } = openSoloServer(world, telemetry);
-  let closed: Promise<void> | undefined;
+  let closePromise: Promise<void> | undefined;
   const store = new SoloStore(server, () => {
-    closed ??= close();
-    return closed;
+    closePromise ??= close();
+    return closePromise;
   });
   return Object.assign(store, snapshots);
 }
@@ -71,7 +71,7 @@ export function openSoloServer(
   const { state, header, follow } = openState(world, memberRecord, new MemoryBackend());
   const node = new SoloNode(memberRecord.id, state);
   const bootstrap = bootstrapOf(memberRecord);
-  if (bootstrap !== undefined) node.begin(bootstrap.configuration, bootstrap.context);
+  if (bootstrap !== undefined) node.bootstrap(bootstrap.configuration, bootstrap.context);
   follow(node);
   const links = new PeerLinks({ world, telemetry, links: createLinks() }, noTls);
   const etcd = createEtcdServer({
@@ -116,7 +116,7 @@ class SoloNode implements RaftNode {
     this.#state = state;
   }
 
-  begin(...[configuration, context]: ConfigurationEntry): void {
+  bootstrap(...[configuration, context]: ConfigurationEntry): void {
     this.#index += 1;
     this.#state.applyConfiguration(this.#index, configuration, context);
     this.#state.finishBatch(this.#index);
@@ -245,13 +245,13 @@ class SoloWatch implements StoreWatch {
   #queue: WatchResponse[] = [];
   #queuedBytes = 0;
   #failure: StoreError | undefined;
-  #closed = false;
+  #isClosed = false;
   #wake: (() => void) | undefined;
   #writableWaiters: (() => void)[] = [];
 
   constructor(server: EtcdServer, request: WatchRequest, signal: AbortSignal | undefined) {
     if (signal?.aborted === true) {
-      this.#closed = true;
+      this.#isClosed = true;
       return;
     }
     try {
@@ -270,8 +270,8 @@ class SoloWatch implements StoreWatch {
   }
 
   close(): void {
-    if (this.#closed) return;
-    this.#closed = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#watch?.cancel();
     this.#queue = [];
     this.#wake?.();
@@ -279,7 +279,7 @@ class SoloWatch implements StoreWatch {
 
   async *[Symbol.asyncIterator](): AsyncIterator<WatchResponse> {
     try {
-      while (!this.#closed) {
+      while (!this.#isClosed) {
         const response = this.#queue.shift();
         if (response !== undefined) {
           this.#onConsumed(response);
@@ -307,7 +307,7 @@ class SoloWatch implements StoreWatch {
           if (this.#queuedBytes === 0) resolve();
           else this.#writableWaiters.push(resolve);
         }),
-      canceled: ({ compactRevision, message }) => {
+      onCanceled: ({ compactRevision, message }) => {
         this.#failure =
           compactRevision > 0
             ? storeError('compacted', { compactRevision })

@@ -4,7 +4,7 @@ import { serveWire, type WireContext, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
-import { bootstrapService } from '../backup/founding.js';
+import { createBootstrapService } from '../backup/founding.js';
 import { snapshotService } from '../backup/snapshot-service.js';
 import type { RaftNode } from '../contract.js';
 import type { EtcdServer } from '../etcd-server.js';
@@ -20,7 +20,7 @@ import {
   readMemberRecord,
 } from './bootstrap/data-directory.js';
 import {
-  addressOf,
+  parsePeerUrl,
   bootstrapOf,
   clientAddress,
   type NewClusterOptions,
@@ -186,7 +186,7 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
     const leader = member.leader();
     return leader === undefined || leader === record.id ? undefined : peers.nameOf(leader);
   };
-  const cluster = async () => {
+  const getClusterView = async () => {
     // A new member sends this request right after it was added, and a member that is behind might not have
     // applied that change yet.
     await node.readIndex();
@@ -205,11 +205,11 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
       services: [
         storeService({ server: etcd.server, leaderElsewhere }),
         memberService(etcd),
-        peerService(etcd.asLeader, cluster),
+        peerService(etcd.leaderHandlers, getClusterView),
         raftService(member.receiver),
         config.debug,
         snapshotService(etcd.server),
-        bootstrapService(() => ({ clusterId: record.clusterId, started: startedMemberIds(state) })),
+        createBootstrapService(() => ({ clusterId: record.clusterId, started: startedMemberIds(state) })),
         ...member.extraServices,
       ],
     });
@@ -273,12 +273,12 @@ function connectToPeers(
       ...members.filter(({ id }) => !currentMembers().some((member) => member.id === id)),
     ]);
   });
-  const addresses = () =>
+  const peerAddresses = () =>
     [...peersOf(currentMembers())].flatMap(([id, { address }]) => (id === record.id ? [] : [address]));
   const transport = createRaftTransport(context, {
     id: record.id,
     tls,
-    unknown: (member) => unknownMembers.met(member, addresses()),
+    unknown: (member) => unknownMembers.met(member, peerAddresses()),
   });
   updatePeers(currentMembers());
   state.onMembersChanged(() => updatePeers(currentMembers()));
@@ -367,7 +367,7 @@ async function joinCluster(
 function peersOf(members: readonly InitialMember[]): ReadonlyMap<MemberId, Peer> {
   return new Map(
     members.flatMap(({ id, name, peerUrls }): [MemberId, Peer][] => {
-      const address = peerUrls.map(addressOf).find((parsedAddress) => parsedAddress !== undefined);
+      const address = peerUrls.map(parsePeerUrl).find((parsedAddress) => parsedAddress !== undefined);
       if (address === undefined) return [];
       return [[id, { name: name === '' ? `${address.host}:${address.port}` : name, address }]];
     }),

@@ -10,7 +10,7 @@ import {
 import type { Permission } from '../etcd-server.js';
 import type { BackendMeta } from '../mvcc/backend.js';
 import { type AuthOperation, readPermission, readStrings, writePermission, writeStrings } from './entry.js';
-import { covers, isValidRange, mergePermissions, type RangePermissions } from './permissions.js';
+import { coversRange, isValidRange, mergePermissions, type RangePermissions } from './permissions.js';
 
 export interface User {
   readonly name: string;
@@ -94,7 +94,7 @@ export class AuthStore {
   }
 
   /** Adopts the settings of a saved snapshot, when a cluster is restored from it. */
-  begin(state: {
+  restoreSettings(state: {
     readonly enabled: boolean;
     readonly revision: number;
     readonly tokenKey: Uint8Array;
@@ -141,7 +141,7 @@ export class AuthStore {
     const lookup = this.#resolveUser(principal);
     if ('error' in lookup) return lookup.error;
     if (lookup.user === undefined || isRoot(lookup.user)) return undefined;
-    const permitted = covers(this.#permissions(lookup.user)[access], range);
+    const permitted = coversRange(this.#permissions(lookup.user)[access], range);
     return permitted ? undefined : storeError('permissionDenied');
   }
 

@@ -43,7 +43,7 @@ export class Lessor {
   /** Keys as latin1 strings, which sort like their bytes. */
   readonly #keysByLease = new Map<LeaseId, Set<string>>();
   readonly #deadlines = new ExpiryQueue<LeaseId>();
-  readonly #checkpoints = new ExpiryQueue<LeaseId>();
+  readonly #checkpointQueue = new ExpiryQueue<LeaseId>();
   #extendMs: number | undefined;
   #grantListener: () => void = () => undefined;
 
@@ -95,7 +95,7 @@ export class Lessor {
     this.#leases.delete(id);
     this.#keysByLease.delete(id);
     this.#deadlines.remove(id);
-    this.#checkpoints.remove(id);
+    this.#checkpointQueue.remove(id);
     this.#meta().delete(metaKey(id));
     return keys;
   }
@@ -172,15 +172,15 @@ export class Lessor {
   demote(): void {
     this.#extendMs = undefined;
     this.#deadlines.clear();
-    this.#checkpoints.clear();
+    this.#checkpointQueue.clear();
   }
 
   /**
    * Time left on the leader, at least 0. Undefined if the lease does not exist or this member does not lead.
    */
   remainingMs(id: LeaseId, nowMs: number): number | undefined {
-    const atMs = this.#deadlines.at(id);
-    return atMs === undefined ? undefined : Math.max(0, atMs - nowMs);
+    const expiresAtMs = this.#deadlines.at(id);
+    return expiresAtMs === undefined ? undefined : Math.max(0, expiresAtMs - nowMs);
   }
 
   /**
@@ -191,9 +191,9 @@ export class Lessor {
    */
   renew(id: LeaseId, nowMs: number): { readonly ttl: number } | 'notFound' | 'expired' | 'checkpointed' {
     const lease = this.#leases.get(id);
-    const atMs = this.#deadlines.at(id);
-    if (lease === undefined || atMs === undefined) return 'notFound';
-    if (atMs <= nowMs || this.#deadlines.isTaken(id)) return 'expired';
+    const expiresAtMs = this.#deadlines.at(id);
+    if (lease === undefined || expiresAtMs === undefined) return 'notFound';
+    if (expiresAtMs <= nowMs || this.#deadlines.isTaken(id)) return 'expired';
     if (lease.remainingTtl > 0) return 'checkpointed';
     this.#schedule(lease, nowMs, 0);
     return { ttl: lease.ttl };
@@ -209,7 +209,7 @@ export class Lessor {
 
   /** Returns the remaining times of long leases that need a checkpoint. */
   takeCheckpoints(nowMs: number): readonly LeaseCheckpoint[] {
-    const due = this.#checkpoints.take(nowMs, leaseLimits.checkpointsMax, leaseLimits.checkpointIntervalMs);
+    const due = this.#checkpointQueue.take(nowMs, leaseLimits.checkpointsMax, leaseLimits.checkpointIntervalMs);
     return due.flatMap((id) => {
       const remainingTtl = Math.ceil((this.remainingMs(id, nowMs) ?? 0) / 1000);
       return remainingTtl === 0 ? [] : [{ id, remainingTtl }];
@@ -225,8 +225,8 @@ export class Lessor {
   #scheduleCheckpoint(lease: MutableLease, nowMs: number): void {
     const remainingMs = (this.#deadlines.at(lease.id) ?? 0) - nowMs;
     if (remainingMs > leaseLimits.checkpointIntervalMs)
-      this.#checkpoints.set(lease.id, nowMs + leaseLimits.checkpointIntervalMs);
-    else this.#checkpoints.remove(lease.id);
+      this.#checkpointQueue.set(lease.id, nowMs + leaseLimits.checkpointIntervalMs);
+    else this.#checkpointQueue.remove(lease.id);
   }
 
   #save({ id, ttl, remainingTtl }: Lease): void {

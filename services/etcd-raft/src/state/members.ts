@@ -121,7 +121,7 @@ export class MemberTable {
   }
 
   /** Replaces all members when a snapshot is restored into a new cluster. */
-  begin(configuration: Configuration, context: Uint8Array): void {
+  reset(configuration: Configuration, context: Uint8Array): void {
     const meta = this.#meta();
     for (const prefix of [memberPrefix, removedPrefix])
       for (const [key] of meta.entries(prefix)) meta.delete(key);

@@ -2,7 +2,7 @@ import { scrypt, scryptSync, timingSafeEqual } from 'node:crypto';
 import { storeError } from '@kubelab/store';
 
 /** Cost parameters from OWASP's cheat sheet for scrypt; a hash takes about 50 ms of one core. */
-const cost = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 } as const;
+const scryptCost = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 } as const;
 const hashBytes = 32;
 /** Number of hashes computed at the same time, since each needs 32 MiB. Others wait. */
 const concurrencyMax = 2;
@@ -39,14 +39,14 @@ type Derive = (
 export function createPasswordHasher(): PasswordHasher {
   let activeCount = 0;
   const waiters: (() => void)[] = [];
-  return hasherOf(cost, async (password, salt, { N, r, p }, signal) => {
+  return hasherOf(scryptCost, async (password, salt, { N, r, p }, signal) => {
     if (activeCount < concurrencyMax) activeCount += 1;
     else if (waiters.length >= waitingMax) throw storeError('tooManyRequests');
     else await new Promise<void>((resolve) => waiters.push(resolve));
     try {
       signal?.throwIfAborted();
       return await new Promise<Buffer>((resolve, reject) => {
-        scrypt(password, salt, hashBytes, { N, r, p, maxmem: cost.maxmem }, (error, derived) =>
+        scrypt(password, salt, hashBytes, { N, r, p, maxmem: scryptCost.maxmem }, (error, derived) =>
           error === null ? resolve(derived) : reject(error),
         );
       });

@@ -26,7 +26,7 @@ export function mergePermissions(permissions: readonly Permission[]): RangePermi
  * Whether the range is permitted. Adjacent intervals were merged, so a single interval must contain the whole
  * range.
  */
-export function covers(intervals: readonly Interval[], range: KeyRange): boolean {
+export function coversRange(intervals: readonly Interval[], range: KeyRange): boolean {
   const { begin, end } = intervalOf(range);
   return intervals.some(
     (interval) => compareKeys(interval.begin, begin) <= 0 && compareEnds(interval.end, end) >= 0,

@@ -6,7 +6,7 @@ import type { Lessor } from './lessor.js';
  * Checks the permissions for a transaction, including both branches and nested
  * transactions, whichever branch is taken.
  */
-export function checkTxn(
+export function checkTxnPermissions(
   request: TxnRequest,
   principal: Principal,
   state: { readonly auth: AuthStore; readonly lessor: Lessor },
@@ -42,7 +42,7 @@ function checkOperation(
     case 'put':
       return checkPut(operation, principal, state);
     case 'txn':
-      return checkTxn(operation, principal, state);
+      return checkTxnPermissions(operation, principal, state);
     default:
       return operation satisfies never;
   }

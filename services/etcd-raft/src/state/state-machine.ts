@@ -14,7 +14,7 @@ import { AuthStore } from './auth.js';
 import { type AuthOperation, type Command, decodeEntry, type Origin } from './entry.js';
 import { Lessor } from './lessor.js';
 import { MemberTable } from './members.js';
-import { checkLeaseKeys, checkTxn, mayPut } from './permit.js';
+import { checkLeaseKeys, checkTxnPermissions, mayPut } from './permit.js';
 
 /** Result of apply(). It depends only on the entries so far, and is equal on every member. */
 export type ApplyResult =
@@ -158,11 +158,11 @@ export class StoreState implements StateMachine {
       case 'txn':
         return undefined; // `#txn` runs the checks after it decodes the request.
       case 'compact':
-        return this.#corruptError() ?? this.auth.checkUser(origin);
+        return this.#checkCorruptAlarm() ?? this.auth.checkUser(origin);
       case 'leaseGrant':
-        return this.#corruptError() ?? this.#noSpaceError() ?? this.auth.checkUser(origin);
+        return this.#checkCorruptAlarm() ?? this.#noSpaceError() ?? this.auth.checkUser(origin);
       case 'leaseRevoke':
-        return this.#corruptError() ?? checkLeaseKeys(command.id, 'write', origin, this);
+        return this.#checkCorruptAlarm() ?? checkLeaseKeys(command.id, 'write', origin, this);
       case 'auth':
         return this.auth.checkAdmin(origin);
       case 'alarm':
@@ -176,7 +176,7 @@ export class StoreState implements StateMachine {
     }
   }
 
-  #corruptError(): StoreError | undefined {
+  #checkCorruptAlarm(): StoreError | undefined {
     return this.alarms.has('corrupt') ? storeError('corrupt') : undefined;
   }
 
@@ -189,7 +189,7 @@ export class StoreState implements StateMachine {
       case 'txn':
         return this.#txn(index, command.request, origin);
       case 'compact':
-        return this.#compact(index, command.revision);
+        return this.#applyCompaction(index, command.revision);
       case 'leaseGrant':
         return this.#outcome(index, this.lessor.grant(command.id, command.ttl, this.#nowMs()));
       case 'leaseRevoke':
@@ -219,9 +219,9 @@ export class StoreState implements StateMachine {
     const request = readTxn(bytes);
     if (request instanceof StoreError) return { type: 'refused', error: request };
     const error =
-      this.#corruptError() ??
+      this.#checkCorruptAlarm() ??
       (mayPut(request) ? this.#noSpaceError() : undefined) ??
-      checkTxn(request, origin, this);
+      checkTxnPermissions(request, origin, this);
     if (error !== undefined) return { type: 'refused', error };
     const result = this.store.txn(request, origin.trace);
     return result instanceof StoreError
@@ -229,7 +229,7 @@ export class StoreState implements StateMachine {
       : { type: 'txn', index, ...result };
   }
 
-  #compact(index: number, revision: number): ApplyResult {
+  #applyCompaction(index: number, revision: number): ApplyResult {
     const result = this.store.compact(revision);
     return this.#outcome(index, result instanceof StoreError ? result : undefined);
   }

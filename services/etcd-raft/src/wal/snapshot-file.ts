@@ -269,7 +269,7 @@ class SnapshotReader {
   }
 
   /** Yields the state machine's chunks up to the first invalid frame. */
-  async *chunks(): AsyncGenerator<Uint8Array, void, undefined> {
+  async *readChunks(): AsyncGenerator<Uint8Array, void, undefined> {
     for (;;) {
       const payload = await this.#readFrame();
       if (payload === undefined) return;
@@ -319,7 +319,7 @@ class SnapshotReader {
 
 /** Throws BytesError at the end if the file is incomplete or damaged. */
 async function* verifiedChunks(reader: SnapshotReader): AsyncGenerator<Uint8Array, void, undefined> {
-  yield* reader.chunks();
+  yield* reader.readChunks();
   if (reader.whole === undefined) throw new BytesError('the snapshot is damaged');
 }
 
@@ -329,7 +329,7 @@ async function verify(
 ): Promise<{ readonly whole: SnapshotFile | undefined; readonly wholeBytes: number }> {
   const reader = await SnapshotReader.open(disk, path);
   try {
-    for await (const _ of reader.chunks());
+    for await (const _ of reader.readChunks());
     return { whole: reader.whole, wholeBytes: reader.wholeBytes };
   } finally {
     await reader.close();

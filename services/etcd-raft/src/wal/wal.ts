@@ -268,18 +268,18 @@ function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {
 /** Throws BytesError or NewerFormatError. */
 function decodeRecord(path: string, bytes: Uint8Array, isSegmentHead: boolean): WalRecord {
   const reader = new ByteReader(bytes);
-  const bits = reader.u8();
-  if (isSegmentHead && (bits & recordFlags.segmentHead) === 0)
+  const flags = reader.u8();
+  if (isSegmentHead && (flags & recordFlags.segmentHead) === 0)
     throw new BytesError('it is of format 1, which is no longer read');
-  if ((bits & recordFlags.segmentHead) !== 0) {
+  if ((flags & recordFlags.segmentHead) !== 0) {
     const foundFormat = reader.uint();
     if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, supportedFormat: version });
     if (foundFormat < version) throw new BytesError(`it is of format ${foundFormat}, which is no longer read`);
   }
-  if ((bits & ~(recordFlags.hardState | recordFlags.snapshot | recordFlags.segmentHead)) !== 0)
-    throw new BytesError(`a record has the unknown flags ${bits}`);
-  const hardState = (bits & recordFlags.hardState) === 0 ? undefined : readHardState(reader);
-  const snapshot = (bits & recordFlags.snapshot) === 0 ? undefined : readMetadata(reader);
+  if ((flags & ~(recordFlags.hardState | recordFlags.snapshot | recordFlags.segmentHead)) !== 0)
+    throw new BytesError(`a record has the unknown flags ${flags}`);
+  const hardState = (flags & recordFlags.hardState) === 0 ? undefined : readHardState(reader);
+  const snapshot = (flags & recordFlags.snapshot) === 0 ? undefined : readMetadata(reader);
   const entryCount = reader.uint();
   return { hardState, snapshot, entries: decodeEntries(reader.rest(), entryCount) };
 }

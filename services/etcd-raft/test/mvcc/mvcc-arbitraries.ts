@@ -64,8 +64,8 @@ const compare: fc.Arbitrary<Compare> = fc
     fc.nat(12),
     value,
   )
-  .map(([keys, result, target, number, bytesOf]): Compare => {
-    if (target === 'value') return { ...keys, result, target, bytes: bytesOf };
+  .map(([keys, result, target, number, valueBytes]): Compare => {
+    if (target === 'value') return { ...keys, result, target, bytes: valueBytes };
     if (target === 'lease') return { ...keys, result, target, lease: BigInt(number) };
     return { ...keys, result, target, number };
   });

@@ -61,7 +61,7 @@ export class Model {
     this.#begin();
     try {
       const initialState = this.stateAt(this.revision);
-      this.#check(request, initialState);
+      this.#checkTxn(request, initialState);
       const { succeeded, responses } = this.#runTxn(request, initialState);
       this.#commit();
       return { revision: this.revision, succeeded, responses };
@@ -112,7 +112,7 @@ export class Model {
   }
 
   /** Checks puts before reads, on the branches that will be taken. */
-  #check(request: TxnRequest, initialState: State): void {
+  #checkTxn(request: TxnRequest, initialState: State): void {
     const taken = [...this.#takenOperations(request, initialState)];
     for (const operation of taken) {
       if (operation.type !== 'put') continue;
@@ -198,7 +198,7 @@ export class Model {
       maxModRevision: maxMod = 0,
       maxCreateRevision: maxCreate = 0,
     } = request;
-    const bounded = allKvs.filter(
+    const filteredKvs = allKvs.filter(
       (kv) =>
         kv.modRevision >= minModRevision &&
         kv.createRevision >= minCreateRevision &&
@@ -210,11 +210,11 @@ export class Model {
       const sign = sortOrder === 'descend' ? -1 : 1;
       const sortKey = (kv: KeyValue) =>
         sortTarget === 'key' || sortTarget === 'value' ? text(kv[sortTarget]) : kv[sortTarget];
-      bounded.sort((a, b) => sign * (sortKey(a) < sortKey(b) ? -1 : sortKey(a) > sortKey(b) ? 1 : 0));
+      filteredKvs.sort((a, b) => sign * (sortKey(a) < sortKey(b) ? -1 : sortKey(a) > sortKey(b) ? 1 : 0));
     }
-    const kvs = limit > 0 ? bounded.slice(0, limit) : bounded;
+    const kvs = limit > 0 ? filteredKvs.slice(0, limit) : filteredKvs;
     const returnedKvs = keysOnly ? kvs.map((kv) => ({ ...kv, value: new Uint8Array(0) })) : kvs;
-    return { type: 'range', kvs: returnedKvs, more: kvs.length < bounded.length, count: allKvs.length };
+    return { type: 'range', kvs: returnedKvs, more: kvs.length < filteredKvs.length, count: allKvs.length };
   }
 }
 

@@ -15,20 +15,20 @@ const writer = fileURLToPath(new URL('mvcc-crash-writer-main.js', import.meta.ur
  */
 t.test('after a crash, an LMDB store contains no partial or duplicated commits', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'mvcc-crash-'));
-  let applied = 0;
-  for (let crash = 0; crash < 6; crash += 1) {
+  let previousIndex = 0;
+  for (let round = 0; round < 6; round += 1) {
     const child = spawn(process.execPath, [writer, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
     let durable = 0;
     child.stdout.on('data', (data: Buffer) => {
       durable = Number(data.toString().trim().split('\n').at(-1));
       // Kill the process shortly after it reported progress, at a different moment each time.
-      if (durable >= applied + 20) setTimeout(() => child.kill('SIGKILL'), crash * 3);
+      if (durable >= previousIndex + 20) setTimeout(() => child.kill('SIGKILL'), round * 3);
     });
     await new Promise((resolve) => child.once('close', resolve));
     const { store, dispose } = openLmdb(directory, () => undefined);
     const index = store.appliedIndex;
     t.ok(index >= durable, `${index} of at least ${durable} commits`);
-    t.ok(index > applied);
+    t.ok(index > previousIndex);
     t.equal(store.durableIndex, index);
     const readNumber = (key: string): number => {
       const result = store.range({ key: bytes(key) });
@@ -39,7 +39,7 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     t.equal(Number(text(store.meta.get('n') ?? bytes(''))), index, 'the metadata is from the same commit');
     t.equal(store.revision, 1 + 2 * index);
     await store.physicallyCompacted();
-    applied = index;
+    previousIndex = index;
     await dispose();
   }
   rmSync(directory, { recursive: true });

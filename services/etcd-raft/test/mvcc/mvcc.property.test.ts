@@ -23,8 +23,8 @@ function normalize(value: unknown): unknown {
 }
 
 function assertSame(actual: unknown, expected: unknown, label: string): void {
-  const [a, b] = [actual, expected].map((value) => JSON.stringify(normalize(value)));
-  if (a !== b) throw new Error(`${label}:\n  found  ${a}\n  wanted ${b}`);
+  const [actualJson, expectedJson] = [actual, expected].map((value) => JSON.stringify(normalize(value)));
+  if (actualJson !== expectedJson) throw new Error(`${label}:\n  found  ${actualJson}\n  wanted ${expectedJson}`);
 }
 
 function readRange(store: MvccStore, request: RangeRequest) {

@@ -14,9 +14,9 @@ function applyStep(store: MvccStore, action: Step): void {
 }
 
 /** Splits a snapshot into chunks of another size, as a network transfer might. */
-function* rechunk(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Uint8Array> {
+function* rechunk(chunks: Iterable<Uint8Array>, chunkBytes: number): Generator<Uint8Array> {
   const whole = Buffer.concat([...chunks]);
-  for (let index = 0; index < whole.byteLength; index += bytesEach) yield whole.subarray(index, index + bytesEach);
+  for (let index = 0; index < whole.byteLength; index += chunkBytes) yield whole.subarray(index, index + chunkBytes);
 }
 
 for (const sourceKind of kinds)
@@ -87,9 +87,9 @@ for (const kind of kinds)
       t.equal(store.hashNow().hash, hash);
       t.equal(store.counts.versions, 20_000);
       store.compact(store.revision - 1);
-      const abandoned = store.snapshot();
+      const abandonedSnapshot = store.snapshot();
       store.commit(3);
-      abandoned.return?.();
+      abandonedSnapshot.return?.();
       await store.physicallyCompacted();
       t.equal(store.counts.versions, 10_001, 'an abandoned snapshot does not block compaction');
       await dispose();
@@ -107,18 +107,18 @@ for (const kind of kinds)
       const whole = Buffer.concat([...source.store.snapshot()]);
       await source.dispose();
       const flipped = (index: number) => {
-        const bad = Buffer.from(whole);
-        bad.writeUInt8(bad.readUInt8(index) ^ 0x10, index);
-        return bad;
+        const copy = Buffer.from(whole);
+        copy.writeUInt8(copy.readUInt8(index) ^ 0x10, index);
+        return copy;
       };
       const offsets = [0, 12, 20, 40, 60, 200, whole.byteLength - 3];
-      const cuts = [5, 13, 50, 300, whole.byteLength - 1];
-      const bad = [
+      const truncatedLengths = [5, 13, 50, 300, whole.byteLength - 1];
+      const invalidSnapshots = [
         ...offsets.map(flipped),
-        ...cuts.map((index) => whole.subarray(0, index)),
+        ...truncatedLengths.map((index) => whole.subarray(0, index)),
         Buffer.concat([whole, whole]),
       ];
-      for (const damaged of bad) {
+      for (const damaged of invalidSnapshots) {
         let opened = kind.open();
         opened.store.txn(txnRequest(put('old', '')), undefined);
         opened.store.commit(5);
@@ -210,11 +210,11 @@ for (const kind of kinds.filter(({ isDurable }) => isDurable))
     const { store } = opened;
     store.txn(txnRequest(put('before', 'x')), undefined);
     store.commit(1);
-    const both = [store.defragment(), store.defragment()];
-    await Promise.race(both);
+    const defragmentations = [store.defragment(), store.defragment()];
+    await Promise.race(defragmentations);
     store.txn(txnRequest(put('between', 'y')), undefined);
     store.commit(2);
-    await Promise.all(both);
+    await Promise.all(defragmentations);
     const hash = store.hashNow();
     const reopened = await opened.reopen();
     t.strictSame(reopened.store.hashNow(), hash);

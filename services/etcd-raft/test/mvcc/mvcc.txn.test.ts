@@ -25,14 +25,14 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
     txnRequest(nested(remove('a')), nested(put('a', '1'))),
   ];
   for (const txn of invalidTxns) t.match(validateTxn(txn), { code: 'duplicateKey' });
-  const accepted: readonly TxnRequest[] = [
+  const validTxns: readonly TxnRequest[] = [
     { compare: [], success: [put('a', '1')], failure: [put('a', '2')] },
     txnRequest({ type: 'txn', compare: [], success: [put('a', '1')], failure: [put('a', '2')] }),
     txnRequest(remove('a', 'c'), remove('b')),
     txnRequest(nested(put('a', '1')), nested(remove('a'))),
     txnRequest(put('a', '1'), remove('b', 'a')),
   ];
-  for (const txn of accepted) t.equal(validateTxn(txn), undefined);
+  for (const txn of validTxns) t.equal(validateTxn(txn), undefined);
 });
 
 t.test('a transaction has at most 128 operations, including the longer nested branch', async (t) => {
@@ -46,14 +46,14 @@ t.test('a transaction has at most 128 operations, including the longer nested br
 });
 
 t.test("invalid arguments get etcd's error messages", async (t) => {
-  const bad: readonly (readonly [Operation, string])[] = [
+  const invalidOperations: readonly (readonly [Operation, string])[] = [
     [put('', 'x'), 'key is not provided'],
     [remove(''), 'key is not provided'],
     [{ type: 'range', key: bytes('') }, 'key is not provided'],
     [{ type: 'put', key: bytes('a'), value: bytes('x'), ignoreValue: true }, 'value is provided'],
     [{ type: 'put', key: bytes('a'), value: bytes(''), lease: 1n, ignoreLease: true }, 'lease is provided'],
   ];
-  for (const [operation, message] of bad)
+  for (const [operation, message] of invalidOperations)
     t.match(validateTxn(txnRequest(operation)), { code: 'invalidArgument', message: `etcdserver: ${message}` });
 });
 

@@ -18,7 +18,7 @@ type Response = Parameters<WatchSink['deliver']>[0];
 /** A sink that accepts responses while it is open, and records them. */
 class Reader implements WatchSink {
   readonly responses: Response[] = [];
-  readonly canceledWith: { readonly compactRevision: number; readonly message: string }[] = [];
+  readonly cancelReasons: { readonly compactRevision: number; readonly message: string }[] = [];
   isOpen = true;
   /** How many more responses the reader accepts before it applies backpressure. */
   room = Number.POSITIVE_INFINITY;
@@ -36,8 +36,8 @@ class Reader implements WatchSink {
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
-  canceled(reason: { readonly compactRevision: number; readonly message: string }): void {
-    this.canceledWith.push(reason);
+  onCanceled(reason: { readonly compactRevision: number; readonly message: string }): void {
+    this.cancelReasons.push(reason);
   }
 
   goOn(room = Number.POSITIVE_INFINITY): void {
@@ -77,7 +77,7 @@ interface TestWatch {
 
 type WatchStep =
   | { readonly store: Step }
-  | { readonly watch: WatchRequest; readonly back: number }
+  | { readonly watch: WatchRequest; readonly revisionsBack: number }
   /** Sets how many responses the reader of an existing watch accepts from now on; negative: any number. */
   | { readonly reader: number; readonly room: number }
   | { readonly turns: number };
@@ -87,7 +87,7 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
   {
     weight: 3,
     arbitrary: fc.record({
-      back: fc.integer({ min: -3, max: 12 }),
+      revisionsBack: fc.integer({ min: -3, max: 12 }),
       watch: fc
         .tuple(
           range,
@@ -112,8 +112,8 @@ function shouldReceive({ request: watchRequest, firstRevision }: TestWatch, even
   return event.key >= text(key) && (text(rangeEnd) === '\0' || event.key < text(rangeEnd));
 }
 
-function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; readonly back: number }) {
-  const from = Math.max(0, store.revision + 1 - action.back);
+function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; readonly revisionsBack: number }) {
+  const from = Math.max(0, store.revision + 1 - action.revisionsBack);
   const reader = new Reader();
   const watchRequest = { ...action.watch, startRevision: from };
   try {
@@ -168,7 +168,7 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
   const received = reader.received.map((line) => line.replace(/ was .*/s, ''));
   const allLines = expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
   // A canceled watch received everything up to some point, and a compaction removed the next event.
-  const [reason] = reader.canceledWith;
+  const [reason] = reader.cancelReasons;
   const expected = reason === undefined ? allLines : allLines.slice(0, received.length);
   if (JSON.stringify(received) !== JSON.stringify(expected))
     throw new Error(`received ${received.join(', ')}\nwanted ${expected.join(', ')}`);
@@ -286,7 +286,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   store.hub.watch({ key: bytes('a'), startRevision: 6 }, late);
   await waitUntilSynced(store);
   const message = 'etcdserver: mvcc: required revision has been compacted';
-  t.strictSame(early.canceledWith, [{ compactRevision: 6, message }]);
+  t.strictSame(early.cancelReasons, [{ compactRevision: 6, message }]);
   t.strictSame(early.responses, []);
   t.strictSame(late.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
   await dispose();
@@ -304,7 +304,7 @@ t.test('a paused watch whose history is compacted is cancelled, and skips no eve
   reader.goOn();
   await waitUntilSynced(store);
   t.strictSame(reader.events, []);
-  t.equal(reader.canceledWith[0]?.compactRevision, 8);
+  t.equal(reader.cancelReasons[0]?.compactRevision, 8);
   t.strictSame(store.hub.counts, { watches: 0, behind: 0 });
   await dispose();
 });
@@ -313,10 +313,10 @@ t.test(
   'progress is sent on request once the watch has caught up, and to idle watches at each tick',
   async (t) => {
     const { store, dispose } = memoryBackend.open();
-    const [requesting, idle, busy] = [new Reader(), new Reader(), new Reader()];
+    const [requesting, idle, busyReader] = [new Reader(), new Reader(), new Reader()];
     const watch = store.hub.watch({ key: bytes('a') }, requesting);
     store.hub.watch({ key: bytes('b'), progressNotify: true }, idle);
-    store.hub.watch({ key: bytes('a'), progressNotify: true }, busy);
+    store.hub.watch({ key: bytes('a'), progressNotify: true }, busyReader);
     watch.requestProgress();
     t.equal(requesting.responses[0]?.header.revision, 1);
     requesting.room = 0;
@@ -328,7 +328,7 @@ t.test(
       idle.responses.map(({ header, events }) => [header.revision, events.length]),
       [[2, 0]],
     );
-    t.equal(busy.responses.length, 1, 'a watch that got events gets no progress');
+    t.equal(busyReader.responses.length, 1, 'a watch that got events gets no progress');
     requesting.goOn();
     await waitUntilSynced(store);
     t.strictSame(
@@ -340,7 +340,7 @@ t.test(
       ],
     );
     store.hub.tick();
-    t.equal(busy.responses.length, 2);
+    t.equal(busyReader.responses.length, 2);
     await dispose();
   },
 );
@@ -368,36 +368,36 @@ t.test('cancelled watches get no further events; closing the store cancels all w
   store.txn(txnRequest(put('a', '1')), undefined);
   store.commit(1);
   await dispose();
-  t.strictSame([gone.responses.length, gone.canceledWith.length], [0, 0]);
-  t.strictSame(activeReader.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
+  t.strictSame([gone.responses.length, gone.cancelReasons.length], [0, 0]);
+  t.strictSame(activeReader.cancelReasons, [{ compactRevision: 0, message: 'ended' }]);
 });
 
 t.test('watches continue after a restored snapshot', async (t) => {
-  const ahead = memoryBackend.open();
+  const leader = memoryBackend.open();
   const { store, dispose } = memoryBackend.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);
-  for (const replica of [ahead.store, store]) {
+  for (const replica of [leader.store, store]) {
     replica.txn(txnRequest(put('a', '1')), undefined);
     replica.commit(1);
   }
-  for (let i = 2; i < 9; i += 1) ahead.store.txn(txnRequest(put('a', `${i}`)), undefined);
-  ahead.store.commit(9);
-  await store.restore(ahead.store.snapshot());
+  for (let i = 2; i < 9; i += 1) leader.store.txn(txnRequest(put('a', `${i}`)), undefined);
+  leader.store.commit(9);
+  await store.restore(leader.store.snapshot());
   await waitUntilSynced(store);
   const expectedLines = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `put a=${i} ${i + 1}`);
   t.strictSame(reader.received, expectedLines);
-  for (let i = 9; i < 12; i += 1) ahead.store.txn(txnRequest(put('a', `${i}`)), undefined);
-  ahead.store.compact(11);
-  ahead.store.commit(12);
-  await store.restore(ahead.store.snapshot());
+  for (let i = 9; i < 12; i += 1) leader.store.txn(txnRequest(put('a', `${i}`)), undefined);
+  leader.store.compact(11);
+  leader.store.commit(12);
+  await store.restore(leader.store.snapshot());
   await waitUntilSynced(store);
   t.equal(
-    reader.canceledWith[0]?.compactRevision,
+    reader.cancelReasons[0]?.compactRevision,
     11,
     "a watch behind the snapshot's compaction is cancelled",
   );
-  await Promise.all([dispose(), ahead.dispose()]);
+  await Promise.all([dispose(), leader.dispose()]);
 });
 
 t.test('an interval index finds the same intervals as a full scan', async (t) => {

@@ -43,7 +43,7 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
   ];
   const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
   for (const [commonName, ...organizations] of identities) {
-    const client = await member.as(commonName, ...organizations);
+    const client = await member.connectAs(commonName, ...organizations);
     await t.rejects(client.request(kvMethods.range, everything), denied, commonName);
     await t.rejects(client.request(kvMethods.deleteRange, everything), denied);
     t.match(await streamError(client.openStream(watchMethod)), denied);
@@ -58,13 +58,13 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
 });
 
 t.test('an apiserver may write to the store; the dashboard may only read', async (t) => {
-  const api = await member.as('apiserver-0', 'kubelab:apiservers');
+  const apiserver = await member.connectAs('apiserver-0', 'kubelab:apiservers');
   const put = { key: bytes('k'), value: bytes('v') };
-  await api.request(kvMethods.put, put);
-  const dashboard = await member.as('dashboard-0', 'kubelab:operators');
+  await apiserver.request(kvMethods.put, put);
+  const dashboard = await member.connectAs('dashboard-0', 'kubelab:operators');
   t.equal((await dashboard.request(kvMethods.range, { key: bytes('k') })).count, 1);
   await t.rejects(dashboard.request(kvMethods.put, put), denied);
-  const history = await member.as('kubelab:history', 'kubelab:operators');
+  const history = await member.connectAs('kubelab:history', 'kubelab:operators');
   await t.rejects(
     history.request(kvMethods.range, { key: bytes('k') }),
     denied,

@@ -4,8 +4,8 @@ import type { RaftMessage } from '../../src/raft/types.js';
 import { CommitNotifier } from '../../src/server/replication/commit-news.js';
 
 const envelope = { from: 'a', to: 'b', term: 1 };
-const commit = (index: number): RaftMessage => ({ ...envelope, type: 'commit', commit: index });
-const append = (index: number): RaftMessage => ({
+const commitMessage = (index: number): RaftMessage => ({ ...envelope, type: 'commit', commit: index });
+const appendMessage = (index: number): RaftMessage => ({
   ...envelope,
   type: 'appendEntries',
   prevIndex: index,
@@ -31,7 +31,7 @@ function setUp() {
 
 t.test('the commit of a single write is sent immediately', async (t) => {
   const { news, sent, runUntil } = setUp();
-  news.send(commit(1));
+  news.send(commitMessage(1));
   t.strictSame(sent, [], 'the message waits for the next event loop turn, so that client responses go first');
   await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0']);
@@ -39,18 +39,18 @@ t.test('the commit of a single write is sent immediately', async (t) => {
 
 t.test('the commit index is sent with the next entries, or alone after the last write', async (t) => {
   const { news, sent, runUntil } = setUp();
-  news.send(commit(1));
+  news.send(commitMessage(1));
   await runUntil(1);
-  news.send(commit(2));
-  news.send(append(2));
-  news.send(commit(3));
+  news.send(commitMessage(2));
+  news.send(appendMessage(2));
+  news.send(commitMessage(3));
   await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
 });
 
 t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
   const { news, sent, runUntil } = setUp();
-  news.send(commit(1));
+  news.send(commitMessage(1));
   news.send({ ...envelope, type: 'readIndexReply', context: 1, index: 1 });
   await runUntil(100);
   t.strictSame(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);

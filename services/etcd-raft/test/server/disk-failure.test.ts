@@ -5,13 +5,13 @@ t.test('a member with a full disk reports a failure, and the cluster keeps accep
   const cluster = new EtcdCluster(1);
   await cluster.run(async () => {
     await cluster.startAll(['a', 'b', 'c']);
-    const broken = cluster.leaderName() === 'a' ? 'b' : 'a';
-    const member = cluster.members.get(broken);
+    const followerName = cluster.leaderName() === 'a' ? 'b' : 'a';
+    const member = cluster.members.get(followerName);
     let failure: Error | undefined;
     member?.failed()?.then((error) => {
       failure = error;
     });
-    cluster.simulation.diskFaults(broken).full = true;
+    cluster.simulation.diskFaults(followerName).full = true;
     await cluster.leader().txn(txnOf(put('k', 'v')), caller());
     await cluster.waitUntil(() => failure !== undefined);
     t.match(failure, { name: 'RaftUnavailableError', message: /the disk failed/ });

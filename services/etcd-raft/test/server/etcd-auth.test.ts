@@ -38,7 +38,7 @@ t.test('with authentication, users can only do what was granted, at any member',
       t.equal(await rejectionMessage(server.range({ key: bytes('a'), rangeEnd: bytes('z') }, caller(token))), denied);
       const wideDelete = { type: 'deleteRange', key: bytes('a'), rangeEnd: bytes('b') } as const;
       t.equal(await rejectionMessage(server.txn(txnOf(wideDelete), caller(token))), denied);
-      const sink = { deliver: () => true, writable: async () => undefined, canceled: () => undefined };
+      const sink = { deliver: () => true, writable: async () => undefined, onCanceled: () => undefined };
       t.throws(() => server.watch({ key: bytes('other') }, caller(token), sink), { message: denied });
       server.watch({ key, rangeEnd }, caller(token), sink).cancel();
       t.equal(await rejectionMessage(server.auth.userList(caller(token))), denied);

@@ -63,7 +63,7 @@ export class EtcdCluster {
 
   async start(
     name: string,
-    cluster: readonly string[],
+    memberNames: readonly string[],
     config: Partial<GuardedConfig> = {},
   ): Promise<RunningMember> {
     const world = this.simulation.world(name);
@@ -88,7 +88,7 @@ export class EtcdCluster {
       dataDirectory: '/data',
       listen: { host: name, port },
       tls: tlsOf(name, 'kubelab:etcd-members'),
-      initialCluster: Object.fromEntries(cluster.map((host) => [host, { host, port }])),
+      initialCluster: Object.fromEntries(memberNames.map((host) => [host, { host, port }])),
       electionTimeoutMs: 300,
       heartbeatIntervalMs: 50,
       hasher: createCheapPasswordHasher(),
@@ -143,7 +143,7 @@ export class EtcdCluster {
     return this.server(member?.[0] ?? 'no follower');
   }
 
-  client(name: string): Store {
+  connectClient(name: string): Store {
     const world = this.simulation.world(name);
     const addresses = [...this.members.keys()].map((host) => ({ host, port }));
     const telemetry = silentTelemetry(world, 'client', name);

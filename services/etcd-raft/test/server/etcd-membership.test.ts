@@ -46,14 +46,14 @@ t.test('members identify each other by name, and all compute the same ids', asyn
 
 t.test("a wildcard listen address is advertised as the member's host", async (t) => {
   const initialCluster = { a: { host: 'etcd-a', port: 2380 } };
-  const advertisedFor = (host: string) =>
+  const advertisedAddressFor = (host: string) =>
     clientAddress({
       name: 'a',
       initialCluster,
       listen: { host: '0.0.0.0', port: 2380 },
       listenClient: { host, port: 2379 },
     });
-  t.strictSame(['0.0.0.0', '::', '10.0.0.1'].map(advertisedFor), [
+  t.strictSame(['0.0.0.0', '::', '10.0.0.1'].map(advertisedAddressFor), [
     { host: 'etcd-a', port: 2379 },
     { host: 'etcd-a', port: 2379 },
     { host: '10.0.0.1', port: 2379 },

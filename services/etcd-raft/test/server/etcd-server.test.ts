@@ -58,9 +58,9 @@ t.test("invalid requests are refused with etcd's error messages", async (t) => {
     t.match(await errorOf(server.txn(bytes('nonsense'), caller())), /^etcdserver: invalid request/);
     for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
     await server.compact({ revision: 3, physical: true }, caller());
-    const compacted = 'etcdserver: mvcc: required revision has been compacted';
-    t.equal(await errorOf(server.range({ key: bytes('k'), revision: 2 }, caller())), compacted);
-    t.equal(await errorOf(server.compact({ revision: 3, physical: false }, caller())), compacted);
+    const compactedMessage = 'etcdserver: mvcc: required revision has been compacted';
+    t.equal(await errorOf(server.range({ key: bytes('k'), revision: 2 }, caller())), compactedMessage);
+    t.equal(await errorOf(server.compact({ revision: 3, physical: false }, caller())), compactedMessage);
     t.equal(
       await errorOf(server.compact({ revision: 9, physical: false }, caller())),
       'etcdserver: mvcc: required revision is a future revision',
@@ -140,7 +140,7 @@ t.test('when the leader crashes, writes wait for the election instead of failing
 interface WatchRecorder {
   readonly events: StoreEvent[];
   readonly sink: WatchSink;
-  canceled: string;
+  cancelReason: string;
   notices: number;
 }
 
@@ -148,7 +148,7 @@ function watcher(): WatchRecorder {
   const events: StoreEvent[] = [];
   const recorder: WatchRecorder = {
     events,
-    canceled: '',
+    cancelReason: '',
     notices: 0,
     sink: {
       deliver: (response) => {
@@ -157,8 +157,8 @@ function watcher(): WatchRecorder {
         return true;
       },
       writable: async () => undefined,
-      canceled: ({ compactRevision, message }) => {
-        recorder.canceled = `${compactRevision} ${message}`;
+      onCanceled: ({ compactRevision, message }) => {
+        recorder.cancelReason = `${compactRevision} ${message}`;
       },
     },
   };
@@ -188,26 +188,26 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
     await server.compact({ revision: 4, physical: false }, caller());
     const late = watcher();
     server.watch({ key: bytes('k'), startRevision: 2 }, caller(), late.sink);
-    await cluster.waitUntil(() => late.canceled !== '');
-    t.equal(late.canceled, '4 etcdserver: mvcc: required revision has been compacted');
+    await cluster.waitUntil(() => late.cancelReason !== '');
+    t.equal(late.cancelReason, '4 etcdserver: mvcc: required revision has been compacted');
     const [name] = [...cluster.members].find(([, member]) => member.server === server) ?? [''];
     await cluster.members.get(name)?.stop();
-    t.equal(past.canceled, '0 etcdserver: server stopped');
+    t.equal(past.cancelReason, '0 etcdserver: server stopped');
   });
 });
 
 t.test('watches move away from a partitioned member, and miss no events', async (t) => {
   const cluster = await startCluster(10);
   await cluster.run(async () => {
-    const cutOff = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
-    const majorityNames = memberNames.filter((name) => name !== cutOff);
+    const isolatedName = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
+    const majorityNames = memberNames.filter((name) => name !== isolatedName);
     const valuesByClient = new Map<string, string[]>();
     // Each client connects to a random member, so use enough clients to hit the partitioned member.
     for (const name of ['p', 'q', 'r', 's', 't', 'u', 'v', 'w']) {
       const values: string[] = [];
       valuesByClient.set(name, values);
       const collectValues = async () => {
-        for await (const { events } of cluster.client(name).watch({ key: bytes('k') }))
+        for await (const { events } of cluster.connectClient(name).watch({ key: bytes('k') }))
           values.push(...events.map(({ kv }) => text(kv.value)));
       };
       void collectValues();
@@ -217,8 +217,8 @@ t.test('watches move away from a partitioned member, and miss no events', async 
     await cluster.wait(100);
     for (const peerName of majorityNames)
       for (const [from, to] of [
-        [cutOff, peerName],
-        [peerName, cutOff],
+        [isolatedName, peerName],
+        [peerName, isolatedName],
       ] as const)
         cluster.simulation.network.setFaults(from, to, { blocked: true });
     await cluster.wait(1_000);
@@ -311,8 +311,8 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
         t.strictSame(foreignPasswords, []);
         await t.rejects(restoreSnapshot(world, options), /has a member in it already/);
         await world.disk.writeFileAtomic('/cut', saved.subarray(0, 400));
-        const cut = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
-        await t.rejects(restoreSnapshot(world, cut), /no whole snapshot/);
+        const truncatedOptions = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
+        await t.rejects(restoreSnapshot(world, truncatedOptions), /no whole snapshot/);
       }
       await restored.startAll(newMemberNames);
       const server = restored.follower();
@@ -350,7 +350,7 @@ t.test('old history is compacted automatically, by age or number of revisions', 
 t.test("a client finds the leader from the members' responses", async (t) => {
   const cluster = await startCluster(11);
   await cluster.run(async () => {
-    const store = cluster.client('client');
+    const store = cluster.connectClient('client');
     const { header } = await store.txn(decodeTxn(txnOf(put('k', '1'))));
     t.equal((await store.range({ key: bytes('k') })).kvs[0]?.modRevision, header.revision);
     t.equal((await store.status()).role, 'leader');

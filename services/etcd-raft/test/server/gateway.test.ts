@@ -38,17 +38,17 @@ t.test('a lock has one holder, and passes to the next client on unlock or loss o
   };
   const [leaseOfA, leaseOfB] = [await grantLease(), await grantLease()];
   const key = await lock('a', leaseOfA);
-  const b = lock('b', leaseOfB);
+  const lockOfB = lock('b', leaseOfB);
   await waitForCandidates('mutex', 2);
-  const c = lock('c', 0n);
+  const lockOfC = lock('c', 0n);
   await waitForCandidates('mutex', 3);
   events.push('a unlocks');
   await member.request(lockMethods.unlock, { key });
-  await b;
+  await lockOfB;
   await waitForCandidates('mutex', 2);
   events.push("b's lease ends");
   await member.request(leaseMethods.revoke, { id: leaseOfB });
-  await c;
+  await lockOfC;
   t.strictSame(events, ['a has it', 'a unlocks', 'b has it', "b's lease ends", 'c has it']);
 });
 
@@ -86,10 +86,10 @@ t.test('after its last keep-alive, a client gets the response before the stream 
   const stream = member.openStream(leaseKeepAliveMethod);
   const responses: number[] = [];
   stream.on('data', ({ ttl }) => responses.push(ttl));
-  const closed = once(stream, 'status');
+  const finalStatus = once(stream, 'status');
   stream.write({ id });
   stream.end();
-  t.match(await closed, [{ code: 0 }]);
+  t.match(await finalStatus, [{ code: 0 }]);
   t.strictSame(responses, [60]);
 });
 

@@ -17,7 +17,7 @@ import { openSoloServer } from '../../src/server/solo.js';
 export interface GrpcMember extends GrpcClient {
   readonly server: EtcdServer;
   /** Returns a client with another certificate of the same CA. */
-  as(commonName: string, ...organizations: readonly string[]): Promise<GrpcClient>;
+  connectAs(commonName: string, ...organizations: readonly string[]): Promise<GrpcClient>;
   close(): Promise<void>;
 }
 
@@ -60,12 +60,12 @@ export async function startGrpcMember(
     const secured = credentials.createSsl(ca, key, certificate);
     const client = new Client(`localhost:${gateway.address.port}`, secured);
     clients.push(client);
-    return clientOver(client);
+    return wrapClient(client);
   };
   return {
     server,
     ...connect(tls),
-    as: async (commonName, ...organizations) => connect(await tlsOf(commonName, organizations)),
+    connectAs: async (commonName, ...organizations) => connect(await tlsOf(commonName, organizations)),
     close: async () => {
       for (const client of clients) client.close();
       await gateway.close();
@@ -74,7 +74,7 @@ export async function startGrpcMember(
   };
 }
 
-function clientOver(client: Client): GrpcClient {
+function wrapClient(client: Client): GrpcClient {
   return {
     request: ({ path, request: { encode }, response: { decode } }, request) =>
       new Promise((resolve, reject) => {

@@ -127,7 +127,7 @@ t.test('with --remote-restore a lost member stays reachable, but only for admini
     await t.resolves(callAs('system:masters', 'a', backupMethods.fence));
     await t.rejects(callAs('system:masters', 'b', backupMethods.install), /still uses its data/);
     await cluster.waitUntil(() => cluster.leaderName() !== undefined);
-    const client = cluster.client('apiserver');
+    const client = cluster.connectClient('apiserver');
     t.equal((await client.range({ key: bytes('kept') })).count, 1, 'the other members keep serving');
     await client.close();
   });
@@ -156,7 +156,7 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
   return cluster.run(async () => {
     await startWithData(cluster);
     await stageEverywhere(cluster, 'x');
-    const client = cluster.client('apiserver');
+    const client = cluster.connectClient('apiserver');
     const watch = client.watch({ key: bytes('lost'), startRevision: 1 });
     const watchError = (async () => {
       for await (const _response of watch);

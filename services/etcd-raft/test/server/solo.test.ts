@@ -54,8 +54,8 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   const store = openStore(t);
   await write(store, put('b', '0'));
   const watch = store.watch({ ...lettersRange, startRevision: 2 });
-  const big = 'x'.repeat(400 * 1024);
-  for (let index = 1; index < 40; index += 1) await write(store, put('b', `${index} ${big}`));
+  const padding = 'x'.repeat(400 * 1024);
+  for (let index = 1; index < 40; index += 1) await write(store, put('b', `${index} ${padding}`));
   const receivedNumbers: number[] = [];
   for await (const { events } of watch) {
     receivedNumbers.push(...events.map(({ kv }) => Number.parseInt(textOf(kv.value), 10)));

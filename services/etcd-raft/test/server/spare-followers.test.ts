@@ -4,7 +4,7 @@ import { makeEntries } from '../../src/raft/entries.js';
 import type { RaftMessage } from '../../src/raft/types.js';
 import { SpareFollowers } from '../../src/server/replication/spare-followers.js';
 
-const append = (to: string, index: number, bytes = 10): RaftMessage => ({
+const appendMessage = (to: string, index: number, bytes = 10): RaftMessage => ({
   from: 'a',
   to,
   term: 1,
@@ -47,7 +47,7 @@ function setUp() {
 
 t.test('a single write is sent to all followers immediately', async (t) => {
   const { spares, collectSentUntil } = setUp();
-  for (const to of ['b', 'c']) spares.send(append(to, 1));
+  for (const to of ['b', 'c']) spares.send(appendMessage(to, 1));
   t.strictSame(await collectSentUntil(1), [
     'b: entries 1 after 0, commit 0 at 0',
     'c: entries 1 after 0, commit 0 at 0',
@@ -56,8 +56,8 @@ t.test('a single write is sent to all followers immediately', async (t) => {
 
 t.test('a spare follower gets a burst of writes as one batch after 2 ms', async (t) => {
   const { spares, collectSentUntil } = setUp();
-  for (const index of [1, 2, 3, 4]) spares.send(append('c', index));
-  spares.send(append('b', 4));
+  for (const index of [1, 2, 3, 4]) spares.send(appendMessage('c', index));
+  spares.send(appendMessage('b', 4));
   t.strictSame(await collectSentUntil(1), [
     'c: entries 1 after 0, commit 0 at 0',
     'b: entries 4 after 3, commit 3 at 0',
@@ -68,7 +68,7 @@ t.test('a spare follower gets a burst of writes as one batch after 2 ms', async 
 t.test('consecutive delayed heartbeats are merged, and keep their order relative to entries', async (t) => {
   const { spares, collectSentUntil } = setUp();
   for (const round of [1, 2, 3]) spares.send(heartbeat('c', round));
-  spares.send(append('c', 1));
+  spares.send(appendMessage('c', 1));
   for (const round of [4, 5]) spares.send(heartbeat('c', round));
   t.strictSame(await collectSentUntil(10), [
     'c: heartbeat 1 at 0',
@@ -80,10 +80,10 @@ t.test('consecutive delayed heartbeats are merged, and keep their order relative
 
 t.test('urgent messages stay in order, and large messages are sent without delay', async (t) => {
   const { spares, collectSentUntil } = setUp();
-  spares.send(append('c', 1));
-  spares.send(append('c', 2));
+  spares.send(appendMessage('c', 1));
+  spares.send(appendMessage('c', 2));
   spares.send({ from: 'a', to: 'c', term: 1, type: 'timeoutNow' });
-  spares.send(append('c', 3, 100_000));
+  spares.send(appendMessage('c', 3, 100_000));
   t.strictSame(await collectSentUntil(10), [
     'c: entries 1 after 0, commit 0 at 0',
     'c: entries 2 after 1, commit 1 at 0',

@@ -2,7 +2,7 @@ import t from 'tap';
 import { MetaMap } from '../../src/mvcc/backend.js';
 import { AuthStore, type Principal } from '../../src/state/auth.js';
 import { createPasswordHasher } from '../../src/state/passwords.adapter.js';
-import { covers, mergePermissions } from '../../src/state/permissions.js';
+import { coversRange, mergePermissions } from '../../src/state/permissions.js';
 import { Tokens, tokenTtlMs } from '../../src/state/tokens.js';
 
 const key = (text: string) => new Uint8Array(Buffer.from(text));
@@ -64,9 +64,9 @@ t.test("invalid requests are refused with etcd's error messages, and change noth
     errorOf({ type: 'roleRevokePermission', role: 'r', key: key('k') }),
     'etcdserver: permission is not granted to the role',
   );
-  const backwards = { type: 'read', key: key('b'), rangeEnd: key('a') } as const;
+  const reversedRange = { type: 'read', key: key('b'), rangeEnd: key('a') } as const;
   t.equal(
-    errorOf({ type: 'roleGrantPermission', role: 'r', permission: backwards }),
+    errorOf({ type: 'roleGrantPermission', role: 'r', permission: reversedRange }),
     'etcdserver: invalid auth management',
   );
   t.equal(auth.revision, revision);
@@ -128,12 +128,12 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
 t.test('adjacent permission ranges cover a request that spans both; ranges with a gap do not', async (t) => {
   const range = (from: string, to: string) => ({ type: 'read', key: key(from), rangeEnd: key(to) }) as const;
   const { read } = mergePermissions([range('m', 'q'), range('a', 'f'), range('f', 'h'), range('n', 'o')]);
-  t.ok(covers(read, { key: key('b'), rangeEnd: key('g') }));
-  t.ok(covers(read, { key: key('m'), rangeEnd: key('q') }));
-  t.notOk(covers(read, { key: key('g'), rangeEnd: key('n') }));
-  t.notOk(covers(read, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
+  t.ok(coversRange(read, { key: key('b'), rangeEnd: key('g') }));
+  t.ok(coversRange(read, { key: key('m'), rangeEnd: key('q') }));
+  t.notOk(coversRange(read, { key: key('g'), rangeEnd: key('n') }));
+  t.notOk(coversRange(read, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
   const openEndedAccess = mergePermissions([{ type: 'readWrite', key: key('a'), rangeEnd: new Uint8Array([0]) }]);
-  t.ok(covers(openEndedAccess.write, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
+  t.ok(coversRange(openEndedAccess.write, { key: key('m'), rangeEnd: new Uint8Array([0]) }));
 });
 
 t.test('a token identifies its user at any member until it expires or is revoked', async (t) => {
@@ -192,7 +192,7 @@ t.test('logins wait in a limited queue, and cancelled ones are not hashed', asyn
   const logins = Array.from({ length: 150 }, () => hasher.matches('secret', '', cancellation.signal));
   await t.rejects(hasher.matches('secret', ''), { code: 'tooManyRequests' });
   cancellation.abort();
-  const completed = (await Promise.allSettled(logins)).filter(({ status }) => status === 'fulfilled');
-  t.equal(completed.length, 2, 'only the logins that were already being hashed finish');
+  const completedLogins = (await Promise.allSettled(logins)).filter(({ status }) => status === 'fulfilled');
+  t.equal(completedLogins.length, 2, 'only the logins that were already being hashed finish');
   t.equal(await hasher.matches('secret', ''), false);
 });

@@ -79,7 +79,7 @@ t.test('leases expire in order, a limited number at a time, also after renewals'
   leases.promote(0, 0);
   for (let id = 1n; id <= 1_200n; id += 1n) leases.grant(id, 2 + (Number(id) % 7), 0);
   for (let id = 1n; id <= 600n; id += 1n) leases.renew(id, 1_000);
-  for (let again = 0; again < 50; again += 1) leases.renew(5n, 1_000);
+  for (let renewal = 0; renewal < 50; renewal += 1) leases.renew(5n, 1_000);
   const seenIds = new Set<bigint>();
   let lastExpiryMs = 0;
   for (let turn = 0; turn < 4; turn += 1) {
@@ -87,9 +87,9 @@ t.test('leases expire in order, a limited number at a time, also after renewals'
     t.ok(due.length <= leaseLimits.revokesMax);
     for (const id of due) {
       t.notOk(seenIds.has(id));
-      const atMs = (id <= 600n ? 1_000 : 0) + (2 + (Number(id) % 7)) * 1_000;
-      t.ok(atMs >= lastExpiryMs);
-      lastExpiryMs = atMs;
+      const expiresAtMs = (id <= 600n ? 1_000 : 0) + (2 + (Number(id) % 7)) * 1_000;
+      t.ok(expiresAtMs >= lastExpiryMs);
+      lastExpiryMs = expiresAtMs;
       seenIds.add(id);
     }
   }

@@ -12,7 +12,7 @@ import { type Command, encodeEntry, type Origin } from '../../src/state/entry.js
 import { encodeMemberInfo, initialMemberId } from '../../src/state/members.js';
 import { StoreState } from '../../src/state/state-machine.js';
 
-const anonymous: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: false };
+const anonymousOrigin: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: false };
 const timers = {
   setImmediate: (callback: () => void) => {
     const immediate = setImmediate(callback);
@@ -35,7 +35,7 @@ function openState(backend: Backend = new MemoryBackend()): StoreState {
 }
 
 /** Generates pseudo-random commands with a Lehmer generator. The same seed gives the same commands. */
-function commandsOf(seed: number, count: number): readonly Command[] {
+function randomCommands(seed: number, count: number): readonly Command[] {
   let state = seed;
   const int = (max: number) => {
     state = (state * 48_271) % 0x7fffffff;
@@ -92,16 +92,16 @@ function bootstrap(state: StoreState): void {
   state.finishBatch(1);
 }
 
-function applyAll(state: StoreState, commands: readonly Command[], firstIndex: number, batch: number): void {
+function applyAll(state: StoreState, commands: readonly Command[], firstIndex: number, batchSize: number): void {
   commands.forEach((command, offset) => {
-    state.apply(firstIndex + offset, encodeEntry(command, anonymous));
-    if (offset % batch === batch - 1 || offset === commands.length - 1) state.finishBatch(firstIndex + offset);
+    state.apply(firstIndex + offset, encodeEntry(command, anonymousOrigin));
+    if (offset % batchSize === batchSize - 1 || offset === commands.length - 1) state.finishBatch(firstIndex + offset);
   });
 }
 
 t.test('the same entries give the same state, whatever the batch sizes and snapshot restores', async (t) => {
   for (let seed = 1; seed <= 12; seed += 1) {
-    const commands = commandsOf(seed * 7_919, 300);
+    const commands = randomCommands(seed * 7_919, 300);
     const uninterrupted = openState();
     bootstrap(uninterrupted);
     applyAll(uninterrupted, commands, 2, 300);
@@ -112,7 +112,7 @@ t.test('the same entries give the same state, whatever the batch sizes and snaps
     const restored = openState();
     // The restore must remove everything that the target contained.
     bootstrap(restored);
-    applyAll(restored, commandsOf(seed, 50), 2, 10);
+    applyAll(restored, randomCommands(seed, 50), 2, 10);
     await restored.restore(chunks);
     t.equal(restored.fingerprint(), interrupted.fingerprint());
     t.strictSame(restored.members.configuration, configuration);
@@ -127,7 +127,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-state-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, 'state.mdb');
-  const commands = commandsOf(77, 200);
+  const commands = randomCommands(77, 200);
   const state = openState(new LmdbBackend({ path }));
   t.equal(state.durable, undefined, 'nothing is durable yet');
   bootstrap(state);
@@ -152,7 +152,7 @@ t.test('alarms block the affected operations until they are deactivated', async 
   const state = openState();
   bootstrap(state);
   const applyCommand = (index: number, command: Command) => {
-    const result = state.apply(index, encodeEntry(command, anonymous));
+    const result = state.apply(index, encodeEntry(command, anonymousOrigin));
     state.finishBatch(index);
     return result.type === 'refused' ? result.error.message : result.type;
   };
@@ -164,20 +164,20 @@ t.test('alarms block the affected operations until they are deactivated', async 
       failure: [],
     }),
   });
-  const alarm = (action: 'activate' | 'deactivate', type: 'noSpace' | 'corrupt' | 'none'): Command => ({
+  const alarmCommand = (action: 'activate' | 'deactivate', type: 'noSpace' | 'corrupt' | 'none'): Command => ({
     type: 'alarm',
     action,
     alarm: type,
     memberId: action === 'activate' ? (ids[0] ?? '') : '0'.repeat(16),
   });
   t.equal(applyCommand(2, put('a')), 'txn');
-  applyCommand(3, alarm('activate', 'noSpace'));
+  applyCommand(3, alarmCommand('activate', 'noSpace'));
   t.equal(applyCommand(4, put('a')), 'etcdserver: mvcc: database space exceeded');
   t.equal(applyCommand(5, { type: 'leaseGrant', id: 1n, ttl: 5 }), 'etcdserver: mvcc: database space exceeded');
   t.equal(applyCommand(6, { type: 'compact', revision: 2 }), 'done');
-  applyCommand(7, alarm('activate', 'corrupt'));
+  applyCommand(7, alarmCommand('activate', 'corrupt'));
   t.equal(applyCommand(8, { type: 'compact', revision: 3 }), 'etcdserver: corrupt cluster');
-  applyCommand(9, alarm('deactivate', 'none'));
+  applyCommand(9, alarmCommand('deactivate', 'none'));
   t.strictSame(state.alarms.list(), []);
   t.equal(applyCommand(10, put('a')), 'txn');
 });

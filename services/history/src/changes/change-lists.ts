@@ -66,10 +66,10 @@ export async function listDifferences(log: ChangeLog, query: Query): Promise<Dif
     .flatMap(([, { first, last }]): DifferenceList['differences'] => {
       const { group, resource, namespace, name } = last;
       const exists = [first.type !== 'created', last.type !== 'deleted'];
-      const [atFrom, atTo] = fromRevision <= to ? exists : exists.reverse();
-      if (!atFrom && !atTo) return [];
+      const [existsAtFrom, existsAtTo] = fromRevision <= to ? exists : exists.reverse();
+      if (!existsAtFrom && !existsAtTo) return [];
       return [
-        { group, resource, namespace, name, type: atFrom ? (atTo ? 'updated' : 'deleted') : 'created' },
+        { group, resource, namespace, name, type: existsAtFrom ? (existsAtTo ? 'updated' : 'deleted') : 'created' },
       ];
     });
   return { differences };

@@ -44,7 +44,7 @@ export const tags = {
   namespace: (namespace: string) => `namespace ${namespace}`,
   resource: (resource: string) => `resource ${resource}`,
   /** The uid or the name of the object that an Event is about. */
-  about: (value: string) => `about ${value}`,
+  involvedObject: (value: string) => `about ${value}`,
 };
 
 /**
@@ -143,6 +143,6 @@ function tagsOf(record: StoredChange): string[] {
     tags.namespace(change.namespace),
     tags.resource(change.resource),
     ...(change.isRollout ? [tags.rollout] : []),
-    ...[uid, name].flatMap((value) => (typeof value === 'string' ? [tags.about(value)] : [])),
+    ...[uid, name].flatMap((value) => (typeof value === 'string' ? [tags.involvedObject(value)] : [])),
   ];
 }

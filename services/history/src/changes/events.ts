@@ -22,7 +22,7 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
   const latest = new Latest<EventList['events'][number]>(readLimit(fields, eventsMax));
   const isVisible = await createAccessCheck(reader, { group: '', resource: 'events', namespace });
   const uidOrName = objectFilter.uid ?? objectFilter.name;
-  const tag = uidOrName === undefined ? tags.resource('events') : tags.about(uidOrName);
+  const tag = uidOrName === undefined ? tags.resource('events') : tags.involvedObject(uidOrName);
   const cutoffMs = () => latest.cutoffMs;
   for await (const storedChange of log.search({ ...readPeriod(fields), tags: [tag], cutoffMs, signal })) {
     const { change, line } = storedChange;

@@ -3,7 +3,7 @@ import { type ApiTransport, keyOf } from '@kubelab/client';
 import type { Change } from '@kubelab/history/changes';
 import type { LastKnownObjects, LastKnownQuery } from '@kubelab/history/last-known';
 import { limits, WireError } from '@kubelab/wire';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import type { Recorder, RecorderContext, Source } from '../recorder.js';
 import { readString } from '../request-fields.js';
 import { type ChangeLog, recordOf, tags } from './change-log.js';
@@ -14,7 +14,7 @@ const responseBytesMax = 6 * 2 ** 20;
  * Two writes within this interval are ordered by revision. Writes that are further apart are ordered by time,
  * because restoring a backup lowers the revision.
  */
-const concurrentMs = 60_000;
+const revisionOrderWindowMs = 60_000;
 
 const isApiserver = ({ name }: Source) => name.startsWith('apiserver');
 
@@ -40,7 +40,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
       snapshots.invalidate();
       lostMs = Math.max(lostMs, lastContactMs(event === 'silent' ? limits.silenceMaxMs : 0));
     });
-    await aborted(source.over);
+    await waitForAbort(source.over);
     stop();
   });
   const backgroundTasks = Promise.all([following, snapshots.run()]);
@@ -56,11 +56,11 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
         const query = { group, resource, namespace: namespace || undefined };
         await reader.require({ verb: 'list', ...query });
         const snapshot = snapshots.get(query);
-        const connected = sources.list().filter((source) => isApiserver(source) && source.client.connected);
-        const contactMs = Math.max(lostMs, ...connected.map(({ client }) => lastContactMs(client.silentMs)));
+        const connectedApiservers = sources.list().filter((source) => isApiserver(source) && source.client.connected);
+        const contactAtMs = Math.max(lostMs, ...connectedApiservers.map(({ client }) => lastContactMs(client.silentMs)));
         return {
           items: await replay(changes, snapshot, query, signal),
-          asOfMs: contactMs || changes.log.newestMs,
+          asOfMs: contactAtMs || changes.log.newestMs,
           lastWriteMs: changes.log.newestMs,
           isComplete: snapshots.isComplete(query),
         };
@@ -77,7 +77,7 @@ type Version = Pick<Change, 'revision' | 'timeMs'>;
 function isNewer(version: Version, other: Version | undefined): boolean {
   if (other === undefined) return true;
   const laterMs = version.timeMs - other.timeMs;
-  return Math.abs(laterMs) > concurrentMs ? laterMs > 0 : version.revision > other.revision;
+  return Math.abs(laterMs) > revisionOrderWindowMs ? laterMs > 0 : version.revision > other.revision;
 }
 
 async function replay(

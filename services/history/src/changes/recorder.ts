@@ -10,7 +10,7 @@ import { listSpans, listTraces } from './traces.js';
 
 // Each log's fraction of the history service's disk budget. Routine spans belong to traces that only read,
 // check access or renew Leases; all other spans are notable.
-const changesShare = 0.17;
+const changesDiskShare = 0.17;
 const notableSpansShare = 0.09;
 const routineSpansShare = 0.01;
 
@@ -25,7 +25,7 @@ export async function recordChanges({
 }: RecorderContext): Promise<Recorder & { readonly changes: ChangeLog }> {
   const openLog = async <Head extends TaggedHead>(name: string, share: number) =>
     new TaggedLog(world, await folder.openLog<Head>(name, share));
-  const changes = new ChangeLog(await openLog<ChangeHead>('changes', changesShare));
+  const changes = new ChangeLog(await openLog<ChangeHead>('changes', changesDiskShare));
   const spans = new SpanLog({
     notable: await openLog<SpanHead>('spans', notableSpansShare),
     routine: await openLog<SpanHead>('routine-spans', routineSpansShare),

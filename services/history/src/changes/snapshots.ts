@@ -2,7 +2,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { ApiError, type KindInfo, type KubeObject, objectPath, qualifiedResource } from '@kubelab/api';
 import { type ApiTransport, toApiError } from '@kubelab/client';
 import { withoutCredentials } from '@kubelab/telemetry/redaction';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import { listedKinds } from '../diagnosis/evidence.js';
 import type { RecorderContext } from '../recorder.js';
 import type { ChangeLog } from './change-log.js';
@@ -50,7 +50,7 @@ export class Snapshots {
   readonly #context: RecorderContext;
   readonly #api: ApiTransport;
   readonly #changes: ChangeLog;
-  readonly #byResource = new Map<string, Snapshot>();
+  readonly #snapshotsByResource = new Map<string, Snapshot>();
   readonly #lastRevisions = new Map<string, number>();
   /**
    * When each kind must be listed again, on the monotonic clock. A kind without an entry has not changed
@@ -72,7 +72,7 @@ export class Snapshots {
   }
 
   get(kind: Pick<KindInfo, 'group' | 'resource'>): Snapshot | undefined {
-    return this.#byResource.get(qualifiedResource(kind));
+    return this.#snapshotsByResource.get(qualifiedResource(kind));
   }
 
   /** Whether the snapshot and the change log together contain all objects of the kind. */
@@ -93,7 +93,7 @@ export class Snapshots {
     const { world, stopping } = this.#context;
     this.invalidate();
     while (!stopping.aborted) {
-      await world.timers.sleep(checkEveryMs, stopping).catch(() => aborted(stopping));
+      await world.timers.sleep(checkEveryMs, stopping).catch(() => waitForAbort(stopping));
       await this.#refresh();
     }
   }
@@ -104,7 +104,7 @@ export class Snapshots {
       if (stopping.aborted || dueMs > world.clock.monotonicMs()) continue;
       this.#dueMs.delete(kind);
       try {
-        this.#byResource.set(qualifiedResource(kind), await this.#takeSnapshot(kind));
+        this.#snapshotsByResource.set(qualifiedResource(kind), await this.#takeSnapshot(kind));
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         telemetry.log.debug({ resource: kind.resource, reason: error.message }, 'cannot take a snapshot');

@@ -39,10 +39,10 @@ export class SpanLog implements LaneSink {
   }
 
   cursor(source: string): Cursor | undefined {
-    const [a, b] = [this.notable.cursor(source), this.routine.cursor(source)];
-    if (a === undefined || b === undefined) return a ?? b;
+    const [notableCursor, routineCursor] = [this.notable.cursor(source), this.routine.cursor(source)];
+    if (notableCursor === undefined || routineCursor === undefined) return notableCursor ?? routineCursor;
     // Return the later cursor: compare the source's runs first, and then the positions within a run.
-    return (Number(a.run) - Number(b.run) || a.last - b.last) > 0 ? a : b;
+    return (Number(notableCursor.run) - Number(routineCursor.run) || notableCursor.last - routineCursor.last) > 0 ? notableCursor : routineCursor;
   }
 
   async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 
 /** With 5,000 different tags in a segment, the false positive rate is about 1 in 800. */
-const bits = 2 ** 17;
+const filterBits = 2 ** 17;
 const probes = 3;
 
 export function hashOf(tag: string): number {
@@ -13,10 +13,10 @@ export function hashOf(tag: string): number {
  * Searches use it to skip segments that cannot match.
  */
 export class TagFilter {
-  readonly #bytes = new Uint8Array(bits / 8);
+  readonly #bytes = new Uint8Array(filterBits / 8);
 
-  constructor(blocks: readonly (readonly number[])[]) {
-    for (const hashes of blocks) for (const hash of hashes) this.#add(hash);
+  constructor(hashesByBlock: readonly (readonly number[])[]) {
+    for (const hashes of hashesByBlock) for (const hash of hashes) this.#add(hash);
   }
 
   mayHave(hash: number): boolean {
@@ -37,5 +37,5 @@ export class TagFilter {
 
 /** Derives several positions from one hash (Kirsch and Mitzenmacher, "Less hashing, same performance"). */
 function bitOf(hash: number, probe: number): number {
-  return (hash + probe * ((hash >>> 16) | 1)) % bits;
+  return (hash + probe * ((hash >>> 16) | 1)) % filterBits;
 }

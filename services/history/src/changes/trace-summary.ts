@@ -8,7 +8,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
  */
 const namesMax = 50;
 /** Write conflicts are common and are retried, so they do not count as errors. */
-const conflictErrors = /^(a condition did not hold|Operation cannot be fulfilled)/;
+const conflictPattern = /^(a condition did not hold|Operation cannot be fulfilled)/;
 const subjectAttributes = ['k8s.object', 'url.path', 'k8s.pod.name', 'kubelab.store.key'];
 
 /** Returns a summary for each trace that the spans belong to. */
@@ -45,7 +45,7 @@ function summaryOf(span: SpanRecord): TraceSummary {
  * common while pods start.
  */
 function errorOf({ error, attributes }: SpanRecord): string | undefined {
-  if (error !== '' && !conflictErrors.test(error)) return error;
+  if (error !== '' && !conflictPattern.test(error)) return error;
   const reason = attributes['kubelab.warning'];
   return reason === undefined || reason === 'Unhealthy' ? undefined : `Warning ${reason}`;
 }

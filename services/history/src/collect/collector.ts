@@ -1,7 +1,7 @@
 import { type JournalHead, journalMethod } from '@kubelab/component';
 import { type Lane, lanes } from '@kubelab/telemetry';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
-import { aborted, type World } from '@kubelab/world';
+import { waitForAbort, type World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { LaneSink, Source } from '../recorder.js';
 import type { DataFolder } from '../storage/data-folder.js';
@@ -29,7 +29,7 @@ export interface CollectorDependencies {
  * until the source's signal aborts. Each kind of record has a sink, whose cursor determines where a new
  * connection resumes.
  */
-export async function collect(
+export async function collectJournal(
   dependencies: CollectorDependencies,
   { name, client, over }: Source,
 ): Promise<void> {
@@ -45,7 +45,7 @@ export async function collect(
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'unavailable') pauseMs = reconnectMs;
     }
-    await world.timers.sleep(pauseMs, over).catch(() => aborted(over));
+    await world.timers.sleep(pauseMs, over).catch(() => waitForAbort(over));
   }
 }
 
@@ -73,7 +73,7 @@ async function store(
     // Report how far this source's incident timeline steps may lag. A component sends steps before other
     // records, so only the current batch can delay them.
     progress.markWaiting(source, lane === 'steps' ? fromMs : toMs);
-    const isStored = await folder.attempt(async () => {
+    const isStored = await folder.tryWrite(async () => {
       await sinks[lane]?.append({ fromMs, toMs, cursor }, payload);
       if (dropped > 0) await gaps.add({ source, lane, count: dropped, timeMs: fromMs });
     });

@@ -1,5 +1,5 @@
 import { dialWire, type MayChange, PerEntry, type WireContext } from '@kubelab/wire';
-import { type Address, aborted, type TlsMaterial } from '@kubelab/world';
+import { type Address, waitForAbort, type TlsMaterial } from '@kubelab/world';
 import type { Source, Sources } from '../recorder.js';
 
 type Listener = Parameters<Source['follow']>[0];
@@ -34,7 +34,7 @@ export function dialSources(
       };
       sourceListeners.add(startTask);
       for (const source of sources.values()) startTask(source);
-      await aborted(stopping);
+      await waitForAbort(stopping);
       await Promise.all(activeTasks);
     },
   };

@@ -1,7 +1,7 @@
 import type { Service } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { because, finding, get, refOf } from './findings.js';
+import { prependSymptom, finding, get, refOf } from './findings.js';
 
 /**
  * Diagnoses a Service of type ExternalName. If it points to another Service in the cluster, checks that the
@@ -20,9 +20,9 @@ export async function diagnoseAlias(evidence: Evidence, service: Service): Promi
     fields: /^spec\.(type|externalName)$/,
     creation: 'never',
   });
-  return because(
+  return prependSymptom(
     ref,
     'cannot be resolved',
-    because(ref, text, finding('broken', target, 'does not exist', changes.slice(-1))),
+    prependSymptom(ref, text, finding('broken', target, 'does not exist', changes.slice(-1))),
   );
 }

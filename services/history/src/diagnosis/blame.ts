@@ -23,7 +23,7 @@ export interface Suspect extends Scope {
   /** Edits after this time are ignored, because they followed the failure and may be attempts to fix it. */
   readonly untilMs?: number | undefined;
   /** An edit is ruled out if its workload was healthy for longer than this after the edit. Default: 0. */
-  readonly clearedAfterMs?: number;
+  readonly ruledOutAfterMs?: number;
   /** Every object was created once, so by default a creation counts only if nothing else is found. */
   readonly creation?: 'counts' | 'never';
   readonly isInferred?: boolean;
@@ -96,7 +96,7 @@ function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange
     // the real cause.
     if ((type === 'updated' && before === undefined) || timeMs < (suspect.sinceMs ?? 0)) break;
     const isCleared =
-      edit.workedMs > (suspect.clearedAfterMs ?? 0) || (type === 'created' && suspect.creation === 'never');
+      edit.workedMs > (suspect.ruledOutAfterMs ?? 0) || (type === 'created' && suspect.creation === 'never');
     if (!isCleared && timeMs <= (suspect.untilMs ?? timeMs) && did(before, after)) {
       const hasFields = type === 'updated' || (type === 'created' && suspect.fields !== undefined);
       const fields = hasFields

@@ -1,8 +1,8 @@
 import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
-import { chainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
+import { claimChainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, finding, get, refOf, warningOf, worst } from './findings.js';
+import { prependSymptom, finding, get, refOf, warningOf, worst } from './findings.js';
 import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
 import { kubectlArgsOf } from './words.js';
@@ -50,7 +50,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const needed = { kind, namespace: '', name: volumeName || storageClassName };
   const classOrVolume = await get(evidence, kind, needed);
   if (needed.name !== '' && classOrVolume === undefined)
-    return because(ref, 'is not bound', await diagnoseMissing(evidence, needed, ref));
+    return prependSymptom(ref, 'is not bound', await diagnoseMissing(evidence, needed, ref));
   const warning = await warningOf(evidence, claim, /Failed|Mismatch/);
   if (warning !== undefined || classOrVolume === undefined) {
     const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';
@@ -87,13 +87,13 @@ export async function diagnoseClaims(
 ): Promise<Finding | undefined> {
   if (claimNamesOf(pod).length === 0) return undefined;
   const { namespace } = source;
-  const chains = chainsOf(pod, {
+  const volumeChains = claimChainsOf(pod, {
     claims: await evidence.list('PersistentVolumeClaim', namespace),
     volumes: await evidence.list('PersistentVolume'),
     attachments: await evidence.list('VolumeAttachment'),
   });
   const findings: Finding[] = [];
-  for (const chain of chains) {
+  for (const chain of volumeChains) {
     const ref = { kind: 'PersistentVolumeClaim', namespace, name: chain.name };
     const claimFinding = await (chain.claim
       ? diagnoseClaim(evidence, chain.claim)

@@ -13,11 +13,11 @@ const objectsMax = 20;
  * first, as possible causes of a failure. A change is included even if the pods were ready after it, because
  * a misconfigured program often stays ready.
  */
-export async function configurationChanges(
+export async function findConfigChanges(
   evidence: Evidence,
   pods: readonly Pod[],
 ): Promise<ObjectChange[]> {
-  const byName = new Map<string, Suspect>();
+  const suspectsByName = new Map<string, Suspect>();
   for (const pod of pods) {
     const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
     const templateSuspect = {
@@ -28,15 +28,15 @@ export async function configurationChanges(
       templateSuspect,
       ...containers.flatMap((container) => configEditSuspects(pod, container)),
     ])
-      byName.set(nameOf(suspect), suspect);
+      suspectsByName.set(nameOf(suspect), suspect);
   }
-  const suspects = [...byName.values()].slice(0, objectsMax).map(async (suspect): Promise<Suspect> => {
+  const suspects = [...suspectsByName.values()].slice(0, objectsMax).map(async (suspect): Promise<Suspect> => {
     // The creation of a ConfigMap or Secret counts as a change only if the object was deleted and recreated.
     const isReplaced =
       /^(ConfigMap|Secret)$/.test(suspect.kind) &&
       (await evidence.edits(suspect)).some(({ change }) => change.type === 'deleted');
     const creation = isReplaced ? 'counts' : 'never';
-    return { ...suspect, creation, clearedAfterMs: Number.POSITIVE_INFINITY, isInferred: true };
+    return { ...suspect, creation, ruledOutAfterMs: Number.POSITIVE_INFINITY, isInferred: true };
   });
   const changes = await blame(evidence, ...(await Promise.all(suspects)));
   return changes.map((change) => ({ ...change, isCircumstantial: true }));

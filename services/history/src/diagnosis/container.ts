@@ -1,7 +1,7 @@
 import type { Probe } from '@kubelab/api';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Finding } from './contract.js';
-import { because, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
+import { prependSymptom, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
 import { listeningOn } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
 import { startupGraceMs } from './on-time.js';
@@ -35,7 +35,7 @@ export async function diagnoseContainer(context: ContainerCase): Promise<Finding
   if (reason.startsWith('CreateContainer')) {
     const text = `cannot create its container ${container.name}`;
     const settings = await diagnoseConfigError(evidence, message, source);
-    if (settings !== undefined) return because(ref, text, settings);
+    if (settings !== undefined) return prependSymptom(ref, text, settings);
     const suspect = { ...source, fields: new RegExp(programFields), isInferred: true };
     return finding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
   }
@@ -112,9 +112,9 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
     lastLogLine:
       output.length > logLineLengthMax ? `${output.slice(0, logLineLengthMax)}...` : output || undefined,
   });
-  const inferredSuspect = (fields: string, clearedAfterMs = steadyMs) => ({
+  const inferredSuspect = (fields: string, ruledOutAfterMs = steadyMs) => ({
     ...containerSuspect(context, fields),
-    clearedAfterMs,
+    ruledOutAfterMs,
     isInferred: true,
   });
   if (reason === 'StartError' || exitCode === undefined)
@@ -211,7 +211,7 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   const symptom =
     sockets === ''
       ? finding(state, ref, text, changes)
-      : because(ref, text, finding(state, ref, sockets, changes));
+      : prependSymptom(ref, text, finding(state, ref, sockets, changes));
   return explainProgram(context, markExpected(symptom, isFirstStart && !isLate), {
     output: `${warning.message} ${sockets}`,
     sinceMs: startedMs,

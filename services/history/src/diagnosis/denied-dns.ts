@@ -2,7 +2,7 @@ import type { Pod, Service } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
-import { because, finding, probablyBecause, refOf, timeOf } from './findings.js';
+import { prependSymptom, finding, probablyBecause, refOf, timeOf } from './findings.js';
 import { sameMomentMs, socketsOf, staleMs } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 
@@ -40,7 +40,7 @@ export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<F
   const hasCutOff = timeOf(pod.metadata.creationTimestamp) + sameMomentMs < change.timeMs;
   // The policies of one manifest arrive one by one, so the first queries may be denied by accident.
   if (!hasCutOff || query.timeMs < change.timeMs + sameMomentMs) return undefined;
-  return { ...because(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };
+  return { ...prependSymptom(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };
 }
 
 /**

@@ -63,7 +63,7 @@ export async function lastChange(
     namespace,
     name,
     creation: 'counts' as const,
-    clearedAfterMs: Number.POSITIVE_INFINITY,
+    ruledOutAfterMs: Number.POSITIVE_INFINITY,
   }));
   return (await blame(evidence, ...suspects)).at(-1);
 }

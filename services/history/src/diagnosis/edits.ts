@@ -1,7 +1,7 @@
 import { deepEqual, isKubeObject, type KubeObject } from '@kubelab/api';
 import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import { timeOf } from './findings.js';
-import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.js';
+import { podCountsOf, is, isComplete, isReady, isWorkload } from './workload-state.js';
 
 /**
  * Converts recorded writes to edits, skipping status updates and heartbeats. Each edit has the object before
@@ -14,7 +14,7 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
   /**
    * Revisions of status updates whose spec has changed, which means that an earlier edit was not recorded.
    */
-  const afterLostEdit = new Set<number>();
+  const revisionsAfterGap = new Set<number>();
   for (const { revision, previous, uid, object } of records) {
     // A heartbeat record carries no object, so the previous state still applies.
     if (!isKubeObject(object)) stateByRevision.set(revision, stateByRevision.get(previous));
@@ -22,7 +22,7 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
       const { managedFields: _, ...metadata } = object.metadata;
       stateByRevision.set(revision, { ...object, metadata });
       if (!stateByRevision.has(previous) && !deepEqual(latest.get(uid)?.spec, object.spec))
-        afterLostEdit.add(revision);
+        revisionsAfterGap.add(revision);
       latest.set(uid, object);
     }
   }
@@ -37,7 +37,7 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
     const state = stateByRevision.get(change.revision);
     const { endMs, workedMs } = healthyPeriods.get(uid) ?? { endMs: nowMs, workedMs: 0 };
     const isEdit =
-      (change.subresource !== 'status' || afterLostEdit.has(change.revision)) && heartbeats === undefined;
+      (change.subresource !== 'status' || revisionsAfterGap.has(change.revision)) && heartbeats === undefined;
     const before = type === 'deleted' ? state : stateByRevision.get(change.previous);
     if (isEdit) edits.push({ change, before, after: type === 'deleted' ? undefined : state, workedMs });
     if (isHealthy(state)) healthyPeriods.set(uid, { endMs, workedMs: Math.max(workedMs, endMs - timeMs, 1) });
@@ -52,5 +52,5 @@ function isHealthy(object: KubeObject | undefined): boolean {
   if (is('Pod', object)) return isReady(object);
   if (is('CronJob', object))
     return timeOf(object.status?.lastSuccessfulTime) >= timeOf(object.status?.lastScheduleTime);
-  return isWorkload(object) && isComplete(object) && countsOf(object).wanted > 0;
+  return isWorkload(object) && isComplete(object) && podCountsOf(object).wanted > 0;
 }

@@ -70,14 +70,14 @@ export function gatherEvidence(
   options: { readonly readsSecrets?: boolean } = {},
 ): Evidence {
   const responses = new Map<string, Promise<unknown>>();
-  const cached = <T>(key: string, fetch: () => Promise<T>): Promise<T> => {
+  const fetchOnce = <T>(key: string, fetch: () => Promise<T>): Promise<T> => {
     if (!responses.has(key)) responses.set(key, fetch());
     return responses.get(key) as Promise<T>;
   };
   const raw: Omit<Evidence, 'redactOutput'> = {
     nowMs,
     list: <Kind extends keyof ObjectsByKind>(kind: Kind, namespace = '') =>
-      cached(`list ${kind} ${namespace}`, async () => {
+      fetchOnce(`list ${kind} ${namespace}`, async () => {
         const options = {
           namespace: namespace || undefined,
           fieldSelector: kind === 'Event' ? 'type=Warning' : undefined,
@@ -87,13 +87,13 @@ export function gatherEvidence(
       }),
     edits: ({ kind, namespace, name }) => {
       const { group, resource } = lookUpKind(kind);
-      return cached(`edits ${kind} ${namespace} ${name}`, () =>
+      return fetchOnce(`edits ${kind} ${namespace} ${name}`, () =>
         recorded.edits({ group, resource, namespace, name }),
       );
     },
-    traffic: (service) => cached(`traffic ${service}`, () => recorded.traffic(service)),
-    sockets: (namespace) => cached(`sockets ${namespace}`, () => recorded.sockets(namespace)),
-    failedConnections: () => cached('failedConnections', recorded.failedConnections),
+    traffic: (service) => fetchOnce(`traffic ${service}`, () => recorded.traffic(service)),
+    sockets: (namespace) => fetchOnce(`sockets ${namespace}`, () => recorded.sockets(namespace)),
+    failedConnections: () => fetchOnce('failedConnections', recorded.failedConnections),
     lastLogLine: recorded.lastLogLine,
     secretType: async ({ namespace, name }) => {
       if (!options.readsSecrets) return undefined;

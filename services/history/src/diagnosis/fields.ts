@@ -20,10 +20,10 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
   }));
   const visit = (field: string, oldValue: unknown, newValue: unknown): void => {
     if (ignoredFields.test(field) || deepEqual(oldValue, newValue)) return;
-    const [a, b] = [partsOf(oldValue), partsOf(newValue)];
-    if (a !== undefined && b !== undefined && !atomicFields.test(field)) {
-      for (const pathSegment of new Set([...a.keys(), ...b.keys()]))
-        visit(field === '' ? pathSegment.slice(1) : `${field}${pathSegment}`, a.get(pathSegment), b.get(pathSegment));
+    const [oldChildren, newChildren] = [partsOf(oldValue), partsOf(newValue)];
+    if (oldChildren !== undefined && newChildren !== undefined && !atomicFields.test(field)) {
+      for (const pathSegment of new Set([...oldChildren.keys(), ...newChildren.keys()]))
+        visit(field === '' ? pathSegment.slice(1) : `${field}${pathSegment}`, oldChildren.get(pathSegment), newChildren.get(pathSegment));
     } else if (!field.endsWith('].name')) {
       const isSecret = isHiddenInReports(change.kind, field, [oldValue, newValue]);
       const displayValue = (value: unknown) =>

@@ -27,7 +27,7 @@ export function finding(
  * Extends the finding `cause` with its effect: `text`, a statement about `subject`, becomes the first link of
  * the chain. `changes` are blamed in addition to the changes of `cause`.
  */
-export function because(
+export function prependSymptom(
   subject: Ref,
   text: string,
   cause: Finding,

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { Finding } from './contract.js';
 import { finding, markExpected, refOf } from './findings.js';
 import { kubectlArgsOf } from './words.js';
-import { countsOf, type Workload } from './workload-state.js';
+import { podCountsOf, type Workload } from './workload-state.js';
 
 /* Diagnoses StatefulSet and DaemonSet rollouts that do not continue without manual action. */
 
@@ -12,7 +12,7 @@ import { countsOf, type Workload } from './workload-state.js';
  */
 export function diagnoseStrategy(workload: Workload): Finding | undefined {
   const { type, rollingUpdate: { partition = 0 } = {} } = workload.spec?.updateStrategy ?? {};
-  const { wanted, ready, updated } = countsOf(workload);
+  const { wanted, ready, updated } = podCountsOf(workload);
   const isOnDelete = type === 'OnDelete';
   if (ready < wanted || updated >= wanted || (!isOnDelete && updated < wanted - partition)) return undefined;
   const ref = refOf(workload);

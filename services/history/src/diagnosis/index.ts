@@ -1,6 +1,6 @@
 // The exports of the diagnosis engine, which explains why an object does not work. `kubelab why` uses them.
 
-export { configurationChanges } from './configuration.js';
+export { findConfigChanges } from './configuration.js';
 export type {
   Dependency,
   DependencyList,
@@ -17,7 +17,7 @@ export { servicesNamedBy } from './dependencies.js';
 export { diagnose, diagnosedKinds, lastChange, type Target } from './diagnose.js';
 export { readyCount, serviceOf } from './endpoints.js';
 export { gatherEvidence, type RecordedEvidence } from './evidence.js';
-export { because, finding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
+export { prependSymptom, finding, get, isProblem, probablyBecause, refOf, worst } from './findings.js';
 export { listeningOn } from './listening.js';
 export { diagnoseNotReady } from './node.js';
 export {
@@ -31,5 +31,5 @@ export { diagnoseDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
 export { backendsOf, hasOtherController, portOf } from './routes.js';
 export { withStrandedClients } from './stranded-clients.js';
-export { formatAction, counted, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from './words.js';
+export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, remedyOf } from './words.js';
 export { controllerOf, is, selects, sourceOf } from './workload-state.js';

@@ -1,30 +1,30 @@
 import type { Ingress, IngressServiceBackend } from '@kubelab/api';
 import { blame } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, finding, get, refOf } from './findings.js';
+import { prependSymptom, finding, get, refOf } from './findings.js';
 import { diagnoseMissing } from './missing.js';
 import { backendsOf, hasOtherController, hasPort, portOf } from './routes.js';
 import { diagnoseService } from './service.js';
 
 /** A controller has this long to publish the address of an Ingress that has moved to its class. */
-const adoptionMs = 30_000;
+const addressTimeoutMs = 30_000;
 
 /** Checks an Ingress's class, backend Services and TLS Secrets, and returns a finding for each problem. */
 export async function diagnoseIngress(evidence: Evidence, ingress: Ingress): Promise<Finding[]> {
   const ref = refOf(ingress);
   const classFinding = await diagnoseClass(evidence, ingress);
   const findings: Finding[] = classFinding
-    ? [{ ...because(ref, 'has no controller', classFinding), symptom: 'noRoute' }]
+    ? [{ ...prependSymptom(ref, 'has no controller', classFinding), symptom: 'noRoute' }]
     : [];
   for (const backend of backendsOf(ingress)) {
     for (const cause of await diagnoseBackend(evidence, ref, backend)) {
       if (cause.state !== 'works')
-        findings.push(because(ref, `has a problem with its backend ${backend.name}`, cause));
+        findings.push(prependSymptom(ref, `has a problem with its backend ${backend.name}`, cause));
     }
   }
   for (const name of new Set(ingress.spec?.tls?.flatMap(({ secretName }) => secretName || []))) {
     const cause = await diagnoseCertificate(evidence, ingress, { ...ref, kind: 'Secret', name });
-    if (cause !== undefined) findings.push(because(ref, 'cannot serve its TLS certificate', cause));
+    if (cause !== undefined) findings.push(prependSymptom(ref, 'cannot serve its TLS certificate', cause));
   }
   return findings.length > 0 ? findings : [finding('works', ref, 'has ready endpoints for all its backends')];
 }
@@ -34,18 +34,18 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
   const ref = refOf(ingress);
   const name =
     ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
-  const classEdit = { ...ref, fields: /ingressClassName/ };
-  if (!name) return finding('broken', ref, 'has no ingress class', await blame(evidence, classEdit));
+  const classSuspect = { ...ref, fields: /ingressClassName/ };
+  if (!name) return finding('broken', ref, 'has no ingress class', await blame(evidence, classSuspect));
   const classRef = { kind: 'IngressClass', namespace: '', name };
   const ingressClass = await get(evidence, 'IngressClass', classRef);
   if (ingressClass === undefined) return diagnoseMissing(evidence, classRef, ref);
   const { controller = '' } = ingressClass.spec ?? {};
   if (controller.startsWith('kubelab.dev/')) return undefined;
   // Some controllers never publish an address, so its absence matters only after a change of the class.
-  const [change] = await blame(evidence, { ...classEdit, creation: 'never', isInferred: true });
+  const [change] = await blame(evidence, { ...classSuspect, creation: 'never', isInferred: true });
   if (change === undefined) return undefined;
   const text = `names the controller ${controller}, which has not published an address for the Ingress`;
-  return finding(evidence.nowMs - change.timeMs > adoptionMs ? 'broken' : 'waiting', classRef, text, [change]);
+  return finding(evidence.nowMs - change.timeMs > addressTimeoutMs ? 'broken' : 'waiting', classRef, text, [change]);
 }
 
 async function diagnoseCertificate(

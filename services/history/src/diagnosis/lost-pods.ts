@@ -1,6 +1,6 @@
 import { isKubeObject, type Service } from '@kubelab/api';
 import type { Evidence, Finding, ObjectChange } from './contract.js';
-import { because, conditionOf, finding, get, refOf, timeOf } from './findings.js';
+import { prependSymptom, conditionOf, finding, get, refOf, timeOf } from './findings.js';
 import { diagnoseNotReady } from './node.js';
 import { diagnosePod } from './pod.js';
 import { controllerOf, is, selects } from './workload-state.js';
@@ -44,7 +44,7 @@ export async function diagnoseLostPod(
     // after the node has recovered.
     const isFault = disruption.reason === 'DeletionByPodGC' || undefined;
     return failure
-      ? because(ref, text, failure)
+      ? prependSymptom(ref, text, failure)
       : { ...finding(isBare ? 'broken' : 'waiting', ref, text), remedy, isFault };
   }
   if (isBare) return undefined;

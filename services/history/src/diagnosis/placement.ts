@@ -1,7 +1,7 @@
 import { type KubeObject, type Pod, compileRequiredAffinity, tolerates } from '@kubelab/api';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, conditionOf, finding, markExpected, refOf } from './findings.js';
+import { prependSymptom, conditionOf, finding, markExpected, refOf } from './findings.js';
 import { customTaints, diagnoseNotReady } from './node.js';
 import { isNew } from './on-time.js';
 import { is } from './workload-state.js';
@@ -50,7 +50,7 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);
   const matches = compileRequiredAffinity(pod) ?? (() => true);
-  const admits = (node: KubeObject | undefined) =>
+  const isEligibleNode = (node: KubeObject | undefined) =>
     is('Node', node) &&
     matches(node) &&
     node.spec?.unschedulable !== true &&
@@ -58,20 +58,20 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
       pod.spec?.tolerations?.some((toleration) => tolerates(toleration, taint)),
     );
   const nodes = await evidence.list('Node');
-  const [nodeFinding] = nodes.filter(admits).flatMap((node) => diagnoseNotReady(node) ?? []);
+  const [nodeFinding] = nodes.filter(isEligibleNode).flatMap((node) => diagnoseNotReady(node) ?? []);
   // The pod might fit on the node that has failed, so no change is blamed.
-  if (nodeFinding !== undefined) return because(ref, text, nodeFinding);
+  if (nodeFinding !== undefined) return prependSymptom(ref, text, nodeFinding);
   const fieldPattern = reasons.flatMap(([pattern, field]) => (pattern.test(text) ? [field] : [])).join('|');
   const workloadChanges =
     fieldPattern === ''
       ? []
       : await blame(evidence, { ...source, fields: new RegExp(fieldPattern), only: isNotScaleDown });
   if (workloadChanges.length > 0) return finding('broken', ref, text, workloadChanges);
-  const excludedNodes = nodes.filter((node) => !admits(node)).slice(0, nodesMax);
-  const did = becameTrue((state) => !admits(state));
+  const excludedNodes = nodes.filter((node) => !isEligibleNode(node)).slice(0, nodesMax);
+  const did = becameTrue((state) => !isEligibleNode(state));
   const changes = await blame(
     evidence,
-    ...excludedNodes.map((node) => ({ ...refOf(node), did, isInferred: nodes.some(admits) })),
+    ...excludedNodes.map((node) => ({ ...refOf(node), did, isInferred: nodes.some(isEligibleNode) })),
   );
   return finding('broken', ref, text, changes);
 }

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { diagnoseClaims } from './claim.js';
 import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { because, conditionOf, finding, get, markExpected, refOf, warningOf, worst } from './findings.js';
+import { prependSymptom, conditionOf, finding, get, markExpected, refOf, warningOf, worst } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { diagnoseNotReady } from './node.js';
 import { isNew, isTerminatingOnTime } from './on-time.js';
@@ -40,7 +40,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     const nodeFinding = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : diagnoseNotReady(node);
     const isMisnamed = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
     if (nodeFinding !== undefined)
-      return because(ref, `is on ${spec.nodeName}`, isMisnamed ? nodeFinding : { ...nodeFinding, isFault: true });
+      return prependSymptom(ref, `is on ${spec.nodeName}`, isMisnamed ? nodeFinding : { ...nodeFinding, isFault: true });
   }
   if (metadata.deletionTimestamp)
     return finding(
@@ -60,7 +60,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
   if (pvcFinding !== undefined && (pvcFinding.state === 'broken' || needsClaim))
     return markExpected(
-      because(ref, 'is waiting for a volume', pvcFinding),
+      prependSymptom(ref, 'is waiting for a volume', pvcFinding),
       pvcFinding.state === 'waiting' && isNew(pod, evidence.nowMs),
     );
   return spec?.nodeName ? diagnoseOnNode(evidence, pod, source) : diagnosePlacement(evidence, pod, source);
@@ -85,6 +85,6 @@ async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promis
   if (message === undefined) return starting(`is starting on ${pod.spec?.nodeName}`);
   const settings = await diagnoseConfigError(evidence, message, source);
   return settings
-    ? because(ref, 'cannot mount a volume', settings)
+    ? prependSymptom(ref, 'cannot mount a volume', settings)
     : finding('waiting', ref, `cannot start: ${message}`);
 }

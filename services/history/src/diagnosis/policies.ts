@@ -18,11 +18,11 @@ import { targetPortOf } from './ports.js';
 import { is } from './workload-state.js';
 
 /** Limit of pods whose policies are searched for the last change. */
-const blockedMax = 5;
+const blockedPodsMax = 5;
 /**
  * A NetworkPolicy edit can be blamed if it happened at most this long before connections stopped succeeding.
  */
-const cutOffMs = 15_000;
+const denialWindowMs = 15_000;
 
 /**
  * Looks for NetworkPolicies that block all ingress to a Service's pods, or that have denied connections from
@@ -110,14 +110,14 @@ async function diagnoseDeniedClients(
     (clients.length > 0 ? clients : index.pods).filter((clientPod) =>
       ports.some((port) => !allowed(index, { from: { pod: clientPod }, to: { pod }, ...port })[direction].allowed),
     );
-  const blocked = deniedBy('egress').slice(0, blockedMax);
+  const egressBlockedPods = deniedBy('egress').slice(0, blockedPodsMax);
   const ingressPolicies = clients.length === 0 || deniedBy('ingress').length > 0 ? policyNamesOf(pod, 'ingress') : [];
-  const denyingPolicies = new Set([...ingressPolicies, ...blocked.flatMap((clientPod) => policyNamesOf(clientPod, 'egress'))]);
+  const denyingPolicies = new Set([...ingressPolicies, ...egressBlockedPods.flatMap((clientPod) => policyNamesOf(clientPod, 'egress'))]);
   if (denyingPolicies.size === 0) return undefined;
-  const sinceMs = succeededMs && Math.min(succeededMs, deniedMs) - cutOffMs;
+  const sinceMs = succeededMs && Math.min(succeededMs, deniedMs) - denialWindowMs;
   const suspects = [
     ...(ingressPolicies.length > 0 ? [policySuspect(pod, 'Ingress')] : []),
-    ...blocked.map((clientPod) => policySuspect(clientPod, 'Egress')),
+    ...egressBlockedPods.map((clientPod) => policySuspect(clientPod, 'Egress')),
     ...(await namespaceLabelSuspects(evidence, server, clients)),
   ];
   const changes = await blame(
@@ -126,8 +126,8 @@ async function diagnoseDeniedClients(
   );
   // Denying some clients while serving others is normally intended. Report it only if a policy change blocked
   // pods that already existed.
-  const changedMs = changes.at(-1)?.timeMs ?? 0;
-  const isOlder = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedMs;
+  const changedAtMs = changes.at(-1)?.timeMs ?? 0;
+  const isOlder = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedAtMs;
   const hasCutOff = clients.length === 0 ? isOlder(pod) : clients.some(isOlder);
   if (!hasCutOff && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
   const [client] = clients.map(keyOf);
@@ -146,7 +146,7 @@ async function namespaceLabelSuspects(
   clients: readonly Pod[],
 ): Promise<Suspect[]> {
   const currentNamespaces = await evidence.list('Namespace');
-  const distinctClients = [...new Set(clients)].slice(0, blockedMax);
+  const distinctClients = [...new Set(clients)].slice(0, blockedPodsMax);
   const deniesClient = (edited: KubeObject | undefined): boolean => {
     if (!is('Namespace', edited)) return true;
     const namespaces = currentNamespaces.map((candidate) =>

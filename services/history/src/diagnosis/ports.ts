@@ -5,7 +5,7 @@ import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
-import { because, conditionOf, finding, refOf, timeOf } from './findings.js';
+import { prependSymptom, conditionOf, finding, refOf, timeOf } from './findings.js';
 import { listeningOn } from './listening.js';
 import {
   acceptsConnections,
@@ -192,7 +192,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
     ({ type, isCircumstantial }) => type === 'updated' && !isCircumstantial,
   );
   const configChanges =
-    refusedMs === undefined || isExplained ? [] : await blameSettings(evidence, pod, actualValues);
+    refusedMs === undefined || isExplained ? [] : await blameConfigEdit(evidence, pod, actualValues);
   const changes = configChanges.length > 0 ? configChanges : objectChanges;
   // The pod may redirect the port, or reopen its socket for each client.
   const sinceMs = Math.max(readySinceMs(pod), changes[0]?.timeMs ?? 0);
@@ -206,7 +206,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
   const isCertain = (!isNew || isServiceEdit) && (state !== 'none' || keepsFailing(traffic));
   const cause = finding(isCertain ? 'broken' : 'doubtful', refOf(pod), text, changes);
   return {
-    ...because(refOf(service), targetText(port), cause),
+    ...prependSymptom(refOf(service), targetText(port), cause),
     isPartial: isPartial || undefined,
     remedy: state === 'wrongAddress' ? 'The program must listen on 0.0.0.0 or on its pod IP.' : undefined,
   };
@@ -216,18 +216,18 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
  * Returns the latest edit that put one of the pod's actual ports or addresses into a ConfigMap or Secret that
  * the pod reads.
  */
-async function blameSettings(
+async function blameConfigEdit(
   evidence: Evidence,
   pod: Pod,
   values: readonly string[],
 ): Promise<ObjectChange[]> {
-  const contains = (text: string | undefined, value: string) =>
+  const containsWord = (text: string | undefined, value: string) =>
     (text ?? '')
       .replaceAll('\\n', ' ')
       .split(/[^\w.]+/)
       .includes(value);
   const only: Suspect['only'] = (change) =>
-    values.some((value) => contains(change.new, value) && !contains(change.old, value));
+    values.some((value) => containsWord(change.new, value) && !containsWord(change.old, value));
   const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
   const untilMs = readySinceMs(pod) + sameMomentMs;
   return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, only, untilMs })))).slice(-1);
@@ -288,7 +288,7 @@ async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
   return {
     ...refOf(await sourceOf(evidence, pod)),
     fields: programFields,
-    clearedAfterMs: Number.POSITIVE_INFINITY,
+    ruledOutAfterMs: Number.POSITIVE_INFINITY,
     creation: 'never',
     isInferred: true,
   };

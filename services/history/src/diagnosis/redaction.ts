@@ -25,7 +25,7 @@ export function redactEvidence(raw: RawEvidence, secretClient: Client | undefine
       const secret = await secrets.get(key);
       // If the Secret changed after the pod was created, the pod may print the previous value, which is
       // unknown and cannot be masked.
-      if (secret === undefined || secret.changedSeconds > epochSeconds(creationTimestamp)) return { pod };
+      if (secret === undefined || secret.changedAtSeconds > epochSeconds(creationTimestamp)) return { pod };
       secretValues.push(...secret.values);
     }
     return { pod, secretValues };
@@ -60,7 +60,7 @@ export function redactEvidence(raw: RawEvidence, secretClient: Client | undefine
 interface KnownSecret {
   readonly values: readonly string[];
   /** The time of the last change, with the resolution of API timestamps. */
-  readonly changedSeconds: number;
+  readonly changedAtSeconds: number;
 }
 
 /** Returns undefined if the Secret cannot be read. The caller then hides all output. */
@@ -77,7 +77,7 @@ async function readSecret(
     const updatedMs = edits.findLast(({ change }) => change.type === 'updated')?.change.timeMs ?? 0;
     return {
       values: Object.values(data).map((value) => Buffer.from(value, 'base64').toString()),
-      changedSeconds: Math.max(Math.floor(updatedMs / 1_000), ...times.map(epochSeconds)),
+      changedAtSeconds: Math.max(Math.floor(updatedMs / 1_000), ...times.map(epochSeconds)),
     };
   } catch (error) {
     if (error instanceof ApiError) return undefined;

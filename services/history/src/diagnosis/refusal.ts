@@ -96,7 +96,7 @@ export async function blameAdmissionError(
   source: Ref,
 ): Promise<ObjectChange[] | undefined> {
   const [, hook] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
-  if (hook !== undefined) return blameUnreachable(evidence, hook);
+  if (hook !== undefined) return blameUnreachableWebhook(evidence, hook);
   for (const [pattern, suspects] of admissionErrors) {
     const match = pattern.exec(message);
     if (match !== null) return blame(evidence, ...suspects(source, match[1] ?? ''));
@@ -108,16 +108,16 @@ export async function blameAdmissionError(
  * Returns the last change of an unreachable webhook's configuration, followed by the latest subsequent change
  * of its Service or Deployment, if any.
  */
-async function blameUnreachable(evidence: Evidence, hook: string): Promise<ObjectChange[]> {
-  const configured = (await blame(evidence, ...webhookSuspects(hook))).at(-1);
-  if (configured === undefined) return [];
-  const server = findWebhook((await evidence.edits(configured)).at(-1)?.after, hook)?.clientConfig.service;
-  if (server === undefined) return [configured];
+async function blameUnreachableWebhook(evidence: Evidence, hook: string): Promise<ObjectChange[]> {
+  const configChange = (await blame(evidence, ...webhookSuspects(hook))).at(-1);
+  if (configChange === undefined) return [];
+  const server = findWebhook((await evidence.edits(configChange)).at(-1)?.after, hook)?.clientConfig.service;
+  if (server === undefined) return [configChange];
   const service = await get(evidence, 'Service', server);
   const later = {
     namespace: server.namespace,
     fields: /^spec/,
-    sinceMs: configured.timeMs,
+    sinceMs: configChange.timeMs,
     creation: 'never',
     isInferred: true,
   } as const;
@@ -126,5 +126,5 @@ async function blameUnreachable(evidence: Evidence, hook: string): Promise<Objec
     { ...later, kind: 'Service', name: server.name },
     { ...later, kind: 'Deployment', did: (before) => selects(service, before) },
   );
-  return [configured, ...changes.slice(-1)];
+  return [configChange, ...changes.slice(-1)];
 }

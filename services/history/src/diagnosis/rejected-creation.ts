@@ -4,7 +4,7 @@ import type { Evidence, Finding } from './contract.js';
 import { conditionOf, finding, refOf, timeOf, warningOf } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
 import { blameAdmissionError } from './refusal.js';
-import { controllerOf, countsOf, is, sourceOf, type Workload } from './workload-state.js';
+import { controllerOf, podCountsOf, is, sourceOf, type Workload } from './workload-state.js';
 
 /** Explains why one of the controllers that own the pods cannot create more. */
 export async function diagnoseRejectedPods(
@@ -88,7 +88,7 @@ function desiredPodCount(owner: Workload): number {
     if (completions === undefined) return succeeded > 0 ? 0 : parallelism;
     return Math.min(parallelism, completions - succeeded);
   }
-  const { wanted, updated } = countsOf(owner);
+  const { wanted, updated } = podCountsOf(owner);
   const surges = Number.parseInt(`${owner.spec?.updateStrategy?.rollingUpdate?.maxSurge}`, 10) > 0;
   return surges && updated < wanted ? wanted + 1 : wanted;
 }

@@ -66,7 +66,7 @@ async function diagnoseSelector(
       namespace: ref.namespace,
       fields: /metadata\.(labels|deletion)/,
       sinceMs: selectorChange?.timeMs,
-      clearedAfterMs: Number.POSITIVE_INFINITY,
+      ruledOutAfterMs: Number.POSITIVE_INFINITY,
       did: (before, after) =>
         becameUnselected(before, after) &&
         !(before && /^(Pod|ReplicaSet)$/.test(kind) && controllerOf(before)),

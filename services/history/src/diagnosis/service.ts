@@ -5,7 +5,7 @@ import { diagnoseAlias } from './alias.js';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { readyCount, serviceOf } from './endpoints.js';
-import { because, finding, refOf } from './findings.js';
+import { prependSymptom, finding, refOf } from './findings.js';
 import {
   acceptsConnections,
   keepsFailing,
@@ -18,7 +18,7 @@ import { diagnosePolicies } from './policies.js';
 import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
 import { backendsOf, hasPort, portOf } from './routes.js';
 import { diagnoseSelection } from './selection.js';
-import { counted } from './words.js';
+import { pluralize } from './words.js';
 import { controllerOf, is, isReady, selects } from './workload-state.js';
 
 /**
@@ -38,7 +38,7 @@ export async function diagnoseService(
   if (type === 'ExternalName') return [await diagnoseAlias(evidence, service)];
   const readyEndpointCount = readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
   const withoutPod = (cause: Finding): Finding => ({
-    ...because(ref, 'has no ready pod', cause),
+    ...prependSymptom(ref, 'has no ready pod', cause),
     symptom: 'noPod',
   });
   if (readyEndpointCount === 0 && Object.keys(selector).length === 0) {
@@ -59,8 +59,8 @@ export async function diagnoseService(
     return [...causes.map(withoutPod), ...(policy ? [await withConnectionSymptom(serviceCase, policy)] : [])];
   }
   const findings: Finding[] = [];
-  const closed = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
-  for (const cause of [policy, closed]) {
+  const closedPortFinding = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
+  for (const cause of [policy, closedPortFinding]) {
     if (cause !== undefined) findings.push(await withConnectionSymptom(serviceCase, cause));
   }
   const local = await diagnoseTrafficPolicy(serviceCase);
@@ -71,7 +71,7 @@ export async function diagnoseService(
     if (fullService.spec?.ports?.length === 1) findings.push(await withConnectionSymptom(serviceCase, cause));
     else
       findings.push(
-        because(ref, `${symptomText(cause, cause.isPartial === true)} on port ${port}/${protocol}`, cause),
+        prependSymptom(ref, `${symptomText(cause, cause.isPartial === true)} on port ${port}/${protocol}`, cause),
       );
   }
   if (findings.length > 0) return findings;
@@ -87,7 +87,7 @@ export async function diagnoseService(
     if (!isStale || (traffic.succeededMs ?? 0) < toMs)
       return [await withConnectionSymptom(serviceCase, { ...cause, symptom: 'unexplained' })];
   }
-  return [finding('works', ref, `has ${counted(readyEndpointCount, 'ready endpoint')}`)];
+  return [finding('works', ref, `has ${pluralize(readyEndpointCount, 'ready endpoint')}`)];
 }
 
 /** Returns the edit of a manually maintained endpoint port with which the failures began. */
@@ -148,7 +148,7 @@ async function withConnectionSymptom(
   const responding = await Promise.all(pods.map((pod) => respondsToClients(evidence, pod, sinceMs)));
   const isServing =
     responding.includes(true) || acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs });
-  return because(refOf(service), symptomText(cause, isServing || cause.isPartial === true), cause);
+  return prependSymptom(refOf(service), symptomText(cause, isServing || cause.isPartial === true), cause);
 }
 
 function symptomText({ state }: Finding, isPartial: boolean): string {

@@ -15,7 +15,7 @@ export function kubectlArgsOf({ kind, namespace, name }: Ref): string {
 }
 
 /** `1 pod`, `2 pods` */
-export function counted(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 

@@ -54,7 +54,7 @@ export function isReady(pod: Pod): boolean {
  * Returns a workload's desired number of pods (the field named "wanted"), and its numbers of ready and
  * up-to-date pods.
  */
-export function countsOf({
+export function podCountsOf({
   kind,
   spec,
   status = {},
@@ -74,7 +74,7 @@ export function isObserved({ kind, metadata, status }: Workload): boolean {
 
 /** Whether all desired pods are up to date and ready, and no old pods remain. */
 export function isComplete(workload: Workload): boolean {
-  const { wanted, ready, updated } = countsOf(workload);
+  const { wanted, ready, updated } = podCountsOf(workload);
   const hasOld = (workload.status?.replicas ?? 0) > updated;
   return isObserved(workload) && ready >= wanted && updated >= wanted && !hasOld;
 }

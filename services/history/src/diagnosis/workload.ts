@@ -1,7 +1,7 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { because, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
+import { prependSymptom, conditionOf, finding, markExpected, refOf, timeOf, warningOf } from './findings.js';
 import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isNew } from './on-time.js';
 import { diagnosePods } from './pod.js';
@@ -9,7 +9,7 @@ import { blameAdmissionError } from './refusal.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {
   controllerOf,
-  countsOf,
+  podCountsOf,
   isComplete,
   isObserved,
   isRollingOut,
@@ -25,7 +25,7 @@ const ownedBy = (owners: readonly KubeObject[]) => (object: KubeObject) =>
 /** Checks whether a Deployment, Job or other workload is healthy, and traces a problem to its cause. */
 export async function diagnoseWorkload(evidence: Evidence, workload: Workload): Promise<Finding> {
   const ref = refOf(workload);
-  const { wanted, ready } = countsOf(workload);
+  const { wanted, ready } = podCountsOf(workload);
   const isJob = ref.kind === 'Job';
   const offFinding = async (text: string, fields: RegExp) =>
     markExpected(finding('off', ref, text, await blame(evidence, { ...ref, fields })));
@@ -35,14 +35,14 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   if (workload.spec?.suspend === true) return offFinding('is suspended', /^spec.suspend/);
   if (workload.spec?.replicas === 0)
     return (await diagnoseAutoscaled(evidence, workload)) ?? offFinding('is scaled to 0', /^spec.replicas/);
-  const awaitsController = (text: string, isOnTime = true): Finding => ({
+  const controllerWaitFinding = (text: string, isOnTime = true): Finding => ({
     ...markExpected(finding('waiting', ref, text), isOnTime),
     waitsFor: 'controller-manager',
   });
   const replicaSetFinding = await diagnoseRejectedReplicaSet(evidence, workload);
   if (replicaSetFinding !== undefined) return replicaSetFinding;
   if (!isObserved(workload))
-    return awaitsController('has a change that the controller-manager has not observed yet');
+    return controllerWaitFinding('has a change that the controller-manager has not observed yet');
   if (wanted === 0) return offFinding('matches no node', /nodeSelector|nodeAffinity|tolerations/);
   const readyText = `has ${ready} of ${wanted} pods ready`;
   if (isComplete(workload) && !isJob) return finding('works', ref, readyText);
@@ -56,7 +56,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const rejection = await diagnoseRejectedPods(evidence, podOwners, pods);
   if (isComplete(workload))
     return rejection
-      ? because(ref, 'is running fewer pods than its parallelism allows', rejection)
+      ? prependSymptom(ref, 'is running fewer pods than its parallelism allows', rejection)
       : finding('works', ref, 'is running');
   const podFinding = await diagnosePods(evidence, pods);
   const directCause =
@@ -75,11 +75,11 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const text = isJob ? jobText : isRollingOut(workload) ? `${readyText}, and its rollout is incomplete` : readyText;
   const diagnosis =
     cause === undefined
-      ? awaitsController(
+      ? controllerWaitFinding(
           text,
           ready >= wanted || [workload, ...pods].some((candidate) => isNew(candidate, evidence.nowMs)),
         )
-      : withStuckPodAdvice(because(ref, text, cause), workload, pods);
+      : withStuckPodAdvice(prependSymptom(ref, text, cause), workload, pods);
   if (
     failedCondition?.status === 'True' ||
     conditionOf(workload, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
@@ -106,7 +106,7 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
       : markExpected(
           finding('off', refOf(autoscaler), 'has minReplicas 0, and adds pods when its metrics rise'),
         );
-  return because(ref, 'is scaled to 0', cause);
+  return prependSymptom(ref, 'is scaled to 0', cause);
 }
 
 /**
@@ -167,10 +167,10 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
     timeOf(lastFinishedJob && conditionOf(lastFinishedJob, 'Failed')?.lastTransitionTime);
   if (lastFinishedJob !== undefined && isFinished(lastFinishedJob, 'Failed')) {
     if (!hasSucceeded)
-      return because(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, lastFinishedJob));
+      return prependSymptom(ref, 'failed in its last finished run', await diagnoseWorkload(evidence, lastFinishedJob));
     if (lastFinishedJob === job) return finding('works', ref, 'succeeded in its last run');
   }
-  if (cause.state !== 'works') return because(ref, 'has not completed its current run', cause);
+  if (cause.state !== 'works') return prependSymptom(ref, 'has not completed its current run', cause);
   return finding(
     'works',
     ref,

@@ -34,7 +34,7 @@ export const isOpen = ({ state }: IncidentSummary): boolean => state === 'ongoin
  * Stores each incident in its own file, `ID.incident`. Incidents are retained longer than the trace steps
  * from which they were assembled.
  */
-export class Archive implements Part {
+export class IncidentArchive implements Part {
   readonly #world: World;
   readonly #directory: string;
   readonly #limits: LogLimits;
@@ -50,8 +50,8 @@ export class Archive implements Part {
     this.#limits = limits;
   }
 
-  static async open(world: World, directory: string, limits: LogLimits): Promise<Archive> {
-    const archive = new Archive(world, directory, limits);
+  static async open(world: World, directory: string, limits: LogLimits): Promise<IncidentArchive> {
+    const archive = new IncidentArchive(world, directory, limits);
     await world.disk.makeDirectory(directory, { private: true });
     const unreadable: number[] = [];
     for (const name of await world.disk.list(directory)) {
@@ -159,10 +159,10 @@ export class Archive implements Part {
   async tidy(): Promise<void> {
     const oldestMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
     let { bytes } = this.status();
-    const byAge = [...this.#entries.values()].sort((a, b) => a.summary.lastMs - b.summary.lastMs);
-    const openCount = byAge.filter(({ summary }) => isOpen(summary)).length;
+    const entriesByAge = [...this.#entries.values()].sort((a, b) => a.summary.lastMs - b.summary.lastMs);
+    const openCount = entriesByAge.filter(({ summary }) => isOpen(summary)).length;
     const previousMs = this.#evictedMs;
-    for (const entry of byAge) {
+    for (const entry of entriesByAge) {
       const isOverLimit = bytes > this.#limits.bytesMax || this.#entries.size > incidentsMax;
       if (!isOverLimit && entry.summary.lastMs >= oldestMs) break;
       // The next update would store an open incident again, under a new ID.

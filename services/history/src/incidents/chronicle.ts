@@ -1,12 +1,12 @@
 import type { Availability } from '@kubelab/history/availability';
-import { brokenInvariants } from '@kubelab/history/invariants';
+import { violatedInvariants } from '@kubelab/history/invariants';
 import type { Logger, StepKind, StepRecord } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { createSerialQueue } from '@kubelab/world/helpers';
 import type { Cursor } from '../storage/block.js';
 import type { DataFolder } from '../storage/data-folder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
-import { type Archive, isOpen } from './archive.js';
+import { type IncidentArchive, isOpen } from './archive.js';
 import { availabilityIn } from './explain.js';
 import { canOpenIncident } from './model/events.js';
 import { forever } from './model/spans.js';
@@ -40,19 +40,19 @@ interface Dependencies extends Pick<EvidenceSource, 'surroundings'> {
   readonly world: World;
   readonly folder: DataFolder;
   readonly steps: SegmentLog;
-  readonly archive: Archive;
+  readonly archive: IncidentArchive;
 }
 
 /**
  * Stores the trace steps that components report, and schedules the analysis that turns them into archived
  * incidents. The analysis runs before a query, and periodically during incidents.
  */
-export class Chronicle {
+export class IncidentUpdater {
   readonly #dependencies: Dependencies;
   readonly #store: StepStore;
   readonly #tracker: IncidentTracker;
   /** The earliest time of the evidence that the archive does not reflect yet. */
-  #changedMs: number;
+  #changedSinceMs: number;
   /**
    * Updates continue until this time even without new failures, because timeouts can still change the
    * reports.
@@ -77,23 +77,23 @@ export class Chronicle {
       pause: () => world.timers.sleep(0),
     });
     // The previous process may have exited after storing steps, but before updating the archive.
-    this.#changedMs = steps.segments().findLast(({ bytes }) => bytes > 0)?.toMs ?? forever;
-    const archivedMs = Math.max(0, ...archive.entries().map(({ summary }) => summary.lastMs));
-    this.#asOfMs = Math.min(archivedMs || this.#changedMs, world.clock.nowMs());
-    this.#activate(this.#changedMs);
+    this.#changedSinceMs = steps.segments().findLast(({ bytes }) => bytes > 0)?.toMs ?? forever;
+    const archivedUntilMs = Math.max(0, ...archive.entries().map(({ summary }) => summary.lastMs));
+    this.#asOfMs = Math.min(archivedUntilMs || this.#changedSinceMs, world.clock.nowMs());
+    this.#markChanged(this.#changedSinceMs);
   }
 
   /** Stores steps of a component. Rejects with DiskError. */
   async append(cursor: Cursor, records: readonly StepRecord[], body: Uint8Array): Promise<void> {
     await this.#store.append(cursor, records, body);
     const fromMs = Math.min(...records.map(({ timeMs }) => timeMs));
-    if (records.some((record) => canOpenIncident(record) || hints.has(record.kind))) this.#activate(fromMs);
+    if (records.some((record) => canOpenIncident(record) || hints.has(record.kind))) this.#markChanged(fromMs);
     else this.noteEvidence(fromMs);
   }
 
   /** Stores a step that the history service observed itself. */
   record(record: StepRecord): Promise<void> {
-    this.#activate(effectiveFromMs(record));
+    this.#markChanged(effectiveFromMs(record));
     return this.#store.appendLocal(record);
   }
 
@@ -102,7 +102,7 @@ export class Chronicle {
    * because it may change finished reports.
    */
   noteEvidence(fromMs: number): void {
-    if (isLate(fromMs, this.#dependencies.world.clock.nowMs())) this.#activate(fromMs);
+    if (isLate(fromMs, this.#dependencies.world.clock.nowMs())) this.#markChanged(fromMs);
   }
 
   /**
@@ -125,7 +125,7 @@ export class Chronicle {
   async availability(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<Availability> {
     const { world, steps, surroundings } = this.#dependencies;
     const { retainedEvidence, evidenceFromMs } = this.#tracker.startingPoint({
-      changedMs: Math.min(period.sinceMs, this.#changedMs),
+      changedSinceMs: Math.min(period.sinceMs, this.#changedSinceMs),
       quietMs: this.#quietBefore(period.sinceMs),
     });
     const records = retainedEvidence.records.concat(await this.#store.read(evidenceFromMs, { cache: false }));
@@ -145,11 +145,11 @@ export class Chronicle {
     return this.#asOfMs <= this.#activeUntilMs;
   }
 
-  #activate(changedMs: number): void {
+  #markChanged(changedMs: number): void {
     const nowMs = this.#dependencies.world.clock.nowMs();
     // Nothing has changed since the last update, however long ago that was.
     if (this.#activeUntilMs > 0 && !this.#isActive()) this.#asOfMs = nowMs;
-    this.#changedMs = Math.min(this.#changedMs, changedMs);
+    this.#changedSinceMs = Math.min(this.#changedSinceMs, changedMs);
     this.#activeUntilMs = Math.max(this.#activeUntilMs, nowMs + detectionMs);
     this.#schedule();
   }
@@ -181,16 +181,16 @@ export class Chronicle {
     // warning.
     const fullSinceMs = folder.notStoringSinceMs();
     if (this.#diskFullSinceMs !== undefined && this.#diskFullSinceMs !== fullSinceMs)
-      this.#activate(this.#diskFullSinceMs);
+      this.#markChanged(this.#diskFullSinceMs);
     this.#diskFullSinceMs = fullSinceMs;
-    const changedMs = Math.min(this.#changedMs, nowMs);
-    this.#changedMs = forever;
+    const changedSinceMs = Math.min(this.#changedSinceMs, nowMs);
+    this.#changedSinceMs = forever;
     const oldestMs = steps.status().oldestMs ?? 0;
     this.#tracker.expire(oldestMs);
-    const update = await this.#tracker.update({ changedMs, quietMs: this.#quietBefore(changedMs), nowMs });
+    const update = await this.#tracker.update({ changedSinceMs, quietMs: this.#quietBefore(changedSinceMs), nowMs });
     for (const { incident } of update.incidents) {
       // Throwing would make the history unreadable for as long as these steps are stored.
-      const broken = brokenInvariants(incident);
+      const broken = violatedInvariants(incident);
       if (broken.length > 0) log.error({ title: incident.title, broken }, 'an incident is inconsistent');
     }
     const hasNewId = await applyUpdate(archive, {
@@ -214,7 +214,7 @@ export class Chronicle {
     // A sync succeeds even on a full disk, and would wrongly clear the disk problem. Skip it if there is
     // nothing to write.
     if (folder.problem !== undefined && !archive.hasUnsaved()) return;
-    await folder.attempt(() => steps.tidy().then(() => archive.save()));
+    await folder.tryWrite(() => steps.tidy().then(() => archive.save()));
   }
 
   /** Returns a time at which no incident was in progress, before all incidents that a change may affect. */

@@ -1,6 +1,6 @@
 import type { Step } from '@kubelab/telemetry';
 import type { RecorderContext } from '../recorder.js';
-import { aliveEveryMs, type LastRun } from './last-run.js';
+import { heartbeatIntervalMs, type LastRun } from './last-run.js';
 import { signalsTo } from './model/guesses.js';
 import { componentKindOf } from './model/names.js';
 import { detectionMs } from './model/tolerances.js';
@@ -45,7 +45,7 @@ export class Downtime {
       subject: `component/${name}`,
       text: 'goes down at this time or earlier, while history-0 is down',
       causes: signalsTo(name),
-      earliestMs: this.#lastRun.aliveMs,
+      earliestMs: this.#lastRun.lastHeartbeatAtMs,
       timeMs: detectedAtMs - 1,
       latestMs: detectedAtMs - 1,
       inferred: true,
@@ -58,12 +58,12 @@ export class Downtime {
    */
   onJournalOpened(name: string, startedAtMs: number, earlierRun: number | string | undefined): void {
     const { telemetry, sources } = this.#context;
-    const { aliveMs, isWithoutDown } = this.#lastRun;
-    if (startedAtMs === earlierRun || startedAtMs < (aliveMs ?? 0)) {
+    const { lastHeartbeatAtMs, isWithoutDown } = this.#lastRun;
+    if (startedAtMs === earlierRun || startedAtMs < (lastHeartbeatAtMs ?? 0)) {
       const step = { subject: `component/${telemetry.instance}`, text: 'finds the cluster running' } as const;
       if (!this.hasClusterKeptRunning) void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
       this.hasClusterKeptRunning = true;
-    } else if (earlierRun !== undefined && aliveMs !== undefined && componentKindOf(name) !== undefined)
+    } else if (earlierRun !== undefined && lastHeartbeatAtMs !== undefined && componentKindOf(name) !== undefined)
       this.#exits.set(name, this.unobservedExit(name, Math.min(startedAtMs, telemetry.journal.run)));
     if (!this.hasClusterKeptRunning && !this.#hasClusterStopped) {
       // Infer a whole-cluster crash only if `kubelab down` was not used and most components have restarted.
@@ -83,7 +83,7 @@ export class Downtime {
       text: isOrderly
         ? "is stopped without 'down': by a restart of Docker or of the computer, or by 'docker compose stop'"
         : "goes down all at once, without 'down': everything was killed, or the computer lost power",
-      earliestMs: this.#exitMs() - (isOrderly ? detectionMs : 2 * aliveEveryMs),
+      earliestMs: this.#exitMs() - (isOrderly ? detectionMs : 2 * heartbeatIntervalMs),
       timeMs: this.#exitMs(),
       untilMs: this.#context.telemetry.journal.run,
       inferred: true,
@@ -91,7 +91,7 @@ export class Downtime {
   }
 
   #exitMs(): number {
-    const { aliveMs = Number.POSITIVE_INFINITY, isOrderly } = this.#lastRun;
-    return Math.min(aliveMs + (isOrderly ? 0 : aliveEveryMs / 2), this.#context.telemetry.journal.run - 1);
+    const { lastHeartbeatAtMs = Number.POSITIVE_INFINITY, isOrderly } = this.#lastRun;
+    return Math.min(lastHeartbeatAtMs + (isOrderly ? 0 : heartbeatIntervalMs / 2), this.#context.telemetry.journal.run - 1);
   }
 }

@@ -5,13 +5,13 @@ import type { Availability } from '@kubelab/history/availability';
 import { type Measurements, measure } from './availability/measure.js';
 import { during, spansIn, type TargetStates, toTimeline } from './availability/states.js';
 import { type Assessment, assess } from './inference/assessment.js';
-import { closingMs, originOf } from './inference/episodes.js';
+import { closingTimeMs, originOf } from './inference/episodes.js';
 import type { IncidentGraph, Incidents } from './inference/graph.js';
 import { groupIntoIncidents } from './inference/grouping.js';
 import { buildModel, type ClusterModel } from './model/cluster-model.js';
 import { canOpenIncident } from './model/events.js';
 import type { Evidence } from './model/evidence.js';
-import { clipped, forever, intervalOf, mergeSpans, overlap, type Span } from './model/spans.js';
+import { clipSpans, forever, intervalOf, mergeSpans, overlap, type Span } from './model/spans.js';
 import { longestTimeoutMs, settlingMaxMs } from './model/tolerances.js';
 import { type Report, reportOf } from './report/incident.js';
 
@@ -43,11 +43,11 @@ export function explain(evidence: Evidence): readonly ExplainedIncident[] {
 }
 
 /**
- * Runs the whole analysis. `complete` adds the measurements of periods that the evidence no longer covers.
+ * Runs the whole analysis. `addOlderMeasurements` adds the measurements of periods that the evidence no longer covers.
  */
-export function analyze(evidence: Evidence, complete: (measured: Measurements) => Measurements): Analysis {
+export function analyze(evidence: Evidence, addOlderMeasurements: (measured: Measurements) => Measurements): Analysis {
   const model = buildModel(evidence);
-  const measured = complete(measure(model));
+  const measured = addOlderMeasurements(measure(model));
   const measurements = {
     ...measured,
     blindSpots: measured.blindSpots.toSorted(
@@ -86,7 +86,7 @@ function finalMsOf({ graph, state, api, services }: Assessment): number {
   ];
   const isConfirmed = services.every(({ isRecoveryObserved }) => isRecoveryObserved);
   return Math.max(
-    closingMs(graph),
+    closingTimeMs(graph),
     isConfirmed ? 0 : graph.lastMs + settlingMaxMs,
     ...outages.map(({ toMs }) => toMs + longestTimeoutMs),
   );
@@ -111,7 +111,7 @@ export function availabilityIn(
   const future = { ...unknown, fromMs: recordedSpan.toMs, toMs: forever };
   const timelineOf = (states: TargetStates) =>
     toTimeline(
-      during({ ...states, spans: [expired, ...clipped(states.spans, recordedSpan), future] }, period),
+      during({ ...states, spans: [expired, ...clipSpans(states.spans, recordedSpan), future] }, period),
       timelineIntervalsMax,
     );
   return {

@@ -1,7 +1,7 @@
 import type { Freshness } from '@kubelab/history/incidents';
 import type { RecorderContext } from '../recorder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
-import type { Archive } from './archive.js';
+import type { IncidentArchive } from './archive.js';
 import { longestTimeoutMs, timingErrorMs } from './model/tolerances.js';
 
 /**
@@ -10,20 +10,20 @@ import { longestTimeoutMs, timingErrorMs } from './model/tolerances.js';
  */
 export class FreshnessMeter {
   readonly #context: RecorderContext;
-  readonly #archive: Archive;
+  readonly #archive: IncidentArchive;
   readonly #startedMs: number;
   /** The time of the last step that the previous process stored. */
   readonly #resumedFromMs: number;
   /** The known components whose journals have not been opened since this process started. */
-  readonly #awaited: Set<string>;
+  readonly #pendingSources: Set<string>;
   #oldestSourceStartMs = Number.POSITIVE_INFINITY;
 
-  constructor(context: RecorderContext, steps: SegmentLog, archive: Archive) {
+  constructor(context: RecorderContext, steps: SegmentLog, archive: IncidentArchive) {
     this.#context = context;
     this.#archive = archive;
     this.#startedMs = context.world.clock.nowMs();
     this.#resumedFromMs = steps.segments().at(-1)?.toMs || this.#startedMs;
-    this.#awaited = new Set(
+    this.#pendingSources = new Set(
       context.sources
         .list()
         .map(({ name }) => name)
@@ -33,7 +33,7 @@ export class FreshnessMeter {
 
   /** `sourceStartedMs` is the time at which the source's process started. */
   opened(source: string, sourceStartedMs: number): void {
-    this.#awaited.delete(source);
+    this.#pendingSources.delete(source);
     this.#oldestSourceStartMs = Math.min(this.#oldestSourceStartMs, sourceStartedMs);
   }
 
@@ -44,7 +44,7 @@ export class FreshnessMeter {
     const isStarting = nowMs < this.#startedMs + timingErrorMs;
     const isResuming = sources
       .list()
-      .some(({ name, client }) => this.#awaited.has(name) && (isStarting || client.connected));
+      .some(({ name, client }) => this.#pendingSources.has(name) && (isStarting || client.connected));
     const fullMs = folder.notStoringSinceMs();
     const asOfMs = Math.min(
       updatedMs,

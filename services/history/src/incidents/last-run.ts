@@ -5,13 +5,13 @@ import type { RecorderContext } from '../recorder.js';
  * How often history-0 writes a heartbeat timestamp. After a crash, the next process uses it to estimate the
  * time of the exit.
  */
-export const aliveEveryMs = 1_000;
+export const heartbeatIntervalMs = 1_000;
 
 /** How the previous process of history-0 exited. */
 export interface LastRun {
   readonly isOrderly: boolean;
   /** When the process was last known to be running. Undefined if it left no timestamp. */
-  readonly aliveMs: number | undefined;
+  readonly lastHeartbeatAtMs: number | undefined;
   /**
    * The process was not stopped by `kubelab down`, which stops history-0 gracefully and, in Compose, removes
    * its container.
@@ -35,7 +35,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   const [heartbeatTime, container] = markerText.split(' ');
   const now = () => String(Math.round(telemetry.tracer.nowMs()));
   let heartbeatFile: DiskFile | undefined;
-  await folder.attempt(async () => {
+  await folder.tryWrite(async () => {
     await disk.writeFileAtomic(runningPath, `${now()} ${compose?.container ?? ''}`);
     heartbeatFile = await disk.open(runningPath);
   });
@@ -44,24 +44,24 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
     // An overwrite succeeds even on a full disk, and would wrongly clear the disk problem, so skip it.
     if (folder.problem !== undefined) return;
     writing ??= folder
-      .attempt(async () => heartbeatFile?.write(0, [Buffer.from(now())]))
+      .tryWrite(async () => heartbeatFile?.write(0, [Buffer.from(now())]))
       .finally(() => {
         writing = undefined;
       });
   };
-  const timer = timers.setInterval(writeHeartbeat, aliveEveryMs);
+  const timer = timers.setInterval(writeHeartbeat, heartbeatIntervalMs);
   return {
     lastRun: {
       isOrderly,
-      aliveMs: Number(heartbeatTime) || undefined,
+      lastHeartbeatAtMs: Number(heartbeatTime) || undefined,
       isWithoutDown: compose?.container === undefined ? !isOrderly : container === compose.container,
     },
     stop: async () => {
       timer.cancel();
       await writing;
       await heartbeatFile?.close();
-      await folder.attempt(() => disk.remove(runningPath));
-      await folder.attempt(() => disk.writeFileAtomic(stopped, `${now()} ${compose?.container ?? ''}`));
+      await folder.tryWrite(() => disk.remove(runningPath));
+      await folder.tryWrite(() => disk.writeFileAtomic(stopped, `${now()} ${compose?.container ?? ''}`));
     },
   };
 }

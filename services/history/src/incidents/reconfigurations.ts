@@ -27,20 +27,20 @@ export async function recordReconfigurations(
   for (const name of new Set([...earlier, ...failedComponents]))
     if (!componentNames.has(name)) await recordStep(name, removal(name));
   for (const name of componentNames)
-    if (!earlier.includes(name)) await recordStep(name, { ...addition(name), inferred: true });
+    if (!earlier.includes(name)) await recordStep(name, { ...createAddedStep(name), inferred: true });
   const serialize = createSerialQueue();
-  const save = () => serialize(() => folder.attempt(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
+  const save = () => serialize(() => folder.tryWrite(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
   await save();
   return async (name, change) => {
     if (componentNames.has(name) === (change === 'added')) return;
     if (change === 'added') componentNames.add(name);
     else componentNames.delete(name);
-    await recordStep(name, change === 'added' ? addition(name) : removal(name));
+    await recordStep(name, change === 'added' ? createAddedStep(name) : removal(name));
     await save();
   };
 }
 
-function addition(name: string): Step {
+function createAddedStep(name: string): Step {
   return { kind: 'component.added', subject: `component/${name}`, text: 'becomes part of the cluster' };
 }
 

@@ -6,8 +6,8 @@ import type { Query, Recorder, RecorderContext } from '../recorder.js';
 import { readNumber, readPeriod } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
-import { Archive, isOpen } from './archive.js';
-import { Chronicle } from './chronicle.js';
+import { IncidentArchive, isOpen } from './archive.js';
+import { IncidentUpdater } from './chronicle.js';
 import { FreshnessMeter } from './freshness.js';
 import { lastIncident } from './last-incident.js';
 import { isOneOf } from './model/names.js';
@@ -35,24 +35,24 @@ export async function recordIncidents(
   const { limits } = folder;
   const stepLog = await folder.openLog('steps', Math.min(stepsShare, stepsBytesMax / limits.bytesMax));
   const bytesMax = Math.floor(limits.bytesMax * incidentsShare);
-  const archive = await Archive.open(world, `${folder.path}/incidents`, { ...limits, bytesMax });
+  const archive = await IncidentArchive.open(world, `${folder.path}/incidents`, { ...limits, bytesMax });
   folder.add('incidents', archive);
-  const chronicle = new Chronicle({
+  const updater = new IncidentUpdater({
     world,
     folder,
     steps: stepLog,
     archive,
     log: context.telemetry.log,
-    surroundings: clusterEvidenceFrom(context, stepLog, otherRecorders),
+    surroundings: createEvidenceLoader(context, stepLog, otherRecorders),
   });
   const meter = new FreshnessMeter(context, stepLog, archive);
   context.progress.onStored((lane, fromMs) => {
-    if (lane === 'connections' || lane === 'changes') chronicle.noteEvidence(fromMs);
+    if (lane === 'connections' || lane === 'changes') updater.noteEvidence(fromMs);
   });
   const earlierRuns = new Map(context.sources.list().map(({ name }) => [name, stepLog.cursor(name)?.run]));
   const summaries = archive.entries().map(({ summary }) => summary);
   const watcher = await watchSources(context, {
-    store: (record) => chronicle.record(record),
+    store: (record) => updater.record(record),
     earlierRun: (source) => earlierRuns.get(source),
     // An expired incident lists a component as down forever, so also check that the component has not
     // restarted since.
@@ -60,11 +60,11 @@ export async function recordIncidents(
       summaries.some(
         (summary) => isDownIn(summary, source) && Number(earlierRuns.get(source)) <= summary.lastMs,
       ),
-    awaited: summaries.filter(isOpen).flatMap(({ subjects }) => subjects),
+    openSubjects: summaries.filter(isOpen).flatMap(({ subjects }) => subjects),
   });
-  const currentIncidents = async ({ reader }: Query) => {
+  const loadCurrentIncidents = async ({ reader }: Query) => {
     reader.requireOperator('incidents');
-    const freshness = meter.read(await chronicle.refresh());
+    const freshness = meter.read(await updater.refresh());
     return { allIncidents: archive.entries().map(({ summary }) => summary), freshness };
   };
   return {
@@ -75,25 +75,25 @@ export async function recordIncidents(
           meter.opened(source, run);
           watcher.opened(source, run);
         },
-        append: (head, body) => chronicle.append(head.cursor, parseLines<StepRecord>(body), body),
+        append: (head, body) => updater.append(head.cursor, parseLines<StepRecord>(body), body),
       },
     },
     methods: {
       availability: async ({ reader, fields }) => {
         reader.requireOperator('the availability');
         const { untilMs = world.clock.nowMs(), sinceMs = untilMs - periodDefaultMs } = readPeriod(fields);
-        return chronicle.availability({ sinceMs, untilMs });
+        return updater.availability({ sinceMs, untilMs });
       },
       incidents: async (query): Promise<IncidentList> => {
         const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(query.fields);
-        const { allIncidents, freshness } = await currentIncidents(query);
+        const { allIncidents, freshness } = await loadCurrentIncidents(query);
         return {
           incidents: allIncidents.filter(({ startMs, lastMs }) => lastMs >= sinceMs && startMs <= untilMs),
           freshness,
         };
       },
       incident: async (query): Promise<Incident> => {
-        const { allIncidents, freshness } = await currentIncidents(query);
+        const { allIncidents, freshness } = await loadCurrentIncidents(query);
         const id = query.fields.id === 'last' ? lastIncident(allIncidents)?.id : readNumber(query.fields, 'id');
         const incident = id === undefined ? undefined : await archive.read(archive.resolve(id));
         if (incident === undefined)
@@ -115,12 +115,12 @@ export async function recordIncidents(
     },
     close: async () => {
       await watcher.stop();
-      await chronicle.close();
+      await updater.close();
     },
   };
 }
 
-function clusterEvidenceFrom(
+function createEvidenceLoader(
   context: RecorderContext,
   stepLog: SegmentLog,
   otherRecorders: readonly Recorder[],

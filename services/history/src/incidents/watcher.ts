@@ -1,6 +1,6 @@
 import type { Step, StepCause, StepRecord, StepWithout, Subject } from '@kubelab/telemetry';
 import { limits } from '@kubelab/wire';
-import { aborted, type Timer } from '@kubelab/world';
+import { waitForAbort, type Timer } from '@kubelab/world';
 import type { RecorderContext, Source } from '../recorder.js';
 import { Downtime, type ExitStep, type RecordStep } from './downtime.js';
 import { takeOverRun } from './last-run.js';
@@ -12,7 +12,7 @@ import { SelfIsolation } from './self-isolation.js';
  * An unresponsive component is recorded after this delay, during which history-0 determines whether it is
  * isolated itself.
  */
-const confirmMs = 2_000;
+const confirmDelayMs = 2_000;
 /**
  * A component that is still missing this long after the start of history-0 has failed before that start. If
  * the cluster kept running, `refusing` applies to components that refuse connections, and `running` to all
@@ -30,7 +30,7 @@ interface WatcherDependencies {
    */
   readonly earlierRun: (source: string) => number | string | undefined;
   /** The subjects of the incidents that are open at the start. */
-  readonly awaited: readonly string[];
+  readonly openSubjects: readonly string[];
   /** Whether an incident already records the exit of the component's previous process. */
   readonly isExitKnown: (source: string) => boolean;
 }
@@ -48,7 +48,7 @@ interface Watcher {
  */
 export async function watchSources(
   context: RecorderContext,
-  { store, earlierRun, awaited, isExitKnown }: WatcherDependencies,
+  { store, earlierRun, openSubjects, isExitKnown }: WatcherDependencies,
 ): Promise<Watcher> {
   const { world, telemetry, sources } = context;
   const { instance: self, tracer } = telemetry;
@@ -58,19 +58,19 @@ export async function watchSources(
   const run = await takeOverRun(context);
   const downtime = new Downtime(context, run.lastRun, record);
   await downtime.recordOwnExit();
-  const reconfigured = await recordReconfigurations(context, record, awaited);
+  const reconfigured = await recordReconfigurations(context, record, openSubjects);
   const isolation = new SelfIsolation(self, record);
   const watches = new Set<SourceWatch>();
   const watching = sources.each(async (source) => {
     if (source.name === self) return;
     const watch = new SourceWatch(context, source, { record, isolation });
     watches.add(watch);
-    const adding = reconfigured(source.name, 'added');
-    await aborted(source.over);
+    const additionRecorded = reconfigured(source.name, 'added');
+    await waitForAbort(source.over);
     watch.stop();
     watches.delete(watch);
     if (!context.stopping.aborted) await reconfigured(source.name, 'removed');
-    await adding;
+    await additionRecorded;
   });
   const initialWatches = [...watches].filter(({ name }) => !isExitKnown(name));
   const missingChecks = Object.values(missingMs).map((afterMs) =>
@@ -203,7 +203,7 @@ class SourceWatch {
     this.#isExitRecorded = false;
     this.#deadMachine = undefined;
     if (how === 'silent')
-      this.#confirmTimer = world.timers.setTimeout(() => this.#onUnresponsive(), confirmMs);
+      this.#confirmTimer = world.timers.setTimeout(() => this.#onUnresponsive(), confirmDelayMs);
   }
 
   #onUnresponsive(): void {

@@ -15,7 +15,7 @@ export interface Allowance {
  * are charged too, up to a debt of one burst. A pod that floods its log therefore gets one burst, and then
  * stays over the allowance until it slows down.
  */
-export class Budgets {
+export class LogBudgets {
   readonly #allowances: readonly Allowance[];
   readonly #budgetsByPod = new Map<string, { readonly timeMs: number; readonly balances: readonly number[] }>();
 

@@ -4,7 +4,7 @@ import {
   type KubeletMessage,
 } from '@kubelab/history/container-logs';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import type { RecorderContext, Source } from '../recorder.js';
 import type { LogGap } from './search.js';
 import type { LogStore } from './store.js';
@@ -16,7 +16,7 @@ const retryMs = 5_000;
  * Streams container logs from a kubelet into the store, and reconnects after errors. Runs until the kubelet
  * is removed or the history service stops.
  */
-export async function collectContainers(context: RecorderContext, store: LogStore, kubelet: Source) {
+export async function collectContainerLogs(context: RecorderContext, store: LogStore, kubelet: Source) {
   const { world } = context;
   const { over } = kubelet;
   while (!over.aborted) {
@@ -29,7 +29,7 @@ export async function collectContainers(context: RecorderContext, store: LogStor
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'unavailable') pauseMs = reconnectMs;
     }
-    await world.timers.sleep(pauseMs, over).catch(() => aborted(over));
+    await world.timers.sleep(pauseMs, over).catch(() => waitForAbort(over));
   }
 }
 
@@ -46,7 +46,7 @@ async function receive({ folder, gaps }: RecorderContext, store: LogStore, node:
     if (message.type === 'ask') respond({ type: 'resume', id, cursor: store.cursor(id) ?? null });
     if (message.type === 'end') respond({ type: 'stored', id });
     if (message.type !== 'lines') continue;
-    const isStored = await folder.attempt(async () => {
+    const isStored = await folder.tryWrite(async () => {
       await store.appendContainerLines(node, message, payload);
       const { origin, dropped: count, fromMs: timeMs } = message;
       if (count === 0) return;

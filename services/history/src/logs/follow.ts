@@ -28,7 +28,7 @@ export async function follow(
   { linesMax, bytesMax }: PageLimits,
 ): Promise<FollowResult> {
   const endOffsets = store.endOffsets();
-  const readers = store.parts.map((part, index) => blocksOf(part, scanner, afterOffsets[index], endOffsets[index]));
+  const readers = store.parts.map((part, index) => readBlocks(part, scanner, afterOffsets[index], endOffsets[index]));
   const nextBlocks: (PlacedBlock | undefined)[] = [];
   for (const reader of readers) nextBlocks.push((await reader.next()).value);
   const lines: FollowResult['lines'][number][] = [];
@@ -52,7 +52,7 @@ export async function follow(
   }
 }
 
-async function* blocksOf(
+async function* readBlocks(
   { sourceType, log }: LogPart,
   { selection }: Scanner,
   afterOffset: LogOffset | undefined,

@@ -44,8 +44,8 @@ export class NewestLines {
     const { linesMax, bytesMax } = this.#limits;
     for (const start of lineStarts.toReversed()) {
       const key: LineKey = [timeAt(body, start), head.order, start];
-      if (this.#floor !== undefined && compare(key, this.#floor) < 0) continue;
-      if (this.#beforeKey !== undefined && compare(key, this.#beforeKey) >= 0) continue;
+      if (this.#floor !== undefined && compareKeys(key, this.#floor) < 0) continue;
+      if (this.#beforeKey !== undefined && compareKeys(key, this.#beforeKey) >= 0) continue;
       const line = lineAt(origin, body, start);
       const bytes = jsonBytes(line);
       this.#candidates.push({ key, line, bytes });
@@ -66,7 +66,7 @@ export class NewestLines {
 
   #trim(): void {
     const { linesMax, bytesMax } = this.#limits;
-    const sorted = this.#candidates.sort((a, b) => compare(b.key, a.key));
+    const sorted = this.#candidates.sort((a, b) => compareKeys(b.key, a.key));
     this.#candidates = [];
     this.#bytes = 0;
     for (const candidate of sorted) {
@@ -85,6 +85,6 @@ export function jsonBytes(line: LogLine): number {
   return Buffer.byteLength(JSON.stringify(line)) + 1;
 }
 
-function compare(a: LineKey, b: LineKey): number {
+function compareKeys(a: LineKey, b: LineKey): number {
   return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
 }

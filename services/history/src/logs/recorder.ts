@@ -1,6 +1,6 @@
 import { WireError } from '@kubelab/wire';
 import type { Recorder, RecorderContext } from '../recorder.js';
-import { collectContainers } from './collector.js';
+import { collectContainerLogs } from './collector.js';
 import { startExport } from './export/exporter.js';
 import { kindOf } from './lines.js';
 import { search } from './search.js';
@@ -19,12 +19,12 @@ const searchesMax = 32;
 export async function recordLogs(context: RecorderContext): Promise<Recorder> {
   const store = await LogStore.open(context.folder, context.world.clock);
   const exporter = await startExport(context, store);
-  const collecting = context.sources.each(async (source) => {
-    if (kindOf(source.name) === 'kubelet') await collectContainers(context, store, source);
+  const collectionTask = context.sources.each(async (source) => {
+    if (kindOf(source.name) === 'kubelet') await collectContainerLogs(context, store, source);
   });
   let searches = 0;
   return {
-    lanes: { logs: store.components },
+    lanes: { logs: store.componentSink },
     methods: {
       logs: async (query) => {
         if (searches >= searchesMax)
@@ -40,7 +40,7 @@ export async function recordLogs(context: RecorderContext): Promise<Recorder> {
       },
     },
     close: async () => {
-      await Promise.all([collecting, exporter?.ended]);
+      await Promise.all([collectionTask, exporter?.ended]);
     },
   };
 }

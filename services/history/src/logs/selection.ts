@@ -80,7 +80,7 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
 function originFilter(name: string | undefined): BlockFilter | undefined {
   if (name === undefined) return undefined;
   const json = JSON.stringify(name);
-  return (data, bodyAt) => data.toString('utf8', bodyAt, data.indexOf(newline, bodyAt)).includes(json);
+  return (data, bodyOffset) => data.toString('utf8', bodyOffset, data.indexOf(newline, bodyOffset)).includes(json);
 }
 
 function subjectOf(sourceType: string | undefined, isFilteredBy: Record<LogPart['sourceType'], boolean>): Selection['sourceType'] {

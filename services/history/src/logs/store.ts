@@ -4,7 +4,7 @@ import type { Batch, LaneSink } from '../recorder.js';
 import type { BlockHead } from '../storage/block.js';
 import type { DataFolder } from '../storage/data-folder.js';
 import type { SegmentLog } from '../storage/segment-log.js';
-import { Budgets } from './budgets.js';
+import { LogBudgets } from './budgets.js';
 import type { LinesHead, Origin } from './lines.js';
 
 /** The fraction of the history's disk budget that component logs may use. */
@@ -48,25 +48,25 @@ export interface LogOffset {
 export class LogStore {
   readonly parts: readonly LogPart[];
   /** Receives the log lines from the components' journals. */
-  readonly components: LaneSink;
+  readonly componentSink: LaneSink;
   readonly #clock: Clock;
   readonly #podLogs: readonly SegmentLog<LinesHead>[];
-  readonly #budgets: Budgets;
+  readonly #budgets: LogBudgets;
   #order = 0;
   #appendListener: () => void = () => {};
 
-  private constructor(clock: Clock, components: SegmentLog<LinesHead>, podLogs: SegmentLog<LinesHead>[]) {
+  private constructor(clock: Clock, componentLog: SegmentLog<LinesHead>, podLogs: SegmentLog<LinesHead>[]) {
     this.#clock = clock;
     this.#podLogs = podLogs;
     this.parts = [
-      { sourceType: 'components', log: components },
+      { sourceType: 'components', log: componentLog },
       ...podLogs.map((log) => ({ sourceType: 'pods', log }) as const),
     ];
-    this.components = {
-      cursor: (source) => components.cursor(source),
-      append: (head, body) => this.#appendComponentLines(components, { head, body }),
+    this.componentSink = {
+      cursor: (source) => componentLog.cursor(source),
+      append: (head, body) => this.#appendComponentLines(componentLog, { head, body }),
     };
-    this.#budgets = new Budgets(
+    this.#budgets = new LogBudgets(
       podLogs.flatMap((log, index) => {
         const bytesPerSecond = podParts[index]?.bytesPerSecond;
         const burstBytes = log.status().bytesMax * burstShare;
@@ -76,10 +76,10 @@ export class LogStore {
   }
 
   static async open(folder: DataFolder, clock: Clock): Promise<LogStore> {
-    const components = await folder.openLog<LinesHead>('logs-components', componentsShare);
+    const componentLog = await folder.openLog<LinesHead>('logs-components', componentsShare);
     const podLogs: SegmentLog<LinesHead>[] = [];
     for (const { name, share } of podParts) podLogs.push(await folder.openLog(name, share));
-    return new LogStore(clock, components, podLogs);
+    return new LogStore(clock, componentLog, podLogs);
   }
 
   /** Calls `listener` after each block. Supports one listener. */
@@ -104,7 +104,7 @@ export class LogStore {
 
   async appendContainerLines(node: string, message: LinesMessage, lines: Uint8Array): Promise<void> {
     const { id, origin, fromMs, toMs } = message;
-    const body = bodyOf({ node, ...origin }, lines);
+    const body = encodeBlockBody({ node, ...origin }, lines);
     const log = this.#podLogs[this.#budgets.charge(`${node}/${origin.uid}`, headBytes + body.length, toMs)];
     if (log === undefined) throw new Error('the last part has no allowance');
     const cursor = { source: id, run: message.cursor.position, last: message.cursor.number };
@@ -124,7 +124,7 @@ export class LogStore {
     }
     const { cursor } = head;
     const origin = { component: cursor.source };
-    await this.#append(log, { fromMs, toMs, cursor }, bodyOf(origin, Buffer.from(lines)));
+    await this.#append(log, { fromMs, toMs, cursor }, encodeBlockBody(origin, Buffer.from(lines)));
   }
 
   async #append(log: SegmentLog<LinesHead>, head: BlockHead, body: Uint8Array): Promise<void> {
@@ -135,6 +135,6 @@ export class LogStore {
   }
 }
 
-function bodyOf(origin: Origin, lines: Uint8Array): Buffer {
+function encodeBlockBody(origin: Origin, lines: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from(`${JSON.stringify(origin)}\n`), lines]);
 }

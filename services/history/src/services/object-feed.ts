@@ -1,6 +1,6 @@
 import { ApiError, isKubeObject, type KindInfo, type KubeObject } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
-import { aborted, type Timer } from '@kubelab/world';
+import { waitForAbort, type Timer } from '@kubelab/world';
 import { type StoredChange, recordOf } from '../changes/change-log.js';
 import type { RecorderContext } from '../recorder.js';
 
@@ -60,7 +60,7 @@ export class ObjectFeed {
       if (!name.startsWith('apiserver')) return;
       this.#listSoon();
       const stop = follow((event) => event !== 'refused' && this.#listSoon());
-      await aborted(over);
+      await waitForAbort(over);
       stop();
     });
     this.#timer?.cancel();

@@ -10,13 +10,13 @@ export function subjectOf({ kind, namespace, name }: Ref): Subject {
 }
 
 const sentence = (link: Link) => `${nameOf(link)} ${link.text}`;
-const causeOf = ({ kind, subject }: Step, isInferred = false): StepCause => ({
+const toCause = ({ kind, subject }: Step, isInferred = false): StepCause => ({
   kind,
   subject,
   inferred: isInferred || undefined,
 });
 
-function changeStep(change: ObjectChange): Step {
+function createChangeStep(change: ObjectChange): Step {
   const text = [formatAction(change), formatFieldChanges(change).join('; ')].filter(Boolean).join(': ');
   return { kind: 'app.changed', subject: subjectOf(change), actor: change.user, text, timeMs: change.timeMs };
 }
@@ -55,8 +55,8 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
   const changes = finding.changes.filter(
     (change, index, all) => all.findIndex((other) => subjectOf(other) === subjectOf(change)) === index,
   );
-  const steps = changes.map(changeStep);
-  let causes = steps.map((step, index) => causeOf(step, changes[index]?.isInferred));
+  const steps = changes.map(createChangeStep);
+  let causes = steps.map((step, index) => toCause(step, changes[index]?.isInferred));
   for (const link of finding.links.slice(1).reverse()) {
     // It is unknown when each object entered its current state, so these steps get the time of the symptom.
     const step: Step = {
@@ -68,7 +68,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
       inferred: true,
     };
     steps.push(step);
-    causes = [causeOf(step, link.isInferred)];
+    causes = [toCause(step, link.isInferred)];
   }
   return [
     ...steps,
@@ -93,8 +93,8 @@ export function recoveredSteps(
   timeMs: number,
   repair: ObjectChange | undefined,
 ): Step[] {
-  const steps = repair === undefined ? [] : [changeStep(repair)];
-  const causes = steps.map((step) => causeOf(step, true));
+  const steps = repair === undefined ? [] : [createChangeStep(repair)];
+  const causes = steps.map((step) => toCause(step, true));
   const text = `finds that ${links.map(sentence).join(', because ')}`;
   return [
     ...steps,

@@ -6,7 +6,7 @@ import { conditionOf, get, refOf } from '../diagnosis/findings.js';
 import { acceptsConnections, staleMs } from '../diagnosis/observed-traffic.js';
 import {
   controllerOf,
-  countsOf,
+  podCountsOf,
   isComplete,
   isRollingOut,
   type Workload,
@@ -22,7 +22,7 @@ const tickMs = 500;
  * A diagnosis must stay the same for this long before it is reported, because a manifest's objects arrive one
  * by one and pods flap.
  */
-const confirmMs = { Service: 1_000, workload: 3_000, recovery: 3_000 };
+const confirmDelayMs = { Service: 1_000, workload: 3_000, recovery: 3_000 };
 /** A workload is examined when it has made no progress for this long. */
 const stalledMs = 2_000;
 /** A Service that seems to work is examined once more after this time, when its connections are known. */
@@ -192,7 +192,7 @@ export class OutageWatch {
   noteWorkload(workload: Workload, kind: Target['kind'], timeMs: number, isDeleted: boolean): void {
     if (controllerOf(workload)?.kind === 'Deployment') return;
     const target = { ...refOf(workload), kind };
-    const { ready, updated } = countsOf(workload);
+    const { ready, updated } = podCountsOf(workload);
     const { generation = 0 } = workload.metadata;
     const knownSuspect = this.#suspects.get(subjectOf(target));
     const isNew = knownSuspect?.rollout?.generation !== generation;
@@ -207,9 +207,9 @@ export class OutageWatch {
     if (knownSuspect?.told === undefined && (isFine || isNew)) this.#suspects.delete(subjectOf(target));
     if (knownSuspect?.told === undefined && isFine) return;
     const suspect = this.doubt(target, timeMs);
-    const best = isNew ? -1 : (suspect.rollout?.progress ?? -1);
-    suspect.rollout = { generation, progress: Math.max(best, ready + updated), isOn: isRollingOut(workload) };
-    if (ready + updated <= best || isFine) return;
+    const bestProgress = isNew ? -1 : (suspect.rollout?.progress ?? -1);
+    suspect.rollout = { generation, progress: Math.max(bestProgress, ready + updated), isOn: isRollingOut(workload) };
+    if (ready + updated <= bestProgress || isFine) return;
     suspect.dueMs = this.#nowMs() + stalledMs;
     suspect.verdict = undefined;
   }
@@ -300,12 +300,12 @@ export class OutageWatch {
         !told?.causes.includes(causeKeyOf({ finding: firstFinding })));
     const verdict = outages.length > 0 ? outages.map(causeKeyOf).join() : isFine ? 'fine' : 'undecided';
     if (suspect.verdict?.text !== verdict) suspect.verdict = { text: verdict, sinceMs: nowMs };
-    const confirmedMs =
+    const confirmedAtMs =
       suspect.verdict.sinceMs +
-      confirmMs[verdict === 'fine' ? 'recovery' : isService ? 'Service' : 'workload'];
+      confirmDelayMs[verdict === 'fine' ? 'recovery' : isService ? 'Service' : 'workload'];
     const cannotWait = isLate && outages.some((outage) => isEstablished(outage, context));
-    if (nowMs < confirmedMs && !cannotWait) {
-      suspect.dueMs = Math.min(suspect.dueMs, confirmedMs);
+    if (nowMs < confirmedAtMs && !cannotWait) {
+      suspect.dueMs = Math.min(suspect.dueMs, confirmedAtMs);
       return;
     }
     for (const outage of outages) await this.#reportOutage(suspect, outage, evidence);
@@ -356,10 +356,10 @@ export class OutageWatch {
     const { target } = suspect;
     const { endpoints, traffic, telemetry, store } = this.#dependencies;
     const service = `${target.namespace}/${target.name}`;
-    const backMs = endpoints.historyOf(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
+    const restoredAtMs = endpoints.historyOf(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
     const servedMs =
       target.kind === 'Service' && finding.state !== 'off'
-        ? Math.max(backMs, traffic.get(service).failedMs ?? 0)
+        ? Math.max(restoredAtMs, traffic.get(service).failedMs ?? 0)
         : 0;
     const timeMs = Math.max(
       told.changedMs + 2,

@@ -1,4 +1,4 @@
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import type { Reachability } from '../diagnosis/contract.js';
 import type { RecorderContext } from '../recorder.js';
 
@@ -16,7 +16,7 @@ export function followReachability({ sources, isProxyInKernel }: RecorderContext
       if (event === 'opened') states.set(name, 'up');
       else states.set(name, event === 'refused' || event === 'leaving' ? 'down' : 'unresponsive');
     });
-    await aborted(over);
+    await waitForAbort(over);
     stop();
     states.delete(name);
   });

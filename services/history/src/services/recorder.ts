@@ -51,7 +51,7 @@ export async function recordServices(
   const log = await folder.openLog('endpoints', share);
   const store = (record: EndpointRecord | BackendRecord | OutageRecord) => {
     const head = { fromMs: record.timeMs, toMs: record.timeMs };
-    void folder.attempt(() => log.append(head, Buffer.from(`${JSON.stringify(record)}\n`)));
+    void folder.tryWrite(() => log.append(head, Buffer.from(`${JSON.stringify(record)}\n`)));
   };
   const client = new Client(api);
   const backends = new BackendSeries(store);

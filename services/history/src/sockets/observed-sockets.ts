@@ -21,7 +21,7 @@ export class ObservedSockets {
   readonly directory = new ServiceDirectory();
   readonly dependencies = new DependencyLog();
   readonly #telemetry: Pick<Telemetry, 'journal' | 'tracer'>;
-  readonly #byNode = new Map<string, SocketSample>();
+  readonly #samplesByNode = new Map<string, SocketSample>();
   /**
    * Entries remain after a pod disappears from the samples, so that stalled connections to that pod can still
    * name it.
@@ -33,7 +33,7 @@ export class ObservedSockets {
   }
 
   add(sample: SocketSample): void {
-    this.#byNode.set(sample.node, sample);
+    this.#samplesByNode.set(sample.node, sample);
     for (const { pod, addresses } of sample.pods) {
       for (const address of addresses) this.#remember(address, pod);
     }
@@ -50,7 +50,7 @@ export class ObservedSockets {
 
   list(isWanted: (key: string) => boolean = () => true): ObservedPod[] {
     const sinceMs = this.#telemetry.tracer.nowMs() - socketSampleAgeMaxMs;
-    return [...this.#byNode.values()]
+    return [...this.#samplesByNode.values()]
       .filter(({ timeMs }) => timeMs >= sinceMs)
       .flatMap(({ pods, ...moment }) =>
         pods.filter(({ pod }) => isWanted(pod)).map((pod) => this.#withNames({ ...moment, ...pod })),

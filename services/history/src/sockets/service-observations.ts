@@ -12,7 +12,7 @@ export function observationsOf(
   { pods, timeMs, periodMs }: SocketSample,
   directory: ServiceDirectory,
 ): Observation[] {
-  const byPort = new Map<string, Observation>();
+  const observationsByPort = new Map<string, Observation>();
   const fromMs = timeMs - periodMs;
   for (const flow of pods.flatMap(({ flows }) => flows)) {
     const { stalled, stalledSinceMs = 0, lastReceivedMs = timeMs } = flow;
@@ -23,8 +23,8 @@ export function observationsOf(
       const hasFailed = stalled > 0 && stalledSinceMs >= (readySinceMs ?? 0);
       if (systemServiceNames.includes(service) || !(hasSucceeded || hasFailed)) continue;
       const key = `${service}:${port}`;
-      const { succeeded = 0, failed = 0, toMs = fromMs, failedFromMs } = byPort.get(key) ?? {};
-      byPort.set(key, {
+      const { succeeded = 0, failed = 0, toMs = fromMs, failedFromMs } = observationsByPort.get(key) ?? {};
+      observationsByPort.set(key, {
         service,
         port,
         method: 'sockets',
@@ -36,5 +36,5 @@ export function observationsOf(
       });
     }
   }
-  return [...byPort.values()];
+  return [...observationsByPort.values()];
 }

@@ -45,7 +45,7 @@ export function encodeBlock(head: BlockHead, body: Uint8Array): Uint8Array[] {
  * A cheap filter that runs before a block's checksum is verified and its head is parsed. It must tolerate
  * damaged data.
  */
-export type BlockFilter = (data: Buffer, bodyAt: number) => boolean;
+export type BlockFilter = (data: Buffer, bodyOffset: number) => boolean;
 
 /** Returns the wanted blocks of a segment, up to the first one that is incomplete or damaged. */
 export function decodeBlocks<Head extends BlockHead>(
@@ -55,13 +55,13 @@ export function decodeBlocks<Head extends BlockHead>(
   const data = Buffer.from(segment.buffer, segment.byteOffset, segment.length);
   const blocks: Block<Head>[] = [];
   for (let start = 0, end = 0; start + prefixBytes <= data.length; start = end) {
-    const bodyAt = start + prefixBytes + data.readUInt32LE(start);
-    end = bodyAt + data.readUInt32LE(start + 4);
-    if (end > data.length || bodyAt === start + prefixBytes) break;
-    if (isWanted?.(data, bodyAt) === false) continue;
+    const bodyOffset = start + prefixBytes + data.readUInt32LE(start);
+    end = bodyOffset + data.readUInt32LE(start + 4);
+    if (end > data.length || bodyOffset === start + prefixBytes) break;
+    if (isWanted?.(data, bodyOffset) === false) continue;
     if (crc32(data.subarray(start + prefixBytes, end)) !== data.readUInt32LE(start + 8)) break;
-    const head = JSON.parse(data.toString('utf8', start + prefixBytes, bodyAt));
-    blocks.push({ head, body: data.subarray(bodyAt, end), start, end });
+    const head = JSON.parse(data.toString('utf8', start + prefixBytes, bodyOffset));
+    blocks.push({ head, body: data.subarray(bodyOffset, end), start, end });
   }
   return blocks;
 }

@@ -91,7 +91,7 @@ export class DataFolder {
    * Runs a write, and returns false if it fails with DiskError. The error is logged once, and shown in the
    * status.
    */
-  async attempt(write: () => Promise<void>): Promise<boolean> {
+  async tryWrite(write: () => Promise<void>): Promise<boolean> {
     try {
       await write();
       if (this.problem !== undefined) this.#log.info({}, 'the history can be written again');

@@ -31,7 +31,7 @@ type Visit = (key: string, point: number, entry: Entry) => void;
  * with one curve of values per metric. Only `limit` series are ever in memory: if more match, the first pass
  * finds the largest ones, and a second pass reads these.
  */
-export async function curvesOf(
+export async function buildUsageResponse(
   reading: UsageWindow,
   selection: Selection,
   signal: AbortSignal,

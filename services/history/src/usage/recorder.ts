@@ -9,7 +9,7 @@ import { WireError } from '@kubelab/wire';
 import type { Reader } from '../reader.js';
 import type { Query, Recorder, RecorderContext } from '../recorder.js';
 import { readNumber, readPeriod, readString } from '../request-fields.js';
-import { curvesOf, type Selection } from './curves.js';
+import { buildUsageResponse, type Selection } from './curves.js';
 import { UsageStore } from './store.js';
 
 const periodDefaultMs = 15 * 60_000;
@@ -26,7 +26,7 @@ export async function recordUsage({
     const { untilMs = clock.nowMs(), sinceMs = Math.max(0, untilMs - periodDefaultMs) } = readPeriod(fields);
     if (sinceMs > untilMs) throw new WireError('invalidArgument', 'the period ends before it begins');
     await authorize(reader, selection);
-    return curvesOf(store.read(Math.floor(sinceMs), untilMs), selection, signal);
+    return buildUsageResponse(store.read(Math.floor(sinceMs), untilMs), selection, signal);
   };
   return { lanes: { usage: store }, methods: { usage } };
 }

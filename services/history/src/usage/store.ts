@@ -63,7 +63,7 @@ export class UsageStore implements LaneSink {
     });
     const [samples, ...summaries] = layout;
     const store = new UsageStore(clock, await openTier(samples), await Promise.all(summaries.map(openTier)));
-    await folder.attempt(() => store.#rewind());
+    await folder.tryWrite(() => store.#rewind());
     return store;
   }
 
@@ -86,8 +86,8 @@ export class UsageStore implements LaneSink {
     const stepsOf = ({ stepMs }: Tier) => Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
     const oldestOf = ({ log }: Tier) => Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
     const oldestMs = Math.min(...this.#tiers.map(oldestOf));
-    const tier = this.#tiers.reduce((chosenTier, coarser) =>
-      stepsOf(chosenTier) <= pointsMax && oldestOf(chosenTier) <= oldestMs ? chosenTier : coarser,
+    const tier = this.#tiers.reduce((chosenTier, coarserTier) =>
+      stepsOf(chosenTier) <= pointsMax && oldestOf(chosenTier) <= oldestMs ? chosenTier : coarserTier,
     );
     // Rounding the start down may add a point.
     const factor = stepsOf(tier) <= pointsMax ? 1 : Math.ceil(stepsOf(tier) / (pointsMax - 1));
@@ -104,7 +104,7 @@ export class UsageStore implements LaneSink {
       .filter(({ segment }) => overlaps(segment));
     async function* tables(scope: UsageScope) {
       for (const range of ranges)
-        for (const block of await blocksOf(range))
+        for (const block of await readBlocks(range))
           if (overlaps(block.head)) yield* decodeTables(block, scope);
     }
     return { startMs, stepMs, points, tables };
@@ -129,7 +129,7 @@ export class UsageStore implements LaneSink {
       if (tier.updatedIn === step) continue;
       for (const range of rangesAfter(source.log, tier.log.cursor(finerTierSource))) {
         const summary = new Summary(tier.stepMs);
-        for (const block of await blocksOf(range))
+        for (const block of await readBlocks(range))
           for (const scope of usageScopes) for (const table of decodeTables(block, scope)) summary.add(table);
         const { head, body } = encodeTables(summary.tables(), nowMs);
         const cursor = { source: finerTierSource, run: range.segment.number, last: range.end };
@@ -170,6 +170,6 @@ function rangesAfter(log: SegmentLog<UsageHead>, cursor: Cursor | undefined): Ra
     .filter(({ start, end }) => start < end);
 }
 
-async function blocksOf({ log, segment, start, end }: Range) {
+async function readBlocks({ log, segment, start, end }: Range) {
   return (await log.read(segment, start)).filter((block) => block.end <= end);
 }

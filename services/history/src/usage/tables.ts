@@ -14,7 +14,7 @@ import {
 import type { Block, BlockHead } from '../storage/block.js';
 
 /** Compressing less than this saves too little for the time that it takes. */
-const compressedMin = 512;
+const compressBytesMin = 512;
 /** The first byte of uncompressed JSON, which distinguishes it from deflated data. */
 const openingBracket = 0x5b;
 
@@ -64,7 +64,7 @@ export function encodeTables(tables: readonly Table[], emptyMs: number): { head:
   const parts = usageScopes.map((scope) => {
     const scopeTables = tables.filter((table) => table.scope === scope);
     const json = Buffer.from(scopeTables.length === 0 ? '' : JSON.stringify(scopeTables));
-    return json.length < compressedMin ? json : deflateSync(json);
+    return json.length < compressBytesMin ? json : deflateSync(json);
   });
   let fromMs = tables.length === 0 ? emptyMs : Number.POSITIVE_INFINITY;
   let toMs = tables.length === 0 ? emptyMs : 0;

@@ -43,7 +43,7 @@ export interface FaultTableInput {
 }
 
 /** The name of a fault's chain, which is also the prefix of its set names. */
-export function chainOf({ id }: ActivePodFault): string {
+export function chainNameOf({ id }: ActivePodFault): string {
   return `f${hashOf(id)}`;
 }
 
@@ -78,17 +78,17 @@ export function faultTable(input: FaultTableInput): NftTable {
     }
     for (const fault of [...filters, ...delays])
       for (const side of ['from', 'to'] as const)
-        addSet(`${chainOf(fault)}${side}`, ofFamily(fault[side].addresses));
+        addSet(`${chainNameOf(fault)}${side}`, ofFamily(fault[side].addresses));
   }
   for (const fault of filters)
     chains.set(
-      chainOf(fault),
+      chainNameOf(fault),
       families.flatMap((family) => filterRules(fault, family, input.podCidrs)),
     );
   const hairpinRules = families.map(
     ({ ip, version }) => `${ip} saddr . ${ip} daddr @itself${version} accept`,
   );
-  addHook('forward', [...hairpinRules, ...filters.map((fault) => `jump ${chainOf(fault)}`)]);
+  addHook('forward', [...hairpinRules, ...filters.map((fault) => `jump ${chainNameOf(fault)}`)]);
   if (ports === undefined) return { sets, chains, hooks };
   chains.set('delay', markRules());
   addHook('prerouting', [...hairpinRules, ...delays.flatMap(delayRules)]);
@@ -98,7 +98,7 @@ export function faultTable(input: FaultTableInput): NftTable {
 
 /** Returns the matches for packets from `from` to `to`, and for those on the way back. */
 function directions(fault: ActivePodFault, { ip, version }: Family): [forth: string, back: string] {
-  const [from, to] = [`@${chainOf(fault)}from${version}`, `@${chainOf(fault)}to${version}`];
+  const [from, to] = [`@${chainNameOf(fault)}from${version}`, `@${chainNameOf(fault)}to${version}`];
   return [`${ip} saddr ${from} ${ip} daddr ${to}`, `${ip} saddr ${to} ${ip} daddr ${from}`];
 }
 
@@ -108,7 +108,7 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   if (podCidr === undefined) return [];
   if (fault.segment.blocks !== 'connections') return linkRules(fault, family, podCidr);
   const [forward, reverse] = directions(fault, family);
-  const blocked = fault.segment.oneWay
+  const blockedMatches = fault.segment.oneWay
     ? [
         `${forward} meta l4proto != tcp`,
         `${forward} meta l4proto tcp ct direction original`,
@@ -118,12 +118,12 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
   // A pod whose address is not in the API yet may belong to either side.
   const unknown = ['from', 'to'].map(
     (side) =>
-      `${ip} saddr ${podCidr} ${ip} saddr != @known${version} ${ip} daddr @${chainOf(fault)}${side}${version} drop`,
+      `${ip} saddr ${podCidr} ${ip} saddr != @known${version} ${ip} daddr @${chainNameOf(fault)}${side}${version} drop`,
   );
   // Skip packets that involve no local pod. If nodes share a network, this table sees other nodes' traffic
   // too.
   const local = ['saddr', 'daddr'].map((addressField) => `${ip} ${addressField} != ${podCidr}`).join(' ');
-  return [`${local} return`, ...blocked.map((match) => `${match} counter drop`), ...unknown];
+  return [`${local} return`, ...blockedMatches.map((match) => `${match} counter drop`), ...unknown];
 }
 
 /**

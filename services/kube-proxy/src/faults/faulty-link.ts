@@ -127,8 +127,8 @@ export class FaultyLink implements Link {
   #pathOf(direction: TrafficDirection): Path {
     const { host } = this.#connection.backend;
     return direction === 'toBackend'
-      ? { source: this.#client, target: host }
-      : { source: host, target: this.#client };
+      ? { source: this.#clientPodAddress, target: host }
+      : { source: host, target: this.#clientPodAddress };
   }
 
   #transfer(direction: TrafficDirection, bytes: number): Transfer {
@@ -136,7 +136,7 @@ export class FaultyLink implements Link {
   }
 
   /** The address of the client's pod. The search for a local client's process is slow, and is done once. */
-  get #client(): string {
+  get #clientPodAddress(): string {
     const { isPod, owners } = this.#dependencies;
     const { address } = this.#connection.client;
     const needsSearch = () => !isPod(address) && isLocalClient(this.#connection);
@@ -152,7 +152,7 @@ export class FaultyLink implements Link {
       (from.hasStartingPod && to.addresses.has(host)) || (to.hasStartingPod && from.addresses.has(host));
     return remainingMs > 0 &&
       this.#dependencies.faults().some(mayBeSelected) &&
-      !this.#dependencies.isPod(this.#client)
+      !this.#dependencies.isPod(this.#clientPodAddress)
       ? remainingMs
       : 0;
   }

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import { networkCommand } from '../nftables/command.js';
 import { type RemovalWatcher, TableWriter } from '../nftables/table-writer.js';
 import { DelayDevice } from './delay-device.js';
-import { chainOf, deliveryTable, faultTable, slotMask } from './fault-tables.js';
+import { chainNameOf, deliveryTable, faultTable, slotMask } from './fault-tables.js';
 import type { LateDatagrams } from './late-datagrams.js';
 import { openPacketRelay, type PacketRelay } from './packet-relay.adapter.js';
 import type { ActivePodFault } from './selected-pods.js';
@@ -68,10 +68,10 @@ export class PacketFaults {
    * the packet's source address.
    */
   #assignSlots(addresses: readonly string[]): ReadonlyMap<number, string> {
-    const added = new Set(addresses);
-    for (const [slot, address] of this.#senders) if (!added.delete(address)) this.#senders.delete(slot);
+    const newAddresses = new Set(addresses);
+    for (const [slot, address] of this.#senders) if (!newAddresses.delete(address)) this.#senders.delete(slot);
     let slot = 1;
-    for (const address of added) {
+    for (const address of newAddresses) {
       while (this.#senders.has(slot)) slot += 1;
       if (slot <= slotMask) this.#senders.set(slot, address);
     }
@@ -81,7 +81,7 @@ export class PacketFaults {
   /** Returns the interfaces of the pods to which delayed packets can be delivered. */
   async #prepareDetour(): Promise<ReadonlyMap<string, number>> {
     try {
-      if (this.#relay === undefined || this.delayError !== undefined) await this.#createDetour();
+      if (this.#relay === undefined || this.delayError !== undefined) await this.#createRelay();
       const interfaces = await this.#device.podInterfaces();
       await this.#delivery.write(deliveryTable(this.#device.name, interfaces));
       this.delayError = undefined;
@@ -92,7 +92,7 @@ export class PacketFaults {
     }
   }
 
-  async #createDetour(): Promise<void> {
+  async #createRelay(): Promise<void> {
     const { log, datagrams } = this.#options;
     await this.#removeDetour();
     this.#relay = await openPacketRelay(log, (packet, send) => {
@@ -117,7 +117,7 @@ export class PacketFaults {
     const args = ['--terse', 'list', 'table', 'inet', this.#device.name];
     const chains = (await networkCommand(this.#options.world, 'nft', args)).split('\tchain ');
     for (const fault of filters) {
-      const rules = chains.find((text) => text.startsWith(chainOf(fault))) ?? '';
+      const rules = chains.find((text) => text.startsWith(chainNameOf(fault))) ?? '';
       const dropped = [...rules.matchAll(/counter packets (\d+)/g)].reduce(
         (sum, [, count]) => sum + Number(count),
         0,

@@ -59,7 +59,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   /** The faults that set() manages. Faults from add() are managed through their handles. */
   #desired: readonly ActivePodFault[] = [];
   #pods: PodSource | undefined;
-  #addresses: ReadonlySet<string> = new Set();
+  #podAddresses: ReadonlySet<string> = new Set();
   #localAddresses: readonly string[] = [];
   /** Undefined unless the node's pods have separate network namespaces. */
   #packets: PacketFaults | undefined;
@@ -78,7 +78,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     this.#links = {
       world,
       faults: () => this.#faults,
-      isPod: (address) => this.#addresses.has(address),
+      isPod: (address) => this.#podAddresses.has(address),
       owners: new SocketOwners(world.clock),
       datagrams: new LateDatagrams(world),
       waiters: new Set(),
@@ -184,7 +184,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   #sync(): Promise<void> {
     const pods = this.#pods?.list().filter((pod) => !isFinished(pod)) ?? [];
     const nonHostNetworkPods = pods.filter(hasOwnNetwork);
-    this.#addresses = new Set(nonHostNetworkPods.flatMap(addressesOf));
+    this.#podAddresses = new Set(nonHostNetworkPods.flatMap(addressesOf));
     this.#localAddresses = nonHostNetworkPods
       .filter(({ spec }) => spec?.nodeName === this.#options.nodeName)
       .flatMap(addressesOf);
@@ -249,15 +249,15 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       return [`nothing is affected on ${nodeName} until its kube-proxy can list the pods`];
     const warnings = new Set([...from.warnings(), ...to.warnings()]);
     if (this.#options.seesAllConnections === true) return [...warnings];
-    const affected =
+    const limitationText =
       proxyMode === 'nftables'
         ? 'nothing is affected'
         : "only connections through Services are affected, not those to a pod's own address (headless Services)";
     const error = this.#packetError ?? (holdsPackets ? this.#packets?.delayError : undefined);
     if (this.#packets === undefined)
-      warnings.add(`${affected}: that needs the runtime namespace and nftables`);
+      warnings.add(`${limitationText}: that needs the runtime namespace and nftables`);
     else if (error !== undefined)
-      warnings.add(`on ${nodeName}, ${affected}: ${String(error).split('\n')[0]}`);
+      warnings.add(`on ${nodeName}, ${limitationText}: ${String(error).split('\n')[0]}`);
     return [...warnings];
   }
 

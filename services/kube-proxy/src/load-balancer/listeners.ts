@@ -35,7 +35,7 @@ export interface ListenersInput {
  * port. A node is listed in `preferred` once for each of its endpoints, so that connections are spread evenly
  * over the pods.
  */
-export function balancerListeners(input: ListenersInput): DesiredListener[] {
+export function buildBalancerListeners(input: ListenersInput): DesiredListener[] {
   const { host, nodes, published } = input;
   const slices = slicesByService(input.slices);
   return input.services.flatMap((service) => {

@@ -1,5 +1,5 @@
 import { type Service, serviceKind } from '@kubelab/api';
-import { type ControllerBase, type ControllerOf, type ControllerRun, keyOf } from '@kubelab/client';
+import { type ControllerDependencies, type ControllerOf, type ControllerRun, keyOf } from '@kubelab/client';
 import { noticeOf, publishedAnnotation } from './notice.js';
 import type { PublishedPorts } from './published-ports.js';
 
@@ -7,7 +7,7 @@ import type { PublishedPorts } from './published-ports.js';
  * Maintains each Service's `kubelab.dev/published` annotation, which lists the Service's addresses on the
  * user's machine. Whenever the annotation changes, a warning Event is recorded for each unpublished port.
  */
-export function noticeController(published: PublishedPorts): ControllerOf<ControllerBase & ControllerRun> {
+export function noticeController(published: PublishedPorts): ControllerOf<ControllerDependencies & ControllerRun> {
   return {
     name: 'published-ports',
     workers: 1,

@@ -1,7 +1,7 @@
 import { type EndpointSlice, endpointSliceKind, type Service, serviceKind } from '@kubelab/api';
 import {
   Client,
-  type ControllerBase,
+  type ControllerDependencies,
   type ControllerOf,
   type ControllerRun,
   connectApiserver,
@@ -12,12 +12,12 @@ import {
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
-import { currentOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
+import { currentValueOf, type MayChange, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ClusterNodes } from '../cluster-nodes.js';
 import { SilenceMirror } from '../proxy/silence-mirror.adapter.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
-import { balancerListeners, type ListenersInput, targetNodes } from './listeners.js';
+import { buildBalancerListeners, type ListenersInput, targetNodes } from './listeners.js';
 import { type HealthPorts, NodeHealth } from './node-health.js';
 import { noticeController } from './notice-controller.js';
 import type { PublishedPorts } from './published-ports.js';
@@ -45,8 +45,8 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'load-balancer' });
-  const checks = new HealthChecks(world, wireProbes(context, tls));
-  const health = new NodeHealth(checks, config.healthPorts);
+  const healthChecks = new HealthChecks(world, wireProbes(context, tls));
+  const health = new NodeHealth(healthChecks, config.healthPorts);
   const failureCounter = new ConnectionCounter(world.timers, telemetry.journal);
   const mirror = new SilenceMirror(world.timers, log);
   const proxy = new TcpProxy({
@@ -67,12 +67,12 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   let isReady = false;
   const listeners = listenerController(config.nodeNames, (objects) => {
     health.follow(objects.nodes);
-    proxy.apply(balancerListeners({ published, host, ...objects }));
+    proxy.apply(buildBalancerListeners({ published, host, ...objects }));
     isReady = true;
   });
   const stopping = new AbortController();
-  const base = { world, log, tracer, client, events };
-  const controllersDone = runControllers([listeners, noticeController(published)], base, stopping.signal);
+  const controllerBase = { world, log, tracer, client, events };
+  const controllersDone = runControllers([listeners, noticeController(published)], controllerBase, stopping.signal);
   return {
     address: server.address,
     role: () => 'serving',
@@ -80,7 +80,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
     stop: async () => {
       stopping.abort();
       await controllersDone;
-      for (const part of [proxy, mirror, checks, events]) part.stop();
+      for (const part of [proxy, mirror, healthChecks, events]) part.stop();
       failureCounter.flush();
       await server.close();
       await transport.close();
@@ -92,7 +92,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
 function listenerController(
   nodeNames: MayChange<readonly string[]>,
   apply: (objects: Pick<ListenersInput, 'services' | 'slices' | 'nodes'>) => void,
-): ControllerOf<ControllerBase & ControllerRun> {
+): ControllerOf<ControllerDependencies & ControllerRun> {
   return {
     name: 'listeners',
     workers: 1,
@@ -102,14 +102,14 @@ function listenerController(
       const slices = informer<EndpointSlice>(endpointSliceKind);
       for (const source of [services, slices])
         source.handle({ changed: scheduleSync, deleted: scheduleSync });
-      const allNodes = new ClusterNodes({ world, log, client, changed: scheduleSync });
+      const allNodes = new ClusterNodes({ world, log, client, onChange: scheduleSync });
       stopping.addEventListener('abort', () => allNodes.stop(), { once: true });
       stopping.addEventListener('abort', onChange(nodeNames, scheduleSync), { once: true });
       scheduleSync();
       return async () => {
         const nodes = allNodes.list();
         if (nodes === undefined) return undefined;
-        const targets = targetNodes(nodes, currentOf(nodeNames));
+        const targets = targetNodes(nodes, currentValueOf(nodeNames));
         apply({ services: services.list(), slices: slices.list(), nodes: targets });
         return undefined;
       };

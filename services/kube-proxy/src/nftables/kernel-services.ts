@@ -22,7 +22,7 @@ export interface KernelServicesOptions {
    */
   readonly watch?: TableWatch | undefined;
   /** Called when the kernel has new rules for a port of a Service, once for all of its addresses. */
-  readonly changed: (listener: DesiredListener) => void;
+  readonly onRulesChanged: (listener: DesiredListener) => void;
 }
 
 /**
@@ -43,7 +43,7 @@ export class KernelServices {
   /** The endpoints of each port of a Service in the kernel. */
   #endpoints: ReadonlyMap<string, string> = new Map();
   /** The UDP endpoints for which stale conntrack entries were last removed. */
-  #clearedFor = '';
+  #lastClearedEndpoints = '';
 
   constructor(options: KernelServicesOptions) {
     this.#options = options;
@@ -86,7 +86,7 @@ export class KernelServices {
       }
       if (this.#pending === nextInput) this.#pending = undefined;
       this.#reportChanges(nextInput);
-      await this.#clearFlows(nextInput);
+      await this.#clearStaleFlows(nextInput);
     }
   }
 
@@ -98,7 +98,7 @@ export class KernelServices {
       if (endpoints.has(key)) continue;
       const addresses = backends.map(({ host, port }) => `${host}:${port}`).join();
       endpoints.set(key, addresses);
-      if (this.#endpoints.get(key) !== addresses) this.#options.changed(listener);
+      if (this.#endpoints.get(key) !== addresses) this.#options.onRulesChanged(listener);
     }
     this.#endpoints = endpoints;
   }
@@ -119,18 +119,18 @@ export class KernelServices {
   }
 
   /** Removes the conntrack entries for UDP endpoints that no longer serve. */
-  async #clearFlows({ listeners }: ServiceTableInput): Promise<void> {
+  async #clearStaleFlows({ listeners }: ServiceTableInput): Promise<void> {
     const udp = listeners.filter(({ protocol }) => protocol === 'UDP');
     const endpoints = JSON.stringify(
       udp.map(({ key, backends, serving = backends }) => [key, serving.map(({ host }) => host)]),
     );
-    if (udp.length === 0 || endpoints === this.#clearedFor) return;
+    if (udp.length === 0 || endpoints === this.#lastClearedEndpoints) return;
     try {
       const family = this.#options.table.startsWith('ip6 ') ? 'ipv6' : 'ipv4';
-      const entries = await this.#conntrack(['-L', '-f', family, '-p', 'udp']);
+      const entries = await this.#runConntrack(['-L', '-f', family, '-p', 'udp']);
       for (const { host, port, endpoint } of staleFlows(entries, udp)) {
         const destination = ['--orig-dst', host, '--orig-port-dst', String(port)];
-        await this.#conntrack(['-D', '-f', family, '-p', 'udp', ...destination, '--reply-src', endpoint]);
+        await this.#runConntrack(['-D', '-f', family, '-p', 'udp', ...destination, '--reply-src', endpoint]);
       }
     } catch (error) {
       this.#options.log.info(
@@ -138,11 +138,11 @@ export class KernelServices {
         'conntrack cannot be run, so UDP clients may keep a removed endpoint',
       );
     }
-    this.#clearedFor = endpoints;
+    this.#lastClearedEndpoints = endpoints;
   }
 
   /** Ignores the exit code, which is 1 if there is no such entry (any more). */
-  async #conntrack(args: readonly string[]): Promise<string> {
+  async #runConntrack(args: readonly string[]): Promise<string> {
     const { stdout } = await this.#options.world.processes.run({
       command: 'conntrack',
       args,

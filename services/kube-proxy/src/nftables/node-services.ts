@@ -42,8 +42,8 @@ export class NodeServices {
     this.#tablesByNodeIp = new Map(
       addressesOf(options).map((address) => {
         const table = tableOf(options, address);
-        const changed = (listener: DesiredListener) => this.#recordRuleChange(listener);
-        return [address, new KernelServices({ world, log: telemetry.log, table, watch, changed })];
+        const onRulesChanged = (listener: DesiredListener) => this.#recordRuleChange(listener);
+        return [address, new KernelServices({ world, log: telemetry.log, table, watch, onRulesChanged })];
       }),
     );
   }

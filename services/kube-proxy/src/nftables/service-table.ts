@@ -157,15 +157,15 @@ export function serviceTable(input: ServiceTableInput): NftTable {
     more: 'flags interval;',
     elements: new Map(cidrs.map((cidr) => [cidr, ''])),
   });
-  const addressMap = `${family.type} . inet_proto . inet_service : verdict`;
+  const addressMapType = `${family.type} . inet_proto . inet_service : verdict`;
   const sets = new Map([
     ['own-pods', createCidrSet(input.localPodCidrs)],
     ['other-pods', createCidrSet([...input.neighbours.values()].flat())],
-    ['service-ips', map(addressMap, maps.services)],
+    ['service-ips', map(addressMapType, maps.services)],
     ['service-nodeports', map(nodePortMap, maps.nodePorts)],
-    ['no-endpoint-services', map(addressMap, maps.emptyServices)],
+    ['no-endpoint-services', map(addressMapType, maps.emptyServices)],
     ['no-endpoint-nodeports', map(nodePortMap, maps.emptyNodePorts)],
-    ['firewall-ips', map(addressMap, maps.firewall)],
+    ['firewall-ips', map(addressMapType, maps.firewall)],
     ...parts.sets,
   ]);
   const table = { sets, chains: parts.chains, hooks };
@@ -215,7 +215,7 @@ function serviceChain(parts: TableParts, listener: DesiredListener): string | un
   const { backends, bySource = [] } = listener;
   const internalRules = bySource.flatMap((group) => {
     if (group.backends.length === 0) return [];
-    const chain = choiceChain(parts, listener, group.backends);
+    const chain = addLoadBalancingChain(parts, listener, group.backends);
     // Match local sources too: the node's own processes may use the Service's address as their source.
     return [
       'fib saddr type local',
@@ -223,15 +223,15 @@ function serviceChain(parts: TableParts, listener: DesiredListener): string | un
     ].map((from) => `${from} goto ${chain}`);
   });
   if (internalRules.length === 0)
-    return backends.length === 0 ? undefined : choiceChain(parts, listener, backends);
-  const externalRules = backends.length === 0 ? [] : [`goto ${choiceChain(parts, listener, backends)}`];
+    return backends.length === 0 ? undefined : addLoadBalancingChain(parts, listener, backends);
+  const externalRules = backends.length === 0 ? [] : [`goto ${addLoadBalancingChain(parts, listener, backends)}`];
   return addChain(parts, 'external', chainSuffixOf(listener), [...internalRules, ...externalRules]);
 }
 
-function choiceChain(parts: TableParts, listener: DesiredListener, backends: readonly Backend[]): string {
+function addLoadBalancingChain(parts: TableParts, listener: DesiredListener, backends: readonly Backend[]): string {
   const endpoints = backends.map((backend) => endpointChain(parts, listener, backend));
-  const affinityRules = endpoints.flatMap(({ chain, affinity }) =>
-    affinity === undefined ? [] : [`${parts.family.ip} saddr @${affinity} goto ${chain}`],
+  const affinityRules = endpoints.flatMap(({ chain, affinitySet }) =>
+    affinitySet === undefined ? [] : [`${parts.family.ip} saddr @${affinitySet} goto ${chain}`],
   );
   const choices = endpoints.map(({ chain }, index) => `${index} : goto ${chain}`);
   return addChain(parts, 'service', chainSuffixOf(listener), [
@@ -244,25 +244,25 @@ function endpointChain(
   parts: TableParts,
   listener: DesiredListener,
   backend: Backend,
-): { readonly chain: string; readonly affinity: string | undefined } {
+): { readonly chain: string; readonly affinitySet: string | undefined } {
   const { affinityMs } = listener;
   const { host, port } = backend;
   const { ip, type, version } = parts.family;
   // Replace the colons of IPv6 addresses, which chain names must not contain.
   const name = `${chainSuffixOf(listener)}__${host.replaceAll(':', '.')}/${port}`;
-  const affinity = affinityMs === undefined ? undefined : `affinity-${hashOf(`${affinityMs} ${name}`)}`;
-  if (affinity !== undefined && affinityMs !== undefined)
-    parts.sets.set(affinity, {
+  const affinitySet = affinityMs === undefined ? undefined : `affinity-${hashOf(`${affinityMs} ${name}`)}`;
+  if (affinitySet !== undefined && affinityMs !== undefined)
+    parts.sets.set(affinitySet, {
       type,
       more: `flags dynamic,timeout; timeout ${Math.ceil(affinityMs / 1000)}s;`,
       elements: new Map(),
     });
   const chain = addChain(parts, 'endpoint', name, [
-    ...masqueradeMatches(parts, backend).map((clients) => `${clients}${mark}`),
-    ...(affinity === undefined ? [] : [`update @${affinity} { ${ip} saddr }`]),
+    ...masqueradeMatches(parts, backend).map((clientMatch) => `${clientMatch}${mark}`),
+    ...(affinitySet === undefined ? [] : [`update @${affinitySet} { ${ip} saddr }`]),
     `meta l4proto ${protocolOf(listener)} dnat to ${version === 6 ? `[${host}]` : host}:${port}`,
   ]);
-  return { chain, affinity };
+  return { chain, affinitySet };
 }
 
 /**

@@ -28,12 +28,12 @@ export function diffTables(table: string, oldTable: NftTable | undefined, newTab
     const declaration = `${isTypeof ? 'typeof' : 'type'} ${type}`;
     commands.push(`add ${kind} ${table} ${name} { ${declaration};${more === '' ? '' : ` ${more}`} }`);
   }
-  const added = [...newTable.chains].filter(([name]) => !baseTable.chains.has(name));
-  for (const [name] of added) {
+  const addedChains = [...newTable.chains].filter(([name]) => !baseTable.chains.has(name));
+  for (const [name] of addedChains) {
     const hook = newTable.hooks.get(name);
     commands.push(`add chain ${table} ${name}${hook === undefined ? '' : ` { ${hook} }`}`);
   }
-  for (const [name, rules] of added)
+  for (const [name, rules] of addedChains)
     commands.push(...rules.map((rule) => `add rule ${table} ${name} ${rule}`));
   for (const [name, { elements }] of newTable.sets) {
     const oldElements = baseTable.sets.get(name)?.elements ?? new Map<string, string>();

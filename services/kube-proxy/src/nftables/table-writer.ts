@@ -19,7 +19,7 @@ export class TableWriter {
   readonly #table: string;
   readonly #watcher: RemovalWatcher | undefined;
   /** The contents of the table in the kernel. Undefined: unknown, so the next change replaces the table. */
-  #applied: NftTable | undefined;
+  #appliedTable: NftTable | undefined;
   #isAbsent = false;
   /** Another process has removed the table, perhaps while it was being changed. */
   #wasRemoved = false;
@@ -40,7 +40,7 @@ export class TableWriter {
       if (desiredTable === undefined) await this.#remove();
       else await this.#update(desiredTable);
     } catch (error) {
-      this.#applied = undefined;
+      this.#appliedTable = undefined;
       this.#isAbsent = false;
       throw error;
     }
@@ -50,18 +50,18 @@ export class TableWriter {
     if (this.#isAbsent) return;
     this.#watcher?.watch?.forget(this.#table);
     await this.#nft(`add table ${this.#table}\ndelete table ${this.#table}`);
-    this.#applied = undefined;
+    this.#appliedTable = undefined;
     this.#isAbsent = true;
   }
 
   async #update(desiredTable: NftTable): Promise<void> {
-    if (this.#wasRemoved) this.#applied = undefined;
+    if (this.#wasRemoved) this.#appliedTable = undefined;
     this.#wasRemoved = false;
-    const { apply, cleanUp } = diffTables(this.#table, this.#applied, desiredTable);
+    const { apply, cleanUp } = diffTables(this.#table, this.#appliedTable, desiredTable);
     if (apply !== '') await this.#nft(apply);
     this.#isAbsent = false;
     if (cleanUp !== '') await this.#nft(cleanUp);
-    this.#applied = desiredTable;
+    this.#appliedTable = desiredTable;
     this.#watcher?.watch?.follow(this.#table, () => {
       this.#wasRemoved = true;
       this.#watcher?.lost();

@@ -180,8 +180,8 @@ function resolveNamedPort(pod: PodFacts, { name, protocol }: Extract<Ports, { na
 function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleInput): string[] {
   if (rule.peers === undefined) return [''];
   const side = `${family.ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
-  const blocks = rule.peers.flatMap((peer) => (peer.kind === 'block' ? blockMatch(peer, side, family) : []));
-  if (!rule.peers.some(({ kind }) => kind === 'pods')) return blocks;
+  const blockMatches = rule.peers.flatMap((peer) => (peer.kind === 'block' ? blockMatch(peer, side, family) : []));
+  if (!rule.peers.some(({ kind }) => kind === 'pods')) return blockMatches;
   const setName = `p${hashOf(name)}`;
   if (!sets.has(setName)) {
     const { namespace } = index.factsOf(pod);
@@ -193,7 +193,7 @@ function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleIn
     }
     sets.set(setName, { type: family.type, elements });
   }
-  return [`${side} @${setName} `, ...blocks];
+  return [`${side} @${setName} `, ...blockMatches];
 }
 
 function blockMatch(

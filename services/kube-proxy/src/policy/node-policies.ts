@@ -38,7 +38,7 @@ export class NodePolicies {
     const { nodeName, proxyMode } = localNode;
     const hasOwnMachine = localNode.network === 'interface';
     this.#feed = new PolicyFeed({
-      copy: (kind) => new Informer(client, kind, { world, log }),
+      createCache: (kind) => new Informer(client, kind, { world, log }),
       slices,
       followsNodes: true,
     });

@@ -20,7 +20,7 @@ export class Balancer {
   #nextIndex = 0;
   #plainRoundRobinIndex = 0;
   readonly #downUntilMs = new Map<string, number>();
-  readonly #affinity = new Map<string, { readonly backend: string; readonly untilMs: number }>();
+  readonly #affinityByClient = new Map<string, { readonly backend: string; readonly untilMs: number }>();
 
   constructor(world?: Pick<World, 'isStrict' | 'random'>) {
     this.#random = world?.isStrict ? world.random : undefined;
@@ -32,7 +32,7 @@ export class Balancer {
     const isRefused = (backend: Backend) => refusedBackends.some((other) => keyOf(other) === keyOf(backend));
     const preferred = preferredFor(listener, client);
     const backends = preferred.every(isRefused) ? backendsFor(listener, client) : preferred;
-    const affinity = listener.affinityMs === undefined ? undefined : this.#affinity.get(client);
+    const affinity = listener.affinityMs === undefined ? undefined : this.#affinityByClient.get(client);
     if (affinity !== undefined && affinity.untilMs > nowMs) {
       const backend = backends.find((candidate) => keyOf(candidate) === affinity.backend);
       if (backend !== undefined && !isRefused(backend)) return backend;
@@ -63,7 +63,7 @@ export class Balancer {
    * each connection.
    */
   avoidsFailure(listener: DesiredListener, client: string, nowMs: number): boolean {
-    if (this.#downUntilMs.size === 0 || this.#affinity.has(client)) return false;
+    if (this.#downUntilMs.size === 0 || this.#affinityByClient.has(client)) return false;
     const preferred = preferredFor(listener, client);
     const backends = preferred.length > 0 ? preferred : backendsFor(listener, client);
     this.#plainRoundRobinIndex += 1;
@@ -81,7 +81,7 @@ export class Balancer {
     this.#downUntilMs.set(keyOf(backend), nowMs + downMs);
   }
 
-  connected(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {
+  markConnected(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {
     if (this.#downUntilMs.size > 0) this.#downUntilMs.delete(keyOf(backend));
     this.remember(listener, client, backend, nowMs);
   }
@@ -90,10 +90,10 @@ export class Balancer {
   remember(listener: DesiredListener, client: string, backend: Backend, nowMs: number): void {
     if (listener.affinityMs === undefined) return;
     // Reinserts the entry at the end, because a Map keeps the order of insertion.
-    this.#affinity.delete(client);
-    this.#affinity.set(client, { backend: keyOf(backend), untilMs: nowMs + listener.affinityMs });
-    const [oldest] = this.#affinity.keys();
-    if (this.#affinity.size > affinityClientsMax && oldest !== undefined) this.#affinity.delete(oldest);
+    this.#affinityByClient.delete(client);
+    this.#affinityByClient.set(client, { backend: keyOf(backend), untilMs: nowMs + listener.affinityMs });
+    const [oldest] = this.#affinityByClient.keys();
+    if (this.#affinityByClient.size > affinityClientsMax && oldest !== undefined) this.#affinityByClient.delete(oldest);
   }
 }
 

@@ -39,8 +39,8 @@ export class Binding {
   #retry: Timer | undefined;
   #waitMs = firstRetryMs;
   #trying = false;
-  #bound = false;
-  #closed = false;
+  #isBound = false;
+  #isClosed = false;
   /** The code of the last logged error. */
   #loggedCode = '';
 
@@ -53,29 +53,29 @@ export class Binding {
     this.firstTry = this.#tryListen();
   }
 
-  get bound(): boolean {
-    return this.#bound && !this.#closed;
+  get isBound(): boolean {
+    return this.#isBound && !this.#isClosed;
   }
 
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     this.#retry?.cancel();
     this.#unwatch?.();
   }
 
   async #tryListen(): Promise<void> {
-    if (this.#bound || this.#trying || this.#closed) return;
+    if (this.#isBound || this.#trying || this.#isClosed) return;
     const { world, log, address, service, listen } = this.#options;
     this.#trying = true;
     this.#retry?.cancel();
     try {
       await listen();
-      this.#bound = true;
+      this.#isBound = true;
       this.#unwatch?.();
       log.debug({ address, service }, 'serving a service');
       if (this.#loggedCode === 'EADDRINUSE') this.#recordTakeover();
     } catch (error) {
-      if (this.#closed) return;
+      if (this.#isClosed) return;
       this.#reportError(error as NodeJS.ErrnoException);
       this.#retry = world.timers.setTimeout(() => void this.#tryListen(), this.#nextWaitMs());
     } finally {

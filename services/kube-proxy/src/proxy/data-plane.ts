@@ -75,10 +75,10 @@ export class DataPlane {
    */
   apply(
     listeners: readonly DesiredListener[],
-    checks: readonly HealthCheck[],
+    healthChecks: readonly HealthCheck[],
     applyKernelRules?: () => Promise<void>,
   ): void {
-    for (const server of this.#health) server.apply(checks);
+    for (const server of this.#health) server.apply(healthChecks);
     this.#spans.rules(() => {
       const tcp = listeners.filter(({ protocol }) => protocol !== 'UDP');
       this.#tcp.apply(this.#needsFallbackPorts ? withFallbackPorts(tcp) : tcp);

@@ -5,7 +5,7 @@ import type { StreamReader, TcpStream } from './tcp-stream.js';
 const queuedBytesMax = 256 * 1024;
 const queuedChunksMax = 1_024;
 
-export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'broken'> {
+export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'onError'> {
   readonly link: Link;
   readonly way: TrafficDirection;
   readonly from: TcpStream;
@@ -20,12 +20,12 @@ export class DelayLine implements StreamReader {
   readonly #options: DelayLineOptions;
   /** An entry without bytes marks the end of the stream. */
   readonly #queue: {
-    readonly arrivedMs: number;
+    readonly arrivedAtMs: number;
     readonly holdMs?: () => number;
     readonly bytes: Uint8Array | undefined;
   }[] = [];
   #queuedBytes = 0;
-  #brokenAtMs: number | undefined;
+  #resetAtMs: number | undefined;
   #wait: ReturnType<Link['wait']> | undefined;
   #isWriting = false;
   #isPaused = false;
@@ -42,20 +42,20 @@ export class DelayLine implements StreamReader {
     if (this.#applyResetFault()) return;
     const holdMs = link.hold(way, bytes.byteLength);
     // Copy the bytes, because the stream reuses its buffer.
-    this.#queue.push({ arrivedMs: link.monotonicMs(), holdMs, bytes: Buffer.from(bytes) });
+    this.#queue.push({ arrivedAtMs: link.monotonicMs(), holdMs, bytes: Buffer.from(bytes) });
     this.#queuedBytes += bytes.byteLength;
     this.#flush();
   }
 
   ended(): void {
     this.#isReadClosed = true;
-    this.#queue.push({ arrivedMs: this.#options.link.monotonicMs(), bytes: undefined });
+    this.#queue.push({ arrivedAtMs: this.#options.link.monotonicMs(), bytes: undefined });
     this.#flush();
   }
 
-  broken(): void {
+  onError(): void {
     this.#isReadClosed = true;
-    this.#brokenAtMs ??= this.#options.link.monotonicMs();
+    this.#resetAtMs ??= this.#options.link.monotonicMs();
     this.#flush();
   }
 
@@ -66,21 +66,21 @@ export class DelayLine implements StreamReader {
 
   /** Resets the connection and returns true if a reset fault affects this direction. */
   #applyResetFault(): boolean {
-    const { link, way, from, broken } = this.#options;
+    const { link, way, from, onError } = this.#options;
     if (!link.resets(way)) return false;
     this.close();
     from.reset();
-    broken();
+    onError();
     return true;
   }
 
   #flush(): void {
-    const { link, way, from, to, ended, broken } = this.#options;
+    const { link, way, from, to, ended, onError } = this.#options;
     this.#wait?.cancel();
     while (!this.#isClosed) {
       // A reset does not wait for a receiver that has stopped reading.
       const nextChunk = this.#isWriting ? undefined : this.#queue[0];
-      const arrivedMs = nextChunk?.arrivedMs ?? this.#brokenAtMs;
+      const arrivedMs = nextChunk?.arrivedAtMs ?? this.#resetAtMs;
       if (arrivedMs === undefined) break;
       const holdMs = nextChunk?.holdMs?.() ?? 0;
       const remainingMs = arrivedMs + holdMs + link.delayMs(way) - link.monotonicMs();
@@ -94,7 +94,7 @@ export class DelayLine implements StreamReader {
       this.#queuedBytes -= nextChunk?.bytes?.byteLength ?? 0;
       if (nextChunk === undefined) {
         this.close();
-        broken();
+        onError();
       } else if (nextChunk.bytes === undefined) ended();
       else this.#isWriting = !to.write(nextChunk.bytes, this.#onWritten);
     }

@@ -10,7 +10,7 @@ const endOfStream = -4_095;
 /** After these write errors, the connection is closed in both directions. */
 const resetErrors = new Set([-constants.errno.ECONNRESET, -constants.errno.EPIPE]);
 const noop = () => undefined;
-const noopReader: StreamReader = { onData: noop, ended: noop, broken: noop };
+const noopReader: StreamReader = { onData: noop, ended: noop, onError: noop };
 
 /**
  * A TcpStream that uses an internal Node.js TCP handle directly, which needs less CPU time than a
@@ -56,12 +56,12 @@ export class HandleStream implements TcpStream {
   }
 
   remoteAddress(): SocketAddress {
-    this.#remote ??= this.#address('getpeername');
+    this.#remote ??= this.#readAddress('getpeername');
     return this.#remote;
   }
 
   localAddress(): SocketAddress {
-    return this.#address('getsockname');
+    return this.#readAddress('getsockname');
   }
 
   descriptor(): number | undefined {
@@ -72,7 +72,7 @@ export class HandleStream implements TcpStream {
     if (!this.#isClosed) this.#handle.setKeepAlive(isOn, 1);
   }
 
-  #address(method: 'getpeername' | 'getsockname'): SocketAddress {
+  #readAddress(method: 'getpeername' | 'getsockname'): SocketAddress {
     const socketAddress: HandleAddress = {};
     if (!this.#isClosed) this.#handle[method](socketAddress);
     return { address: socketAddress.address ?? '', port: socketAddress.port ?? 0 };
@@ -128,7 +128,7 @@ export class HandleStream implements TcpStream {
    */
   #writeFailed(error: number): void {
     if (resetErrors.has(error) && !this.#isPaused && !this.#isReadClosed) this.#isReset = true;
-    else this.#reader.broken();
+    else this.#reader.onError();
   }
 
   end(): void {
@@ -164,7 +164,7 @@ export class HandleStream implements TcpStream {
     if (bytesOrError < 0) {
       this.#isReadClosed = true;
       if (bytesOrError === endOfStream && !this.#isReset) this.#reader.ended();
-      else this.#reader.broken();
+      else this.#reader.onError();
       return undefined;
     }
     const { bytes } = buffer;

@@ -31,7 +31,7 @@ export class HealthCheckServer {
     for (const [port, listener] of this.#listeners) {
       if (desiredChecks.has(port)) continue;
       this.#listeners.delete(port);
-      close(listener);
+      closeListener(listener);
     }
     for (const [port, check] of desiredChecks) {
       const existingListener = this.#listeners.get(port);
@@ -85,7 +85,7 @@ export class HealthCheckServer {
   }
 }
 
-function close({ binding, server }: HealthListener): void {
+function closeListener({ binding, server }: HealthListener): void {
   binding?.close();
   server?.close();
   server?.closeAllConnections();

@@ -16,18 +16,18 @@ const signal = Buffer.from('.');
  */
 export class LocalNeighbours implements Neighbours {
   readonly #world: World;
-  readonly #address: Address;
+  readonly #hubAddress: Address;
   readonly #watchers = new Set<() => void>();
   /** On the hub, the connections to all other kube-proxies. Otherwise, the connection to the hub. */
   readonly #peers = new Set<Socket>();
   #server: Server | undefined;
   #pending: Timer | undefined;
   #retry: Timer | undefined;
-  #closed = false;
+  #isClosed = false;
 
   constructor(world: World, address: Address) {
     this.#world = world;
-    this.#address = address;
+    this.#hubAddress = address;
     this.#listen();
   }
 
@@ -41,12 +41,12 @@ export class LocalNeighbours implements Neighbours {
     return () => this.#watchers.delete(freed);
   }
 
-  announce(): void {
+  notifyAddressFreed(): void {
     for (const peer of this.#peers) peer.write(signal);
   }
 
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     this.#pending?.cancel();
     this.#retry?.cancel();
     this.#server?.close();
@@ -54,22 +54,22 @@ export class LocalNeighbours implements Neighbours {
   }
 
   #listen(): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     const server = createServer((peer) => this.#addPeer(peer, () => this.#relaySignal()));
     server.maxConnections = neighboursMax;
     server.on('error', () => {
       if (this.#server !== server) this.#join();
     });
-    server.listen(this.#address, () => {
+    server.listen(this.#hubAddress, () => {
       this.#server = server;
-      if (this.#closed) server.close();
+      if (this.#isClosed) server.close();
     });
   }
 
   /** Connects to the hub, and tries to become the hub when that connection closes. */
   #join(): void {
-    if (this.#closed) return;
-    const peer = dial(this.#address);
+    if (this.#isClosed) return;
+    const peer = dial(this.#hubAddress);
     let wasConnected = false;
     peer.once('connect', () => {
       wasConnected = true;
@@ -89,7 +89,7 @@ export class LocalNeighbours implements Neighbours {
     });
     peer.once('close', () => {
       this.#peers.delete(peer);
-      if (this.#closed) return;
+      if (this.#isClosed) return;
       onClose();
       this.#notifyWatchers();
     });

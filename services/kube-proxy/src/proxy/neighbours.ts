@@ -11,5 +11,5 @@ export interface Neighbours {
   /**
    * Notifies the other kube-proxies that this kube-proxy no longer listens at an address that they may want.
    */
-  announce(): void;
+  notifyAddressFreed(): void;
 }

@@ -82,8 +82,8 @@ const handleMethods = [
 export const nodeTcp: NodeTcp | undefined = loadNodeTcp();
 
 function loadNodeTcp(): NodeTcp | undefined {
-  const tcp = binding('tcp_wrap');
-  const stream = binding('stream_wrap');
+  const tcp = loadBinding('tcp_wrap');
+  const stream = loadBinding('stream_wrap');
   const candidate = {
     Tcp: tcp.TCP,
     socketType: propertiesOf(tcp.constants).SOCKET,
@@ -97,7 +97,7 @@ function loadNodeTcp(): NodeTcp | undefined {
   return isNodeTcp(candidate) ? candidate : undefined;
 }
 
-function binding(name: string): Record<string, unknown> {
+function loadBinding(name: string): Record<string, unknown> {
   try {
     const get = propertiesOf(process).binding;
     return typeof get === 'function' ? get(name) : {};

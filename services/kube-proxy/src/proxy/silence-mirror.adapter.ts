@@ -12,7 +12,7 @@ import { PeerState } from './peer-state.js';
 import type { TcpStream } from './tcp-stream.js';
 
 /** The interval of checks grows by this much for every `connectionsPerCheck`, which bounds their cost. */
-const checkMs = 250;
+const checkIntervalMs = 250;
 const connectionsPerCheck = 256;
 /** Only this many connections, the oldest, are probed. Injected faults still apply to all. */
 const probedMax = 2_048;
@@ -104,7 +104,7 @@ export class SilenceMirror {
     const entry = this.#entries.get(connection) ?? { sides: [], isLasting: false };
     entry.sides.push(new Side(stream));
     this.#entries.set(connection, entry);
-    this.#schedule(checkMs);
+    this.#schedule(checkIntervalMs);
   }
 
   delete(connection: MirroredConnection): void {
@@ -161,7 +161,7 @@ export class SilenceMirror {
     if (longLived.splice(probedMax).length > 0)
       this.#warn(new Error(`over ${probedMax} connections are open`));
     const probed = longLived.flatMap(({ sides }) => sides).filter(({ mode }) => mode !== 'muted');
-    let delayMs = checkMs * (1 + Math.floor(longLived.length / connectionsPerCheck));
+    let delayMs = checkIntervalMs * (1 + Math.floor(longLived.length / connectionsPerCheck));
     try {
       if (probed.length > 0) await this.#readSocketStates(probed);
     } catch (error) {

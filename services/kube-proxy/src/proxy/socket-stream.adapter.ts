@@ -32,10 +32,10 @@ export class SocketStream implements TcpStream {
   start(reader: StreamReader): void {
     const socket = this.#socket;
     // The connection may have closed while it had no reader.
-    if (socket.errored) queueMicrotask(() => reader.broken());
+    if (socket.errored) queueMicrotask(() => reader.onError());
     else if (socket.readableEnded) queueMicrotask(() => reader.ended());
     socket.on('end', () => reader.ended());
-    socket.on('error', () => reader.broken());
+    socket.on('error', () => reader.onError());
     socket.on('data', (bytes) => reader.onData(bytes)).resume();
   }
 

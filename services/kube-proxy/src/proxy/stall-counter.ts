@@ -19,7 +19,7 @@ interface Stalls {
 export class StallCounter {
   readonly #timers: Timers;
   readonly #telemetry: Telemetry;
-  readonly #byPort = new Map<string, Stalls>();
+  readonly #stallsByPort = new Map<string, Stalls>();
   #timer: Timer | undefined;
 
   constructor(timers: Timers, telemetry: Telemetry) {
@@ -30,17 +30,17 @@ export class StallCounter {
   /** `port` is `NAMESPACE/SERVICE` or `NAMESPACE/SERVICE:PORT`. */
   readonly add = (port: string, { host }: Backend): void => {
     const nowMs = Math.round(this.#telemetry.tracer.nowMs());
-    const stalls = this.#byPort.get(port) ?? { fromMs: nowMs, toMs: nowMs, hosts: new Set() };
+    const stalls = this.#stallsByPort.get(port) ?? { fromMs: nowMs, toMs: nowMs, hosts: new Set() };
     stalls.toMs = nowMs;
     stalls.hosts.add(host);
-    this.#byPort.set(port, stalls);
+    this.#stallsByPort.set(port, stalls);
     this.#timer ??= this.#timers.setTimeout(() => this.flush(), periodMs);
   };
 
   flush(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    for (const [key, { hosts, ...period }] of this.#byPort) {
+    for (const [key, { hosts, ...period }] of this.#stallsByPort) {
       const [service = '', port] = key.split(':');
       recordObservation(this.#telemetry.journal, {
         service,
@@ -51,6 +51,6 @@ export class StallCounter {
         ...period,
       });
     }
-    this.#byPort.clear();
+    this.#stallsByPort.clear();
   }
 }

@@ -41,7 +41,7 @@ export interface TcpConnectionOptions {
    * Returns the backend to try next. `refused` lists the backends that did not accept the connection. The
    * client is reset if the result is undefined, or `denied` because of a NetworkPolicy.
    */
-  readonly choose: (
+  readonly chooseBackend: (
     client: TcpStream,
     refusedBackends: readonly Backend[],
     trace: HopTrace | undefined,
@@ -49,13 +49,13 @@ export interface TcpConnectionOptions {
   /** Called once, when the connection has reached a backend or is given up. */
   readonly settled: (outcome: CountedOutcome, openedMs: number) => void;
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
-  readonly connected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
+  readonly onConnected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
   /**
    * For protocols in which the client sends first. Called at the client's first bytes. The returned function
    * is called once: at the backend's first bytes, or when either side closes before them.
    */
   readonly awaitsResponse?: ((backend: Backend) => (hasResponse: boolean) => void) | undefined;
-  readonly closed: (connection: TcpConnection) => void;
+  readonly onClosed: (connection: TcpConnection) => void;
 }
 
 export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedConnection {
@@ -74,7 +74,7 @@ export class TcpConnection implements MirroredConnection {
   #openedMs: number;
   readonly #refusedBackends: Backend[] = [];
   #target: Backend | undefined;
-  #backend: TcpStream | undefined;
+  #backendStream: TcpStream | undefined;
   #timeout: Pick<Timer, 'cancel'> | undefined;
   #describe: (() => ProxiedConnection) | undefined;
   #link: Link | undefined;
@@ -94,7 +94,7 @@ export class TcpConnection implements MirroredConnection {
   /** Connects to a backend. If it does not accept the connection, tries the next one. */
   dial(): void {
     const client = this.#client;
-    const target = this.#options.choose(client, this.#refusedBackends, this.trace);
+    const target = this.#options.chooseBackend(client, this.#refusedBackends, this.trace);
     if (target === undefined || target === 'denied') {
       this.#options.settled(target ?? 'failed', this.#openedMs);
       this.trace?.giveUp();
@@ -146,7 +146,7 @@ export class TcpConnection implements MirroredConnection {
       this.#options.settled('failed', this.#openedMs);
       this.trace?.tried(target, 'partitioned');
       this.trace?.giveUp();
-      this.broken(this.#client);
+      this.forwardReset(this.#client);
     } else this.#timeout = link.wait(remainingMs, () => this.#connectAfterPartition(target, link, untilMs));
   }
 
@@ -169,7 +169,7 @@ export class TcpConnection implements MirroredConnection {
     };
     this.#timeout = timers.setTimeout(expired, connectTimeoutMs);
     const backend = connect(target, onConnectResult);
-    this.#backend = backend;
+    this.#backendStream = backend;
     if (this.trace?.isRecorded) this.trace.dialed(socketText(backend.localAddress()));
   }
 
@@ -180,13 +180,13 @@ export class TcpConnection implements MirroredConnection {
     for (const direction of this.#directions) direction.close();
     this.#options.mirror?.delete(this);
     this.#client.close();
-    this.#backend?.close();
-    this.#options.closed(this);
+    this.#backendStream?.close();
+    this.#options.onClosed(this);
   }
 
   #relay(backend: TcpStream, target: Backend): void {
     const client = this.#client;
-    const onFirstByte = this.#options.connected(client, target);
+    const onFirstByte = this.#options.onConnected(client, target);
     const requested = (): void => {
       this.#onResponse = this.#options.awaitsResponse?.(target);
     };
@@ -245,7 +245,7 @@ export class TcpConnection implements MirroredConnection {
     else this.destroy();
   }
 
-  broken(to: TcpStream): void {
+  forwardReset(to: TcpStream): void {
     if (to === this.#client) this.trace?.recordBackendFailure('reset the connection');
     else this.trace?.end('reset', 'the client reset the connection');
     to.reset();
@@ -299,10 +299,10 @@ class Pipe implements StreamReader {
     else this.#connection.ended(this.#to);
   }
 
-  broken(): void {
+  onError(): void {
     const delayLine = this.#delayLine();
-    if (delayLine !== undefined) delayLine.broken();
-    else this.#connection.broken(this.#to);
+    if (delayLine !== undefined) delayLine.onError();
+    else this.#connection.forwardReset(this.#to);
   }
 
   close(): void {
@@ -319,7 +319,7 @@ class Pipe implements StreamReader {
       from: this.#from,
       to: this.#to,
       ended: () => this.#connection.ended(this.#to),
-      broken: () => this.#connection.broken(this.#to),
+      onError: () => this.#connection.forwardReset(this.#to),
     });
     return this.#activeDelayLine;
   }

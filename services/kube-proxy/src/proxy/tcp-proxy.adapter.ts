@@ -14,7 +14,7 @@ import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { Balancer } from './balancer.js';
 import { Binding } from './binding.js';
-import { type ConnectionCounts, connectionMetrics } from './connection-metrics.js';
+import { type ConnectionCounts, registerConnectionMetrics } from './connection-metrics.js';
 import type { OpenLink } from './link.js';
 import { requireListeningBackend } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
@@ -82,11 +82,11 @@ export class TcpProxy {
 
   constructor(options: TcpProxyOptions) {
     this.#options = options;
-    this.#counts = connectionMetrics(options.telemetry.metrics);
+    this.#counts = registerConnectionMetrics(options.telemetry.metrics);
   }
 
   /** Returns the addresses that this proxy currently serves. */
-  bound(): string[] {
+  boundAddresses(): string[] {
     return [...this.#listeners.values()]
       .filter((listener) => listener.listening)
       .map((listener) => listener.key);
@@ -165,12 +165,12 @@ class ProxyListener {
         const isCurrent = this.listening && backends.some(({ host }) => host === backend.host);
         if (isCurrent && isHostPort !== true) options.stalled?.(service, backend);
       },
-      choose: (client, refusedBackends, trace) => this.#choose(client, refusedBackends, trace),
-      connected: (client, backend) => this.#connected(client.remoteAddress().address, backend),
+      chooseBackend: (client, refusedBackends, trace) => this.#chooseBackend(client, refusedBackends, trace),
+      onConnected: (client, backend) => this.#onConnected(client.remoteAddress().address, backend),
       settled: (outcome, openedMs) => {
         if (this.#spec.isHostPort !== true) options.counter?.add(this.#spec.service, outcome, openedMs);
       },
-      closed: (connection) => {
+      onClosed: (connection) => {
         if (this.#connections.delete(connection)) counts.closed += 1;
       },
     };
@@ -178,7 +178,7 @@ class ProxyListener {
   }
 
   get listening(): boolean {
-    return this.#binding?.bound ?? false;
+    return this.#binding?.isBound ?? false;
   }
 
   get isInUse(): boolean {
@@ -192,7 +192,7 @@ class ProxyListener {
   update(spec: DesiredListener): void {
     this.#spec = spec;
     if (!isServed(spec) && this.#options.listensAlways !== true) {
-      if (this.listening) this.#options.neighbours?.announce();
+      if (this.listening) this.#options.neighbours?.notifyAddressFreed();
       this.#unbind();
     } else if (this.#binding === undefined) this.#bind();
   }
@@ -269,7 +269,7 @@ class ProxyListener {
   }
 
   /** Returns the backend to try next, or undefined if none is left. */
-  #choose(client: TcpStream, refusedBackends: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
+  #chooseBackend(client: TcpStream, refusedBackends: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
     const nowMs = this.#options.world.clock.monotonicMs();
     const lastRefused = refusedBackends.at(-1);
     if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
@@ -283,9 +283,9 @@ class ProxyListener {
     return backend === undefined || this.#isPermitted(client, backend, trace) ? backend : 'denied';
   }
 
-  #connected(clientAddress: string, backend: Backend): (() => void) | undefined {
-    this.#balancer.connected(this.#spec, clientAddress, backend, this.#options.world.clock.monotonicMs());
-    const onFirstByte = this.#options.spans?.connection(this.#spec.service);
+  #onConnected(clientAddress: string, backend: Backend): (() => void) | undefined {
+    this.#balancer.markConnected(this.#spec, clientAddress, backend, this.#options.world.clock.monotonicMs());
+    const onFirstByte = this.#options.spans?.traceConnection(this.#spec.service);
     return onFirstByte === undefined ? undefined : () => onFirstByte(backend.name);
   }
 

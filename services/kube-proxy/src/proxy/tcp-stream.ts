@@ -39,7 +39,7 @@ export interface StreamReader {
   /** The peer has sent FIN, but can still receive. */
   ended(): void;
   /** The connection was reset or has failed. The stream has to be closed. */
-  broken(): void;
+  onError(): void;
 }
 
 /**

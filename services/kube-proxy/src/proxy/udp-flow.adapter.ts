@@ -35,7 +35,7 @@ export interface UdpFlowOptions {
   readonly clock: Clock;
   readonly report: FlowReport | undefined;
   /** Returns the backend to use. `refused` lists the backends that rejected the client's latest datagrams. */
-  readonly choose: (refusedBackends: readonly Backend[]) => Backend | undefined;
+  readonly chooseBackend: (refusedBackends: readonly Backend[]) => Backend | undefined;
   /** Returns undefined while there are no faults between pods. */
   readonly openLink?: ((client: Client, backend: Backend) => Link | undefined) | undefined;
   /** Sends the backend's response to the client. */
@@ -55,12 +55,12 @@ export class UdpFlow {
   #link: Link | undefined;
   #refusedBackends: Backend[] = [];
   #socket: Socket | undefined;
-  #connected = false;
+  #isConnected = false;
   /** The client's latest datagrams, without a response so far. */
   #pendingDatagrams: { readonly data: Uint8Array; readonly atMs: number }[] = [];
   #lastMs: number;
   #isStream = false;
-  answered = false;
+  hasResponse = false;
 
   constructor(options: UdpFlowOptions) {
     this.#options = options;
@@ -77,7 +77,7 @@ export class UdpFlow {
   }
 
   isIdle(nowMs: number): boolean {
-    const limitMs = this.#isStream ? streamIdleMs : this.answered ? repliedIdleMs : unrepliedIdleMs;
+    const limitMs = this.#isStream ? streamIdleMs : this.hasResponse ? repliedIdleMs : unrepliedIdleMs;
     return nowMs - this.#lastMs > limitMs;
   }
 
@@ -86,7 +86,7 @@ export class UdpFlow {
     this.#isStream ||= nowMs - this.#startedAtMs > streamAfterMs;
     this.#options.report?.trace?.countBytes('sent', data.byteLength);
     this.#retain(data, nowMs);
-    if (this.#connected) this.#transmit(data);
+    if (this.#isConnected) this.#transmit(data);
     else if (this.#socket === undefined) this.#connect();
   }
 
@@ -105,12 +105,12 @@ export class UdpFlow {
     this.#options.report?.unanswered();
     this.#socket?.close();
     this.#socket = undefined;
-    this.#connected = false;
+    this.#isConnected = false;
     this.#pendingDatagrams = [];
   }
 
   #connect(): void {
-    const backend = this.#options.choose(this.#refusedBackends);
+    const backend = this.#options.chooseBackend(this.#refusedBackends);
     this.#backend = backend;
     this.#link = undefined;
     if (backend === undefined) {
@@ -124,7 +124,7 @@ export class UdpFlow {
       lookup: (host, _options, callback) => callback(null, host, isIpv6 ? 6 : 4),
     });
     this.#socket = socket;
-    this.#connected = false;
+    this.#isConnected = false;
     socket.on('error', () => this.#switchBackend(socket));
     socket.on('message', (data) => {
       this.#lastMs = this.#options.clock.monotonicMs();
@@ -133,12 +133,12 @@ export class UdpFlow {
       this.#refusedBackends = [];
       this.#sendThroughLink('toClient', data, () => {
         this.#options.sendResponse(data, this);
-        this.answered = true;
+        this.hasResponse = true;
       });
     });
     socket.once('connect', () => {
       if (this.#socket !== socket) return;
-      this.#connected = true;
+      this.#isConnected = true;
       const trace = this.#options.report?.trace;
       if (trace?.isRecorded) trace.dialed(socketText(socket.address()));
       for (const { data } of this.#pendingDatagrams) this.#transmit(data);
@@ -186,7 +186,7 @@ export class UdpFlow {
   #retain(data: Uint8Array, atMs: number): void {
     // No size limit applies before the socket is connected, because the buffered datagrams have not been sent
     // yet.
-    if (this.#connected && data.byteLength > pendingDatagramBytesMax) return;
+    if (this.#isConnected && data.byteLength > pendingDatagramBytesMax) return;
     if (this.#pendingDatagrams.length >= pendingDatagramsMax) this.#pendingDatagrams.shift();
     this.#pendingDatagrams.push({ data, atMs });
   }

@@ -54,8 +54,8 @@ export class UdpProxy {
   }
 
   /** Returns the addresses that this proxy currently serves. */
-  bound(): string[] {
-    return [...this.#listeners.values()].filter((listener) => listener.binding.bound).map(({ key }) => key);
+  boundAddresses(): string[] {
+    return [...this.#listeners.values()].filter((listener) => listener.binding.isBound).map(({ key }) => key);
   }
 
   /** Returns the number of open flows. */
@@ -69,7 +69,7 @@ export class UdpProxy {
     for (const [key, listener] of this.#listeners) {
       if (listenersWithBackends.has(key)) continue;
       this.#listeners.delete(key);
-      if (desiredKeys.has(key) && listener.binding.bound) this.#options.neighbours?.announce();
+      if (desiredKeys.has(key) && listener.binding.isBound) this.#options.neighbours?.notifyAddressFreed();
       listener.close();
     }
     for (const [key, spec] of listenersWithBackends) {
@@ -98,7 +98,7 @@ class UdpListener {
   #spec: DesiredListener;
   /** Undefined until the address is bound. */
   #server: UdpServer | undefined;
-  #closed = false;
+  #isClosed = false;
 
   constructor(spec: DesiredListener, options: UdpProxyOptions) {
     this.key = spec.key;
@@ -129,7 +129,7 @@ class UdpListener {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     this.binding.close();
     this.#server?.close();
     this.#server = undefined;
@@ -146,7 +146,7 @@ class UdpListener {
         reject(error);
       });
       socket.bind({ address: host, port, exclusive: true }, () => {
-        if (this.#closed) server.close();
+        if (this.#isClosed) server.close();
         else this.#server = server;
         resolve();
       });
@@ -159,11 +159,11 @@ class UdpListener {
     return new UdpServer(socket, {
       world,
       flowsMax,
-      choose: (client, refusedBackends, report) => this.#choose(client, refusedBackends, report),
+      chooseBackend: (client, refusedBackends, report) => this.#chooseBackend(client, refusedBackends, report),
       createReport: (client) => this.#startReport(client),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
       started: () => {
-        const onFirstResponse = spans?.connection(this.#spec.service);
+        const onFirstResponse = spans?.traceConnection(this.#spec.service);
         return (backend) => onFirstResponse?.(backend.name);
       },
     });
@@ -184,7 +184,7 @@ class UdpListener {
     });
   }
 
-  #choose(client: Client, refusedBackends: readonly Backend[], report: FlowReport | undefined): Backend | undefined {
+  #chooseBackend(client: Client, refusedBackends: readonly Backend[], report: FlowReport | undefined): Backend | undefined {
     const { world, permits } = this.#options;
     const { address } = client;
     const nowMs = world.clock.monotonicMs();

@@ -18,7 +18,7 @@ export interface UdpServerOptions {
    * Returns the backend for a client. `refusedBackends` lists the backends that rejected the client's latest
    * datagrams.
    */
-  readonly choose: (client: Client, refusedBackends: readonly Backend[], report?: FlowReport) => Backend | undefined;
+  readonly chooseBackend: (client: Client, refusedBackends: readonly Backend[], report?: FlowReport) => Backend | undefined;
   readonly createReport?: (client: Client) => FlowReport;
   readonly openLink?: UdpFlowOptions['openLink'];
   /** Called when a flow starts. Returns a callback for the flow's first response. */
@@ -36,7 +36,7 @@ export class UdpServer {
   /** By the client's address and port. Ordered by the client's latest datagram, oldest first. */
   readonly #flows = new Map<string, UdpFlow>();
   #sweep: Timer | undefined;
-  #closed = false;
+  #isClosed = false;
 
   /** Takes ownership of the socket, which need not be bound yet. */
   constructor(socket: Socket, options: UdpServerOptions) {
@@ -62,8 +62,8 @@ export class UdpServer {
   }
 
   close(): void {
-    if (this.#closed) return;
-    this.#closed = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#socket.close();
     for (const flow of this.#flows.values()) this.#closeFlow(flow);
   }
@@ -78,7 +78,7 @@ export class UdpServer {
   }
 
   #openFlow(client: Client): UdpFlow {
-    const { world, choose, started, flowsMax = flowsMaxDefault } = this.#options;
+    const { world, chooseBackend, started, flowsMax = flowsMaxDefault } = this.#options;
     const [oldest] = this.#flows.values();
     if (this.#flows.size >= flowsMax && oldest !== undefined) this.#closeFlow(oldest);
     this.#sweep ??= world.timers.setInterval(() => this.#closeIdleFlows(), sweepMs);
@@ -89,13 +89,13 @@ export class UdpServer {
       client,
       clock: world.clock,
       openLink: this.#options.openLink,
-      choose: (refusedBackends) => choose(client, refusedBackends, report),
-      sendResponse: (data, { answered, backend }) => {
-        if (!answered && backend !== undefined) onFirstResponse?.(backend);
+      chooseBackend: (refusedBackends) => chooseBackend(client, refusedBackends, report),
+      sendResponse: (data, { hasResponse, backend }) => {
+        if (!hasResponse && backend !== undefined) onFirstResponse?.(backend);
         report?.trace?.countBytes('received', data.byteLength);
         report?.settle('succeeded');
         // send() would throw for port 0. Errors from a client that has gone away are ignored.
-        if (client.port !== 0 && !this.#closed)
+        if (client.port !== 0 && !this.#isClosed)
           this.#socket.send(data, client.port, client.address, () => undefined);
       },
       onFailed: (flow) => {

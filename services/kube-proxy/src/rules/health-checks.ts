@@ -23,16 +23,16 @@ export function healthChecks(input: {
   readonly slices: readonly EndpointSlice[];
   readonly nodeName: string;
 }): HealthCheck[] {
-  const checked = input.services.filter(
+  const checkedServices = input.services.filter(
     (service) =>
       isProxied(service) &&
       service.spec?.type === 'LoadBalancer' &&
       service.spec.externalTrafficPolicy === 'Local' &&
       (service.spec.healthCheckNodePort ?? 0) !== 0,
   );
-  if (checked.length === 0) return [];
+  if (checkedServices.length === 0) return [];
   const slices = slicesByService(input.slices);
-  return checked.map(({ metadata: { namespace = '', name }, spec }) => {
+  return checkedServices.map(({ metadata: { namespace = '', name }, spec }) => {
     const endpoints = (slices.get(`${namespace}/${name}`) ?? []).flatMap((slice) => slice.endpoints ?? []);
     const local = endpoints.filter(
       (endpoint) => endpoint.nodeName === input.nodeName && isReady({ endpoint }),

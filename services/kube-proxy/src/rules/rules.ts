@@ -205,7 +205,7 @@ function addressesOf({ spec, status }: Service, port: ServicePort, input: RulesI
   const nodeHosts =
     port.protocol === 'UDP' ? (input.udpNodePortHosts ?? input.nodePortHosts) : input.nodePortHosts;
   // With ipMode Proxy, the load balancer changes the target address itself (KEP-1860).
-  const balancers = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
+  const loadBalancerIps = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
     ip === undefined || ip === '' || ipMode === 'Proxy' ? [] : [standardIp(ip)],
   );
   return [
@@ -215,7 +215,7 @@ function addressesOf({ spec, status }: Service, port: ServicePort, input: RulesI
       .map(standardIp)
       .filter(input.servesExternalIp ?? (() => true))
       .map((host) => ({ host, port: port.port, kind: 'external' as const })),
-    ...(type === 'LoadBalancer' ? balancers : []).map((host) => ({
+    ...(type === 'LoadBalancer' ? loadBalancerIps : []).map((host) => ({
       host,
       port: port.port,
       kind: 'balancer' as const,

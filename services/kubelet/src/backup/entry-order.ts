@@ -27,9 +27,9 @@ export class EntryOrder {
     if (type === 'device' || type === 'fifo') throw new TarError(`${quoteTarName(path)} is a ${type}`);
     if (type === 'link' && !target.startsWith(`${this.#volume}/`))
       throw new TarError(`${quoteTarName(path)} is a hard link to a file outside of its volume`);
-    const complete = this.#openFolders.splice(parent + 1).reverse();
+    const completedFolders = this.#openFolders.splice(parent + 1).reverse();
     if (type === 'directory') this.#openFolders.push(entry);
-    return complete;
+    return completedFolders;
   }
 
   /** Returns the remaining folders, the innermost first. */

@@ -18,7 +18,7 @@ const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLO
  * Error codes that mean that a pod has deleted the entry, or replaced it by one of another type, since its
  * folder was listed.
  */
-const changedCodes = ['ENOENT', 'ELOOP', 'EINVAL', 'ENXIO'];
+const entryChangedCodes = ['ENOENT', 'ELOOP', 'EINVAL', 'ENXIO'];
 
 interface WalkState {
   readonly startedMs: number;
@@ -42,7 +42,7 @@ export function packFolder(folder: string, name: string): ArchiveChunks {
 }
 
 const ignoreIfChanged = (path: string) => (error: unknown) => {
-  if (!changedCodes.includes(codeOf(error)))
+  if (!entryChangedCodes.includes(codeOf(error)))
     throw new Error(`cannot read ${quoteTarName(path)}: ${codeOf(error)}`);
   return undefined;
 };

@@ -7,7 +7,7 @@ import type { VolumeRoots } from './folders.adapter.js';
  * Only this group has access. Other privileged clients, such as history-0 and the dashboard, must not read
  * PVC data.
  */
-const administrators = 'system:masters';
+const adminGroup = 'system:masters';
 
 /**
  * The kubelet's RPC service for backing up and restoring volumes. The CLI uses it because the volumes' files
@@ -38,8 +38,8 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
     };
   return {
     authorize: ({ organizations, commonName }, method) => {
-      if (organizations.includes(administrators)) return;
-      throw new WireError('permissionDenied', `${method} is for ${administrators}; this is ${commonName}`);
+      if (organizations.includes(adminGroup)) return;
+      throw new WireError('permissionDenied', `${method} is for ${adminGroup}; this is ${commonName}`);
     },
     unary: {
       [volumeMethods.unstage]: unary('unstage'),

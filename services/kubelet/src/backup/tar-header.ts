@@ -39,12 +39,12 @@ export function tarHeader(header: Header): Buffer {
     if (text.length <= nameBytes) return [];
     const data = Buffer.from(`${text}\0`, 'latin1');
     const head = { path: '././@LongLink', type, mode: 0, uid: 0, gid: 0, mtimeSeconds: 0 };
-    return [blockOf({ ...head, sizeBytes: data.length }), data, padding(data.length)];
+    return [encodeHeaderBlock({ ...head, sizeBytes: data.length }), data, padding(data.length)];
   };
   return Buffer.concat([
     ...longNameBlocks('longTarget', header.target ?? ''),
     ...longNameBlocks('longName', header.path),
-    blockOf(header),
+    encodeHeaderBlock(header),
   ]);
 }
 
@@ -63,10 +63,10 @@ export function sparseHeader(
   const data = Buffer.from(records.map(paxRecord).join(''), 'latin1');
   const sizeBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
   return Buffer.concat([
-    blockOf({ ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length }, magics.pax),
+    encodeHeaderBlock({ ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length }, magics.pax),
     data,
     padding(data.length),
-    blockOf({ ...header, sizeBytes }, magics.pax),
+    encodeHeaderBlock({ ...header, sizeBytes }, magics.pax),
   ]);
 }
 
@@ -76,7 +76,7 @@ function paxRecord(text: string): string {
   return `${recordBody.length + String(recordBody.length + String(recordBody.length).length).length}${recordBody}`;
 }
 
-function blockOf(
+function encodeHeaderBlock(
   { path, type, mode, uid, gid, mtimeSeconds, sizeBytes = 0, target = '' }: Header,
   magic = magics.gnu,
 ): Buffer {

@@ -29,7 +29,7 @@ export async function unpackFolder(
   const unpacker = new Unpacker(target.folder, target.volume);
   try {
     for await (const part of readTar(chunks, { sparse: true }))
-      await (Buffer.isBuffer(part) ? unpacker.write(part) : unpacker.begin(part));
+      await (Buffer.isBuffer(part) ? unpacker.write(part) : unpacker.beginEntry(part));
     return await unpacker.end();
   } finally {
     await unpacker.close();
@@ -52,7 +52,7 @@ class Unpacker {
     this.#order = new EntryOrder(volume);
   }
 
-  async begin(entry: TarEntry): Promise<void> {
+  async beginEntry(entry: TarEntry): Promise<void> {
     await this.#finishFile();
     // Set a folder's mode after its entries are written, because the mode may forbid writing.
     for (const folder of this.#order.take(entry)) await this.#setAttributes(folder);

@@ -42,7 +42,7 @@ interface DriversOptions {
 /** Discovers and registers the node's CSI drivers through their sockets in `plugins_registry`. */
 export class Drivers {
   readonly #options: DriversOptions;
-  readonly #bySocket = new Map<string, { readonly identity: string; readonly driver: Driver }>();
+  readonly #driversBySocket = new Map<string, { readonly identity: string; readonly driver: Driver }>();
 
   constructor(options: DriversOptions) {
     this.#options = options;
@@ -50,7 +50,7 @@ export class Drivers {
 
   /** If two plugins have the same name, as during an update, the newer one wins. */
   list(): Driver[] {
-    return latestOf([...this.#bySocket.values()].map(({ driver }) => driver));
+    return latestOf([...this.#driversBySocket.values()].map(({ driver }) => driver));
   }
 
   find(name: string): Driver | undefined {
@@ -63,19 +63,19 @@ export class Drivers {
    */
   async scan(): Promise<boolean> {
     const sockets = await this.#options.sockets.list();
-    for (const [path, { identity, driver }] of this.#bySocket) {
+    for (const [path, { identity, driver }] of this.#driversBySocket) {
       if (sockets.get(path) === identity) continue;
-      this.#bySocket.delete(path);
+      this.#driversBySocket.delete(path);
       driver.close();
     }
     let isComplete = true;
     for (const [path, identity] of sockets)
-      if (!this.#bySocket.has(path) && !(await this.#register(path, identity))) isComplete = false;
+      if (!this.#driversBySocket.has(path) && !(await this.#register(path, identity))) isComplete = false;
     return isComplete;
   }
 
   close(): void {
-    for (const { driver } of this.#bySocket.values()) driver.close();
+    for (const { driver } of this.#driversBySocket.values()) driver.close();
   }
 
   async #register(path: string, identity: string): Promise<boolean> {
@@ -89,7 +89,7 @@ export class Drivers {
           driver.close();
           throw error;
         });
-        this.#bySocket.set(path, { identity, driver });
+        this.#driversBySocket.set(path, { identity, driver });
       } catch (error) {
         const message = `RegisterPlugin error -- plugin registration failed with err: ${reasonOf(error)}`;
         await client.notifyRegistrationStatus({ pluginRegistered: false, error: message });

@@ -24,8 +24,8 @@ export async function expandIfDue(
   driver: Driver,
   paths: { readonly volumePath: string; readonly stagingTargetPath: string | undefined },
 ): Promise<void> {
-  if (request.bound === undefined || !driver.capabilities.includes(nodeCapability.expandVolume)) return;
-  const { claim, volume } = request.bound;
+  if (request.binding === undefined || !driver.capabilities.includes(nodeCapability.expandVolume)) return;
+  const { claim, volume } = request.binding;
   const { csi, capacity: { storage = '0' } = {} } = volume.spec ?? {};
   if (compareQuantities(storage, claim.status?.capacity?.storage ?? storage) <= 0) return;
   const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) => {

@@ -22,7 +22,7 @@ type MountId = Pick<MountRecord, 'podUid' | 'name'>;
 export class MountRecords {
   readonly #world: World;
   readonly #directory: string;
-  readonly #byFolder = new Map<string, MountRecord>();
+  readonly #recordsByFolder = new Map<string, MountRecord>();
 
   /** `directory` is `csiPaths(dataDirectory).pods`. */
   constructor(world: World, directory: string) {
@@ -37,12 +37,12 @@ export class MountRecords {
       for (const name of await disk.list(`${this.#directory}/${podUid}`)) {
         const folder = this.#folderOf({ podUid, name });
         const record = await readRecord<MountRecord>(this.#world, `${folder}/vol_data.json`);
-        if (record !== undefined) this.#byFolder.set(folder, record);
+        if (record !== undefined) this.#recordsByFolder.set(folder, record);
       }
   }
 
   list(): MountRecord[] {
-    return [...this.#byFolder.values()];
+    return [...this.#recordsByFolder.values()];
   }
 
   targetOf(mount: MountId): string {
@@ -51,15 +51,15 @@ export class MountRecords {
 
   async add(record: MountRecord): Promise<void> {
     const folder = this.#folderOf(record);
-    if (this.#byFolder.has(folder)) return;
+    if (this.#recordsByFolder.has(folder)) return;
     await this.#world.disk.makeDirectory(folder);
     await writeRecord(this.#world, `${folder}/vol_data.json`, record);
-    this.#byFolder.set(folder, record);
+    this.#recordsByFolder.set(folder, record);
   }
 
   async remove(record: MountRecord): Promise<void> {
     await removeUnmounted(this.#world, this.targetOf(record));
-    this.#byFolder.delete(this.#folderOf(record));
+    this.#recordsByFolder.delete(this.#folderOf(record));
     const podDirectory = `${this.#directory}/${record.podUid}`;
     if ((await this.#world.disk.list(podDirectory)).length === 0) await this.#world.disk.remove(podDirectory);
   }

@@ -22,16 +22,16 @@ export interface CsiSource extends CsiVolumeId {
   readonly publishSecret: SecretReference | undefined;
 }
 
-export function sourceOf({ pod, volume, bound }: CsiRequest): CsiSource {
+export function sourceOf({ pod, volume, binding }: CsiRequest): CsiSource {
   const { uid, namespace = 'default' } = pod.metadata;
-  const persistent = bound?.volume.spec?.csi;
+  const persistent = binding?.volume.spec?.csi;
   const { driver = '', fsType = '', volumeAttributes = {} } = persistent ?? volume.csi ?? {};
   const inlineSecret = volume.csi?.nodePublishSecretRef;
   return {
     driver,
     volumeHandle: persistent?.volumeHandle ?? `csi-${sha256(`${uid}${volume.name}`)}`,
-    title: bound?.volume.metadata.name ?? volume.name,
-    mode: bound === undefined ? 'Ephemeral' : 'Persistent',
+    title: binding?.volume.metadata.name ?? volume.name,
+    mode: binding === undefined ? 'Ephemeral' : 'Persistent',
     fsType,
     isReadOnly: (volume.persistentVolumeClaim ?? volume.csi)?.readOnly === true,
     attributes: volumeAttributes,
@@ -40,7 +40,7 @@ export function sourceOf({ pod, volume, bound }: CsiRequest): CsiSource {
 }
 
 export function capabilityOf(request: CsiRequest, { capabilities }: Driver): VolumeCapabilityInput {
-  const { accessModes = [], mountOptions } = request.bound?.volume.spec ?? {};
+  const { accessModes = [], mountOptions } = request.binding?.volume.spec ?? {};
   const [firstAccessMode] = accessModes;
   let mode: AccessMode = accessModeOf(accessModes.slice(0, 1));
   if (mode === 'SINGLE_NODE_WRITER' && capabilities.includes(nodeCapability.singleNodeMultiWriter))
@@ -65,7 +65,7 @@ export function needsFsGroup(
   const policy = settings?.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
   if (isReadOnly || policy === 'None' || driver.capabilities.includes(nodeCapability.volumeMountGroup))
     return false;
-  const modes = request.bound?.volume.spec?.accessModes ?? ['ReadWriteOnce'];
+  const modes = request.binding?.volume.spec?.accessModes ?? ['ReadWriteOnce'];
   return policy === 'File' || (fsType !== '' && modes.some((mode) => mode.startsWith('ReadWriteOnce')));
 }
 

@@ -1,6 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import { nodeCalls } from '@kubelab/wire/csi';
-import { clientOf, GrpcChannel } from '@kubelab/wire/grpc';
+import { createGrpcClient, GrpcChannel } from '@kubelab/wire/grpc';
 import { ignoring } from '@kubelab/world';
 import type { PluginSockets } from './drivers.js';
 
@@ -19,7 +19,7 @@ export function pluginSockets(registry: string): PluginSockets {
     },
     connect: (path, timeoutMs) => {
       const channel = new GrpcChannel(path);
-      return { client: clientOf(nodeCalls, channel.exchange(timeoutMs)), close: () => channel.close() };
+      return { client: createGrpcClient(nodeCalls, channel.exchange(timeoutMs)), close: () => channel.close() };
     },
   };
 }

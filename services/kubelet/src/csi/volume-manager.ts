@@ -197,7 +197,7 @@ export class VolumeManager implements CsiVolumes {
           publishContext,
           stagingTargetPath,
           volumeCapability: capabilityOf(request, driver),
-          secrets: await secretsOf(client, request.bound?.volume.spec?.csi?.nodeStageSecretRef),
+          secrets: await secretsOf(client, request.binding?.volume.spec?.csi?.nodeStageSecretRef),
           volumeContext: source.attributes,
         });
       });
@@ -275,8 +275,8 @@ export class VolumeManager implements CsiVolumes {
   }
 
   #inUse(): string[] {
-    const attached = this.#records.list().filter(({ isAttached }) => isAttached);
-    return [...new Set(attached.map(uniqueVolumeName))].sort();
+    const attachedMounts = this.#records.list().filter(({ isAttached }) => isAttached);
+    return [...new Set(attachedMounts.map(uniqueVolumeName))].sort();
   }
 
   #reportVolumesInUse(): Promise<Node> {

@@ -9,7 +9,7 @@ import type { Peer } from '@kubelab/component';
  */
 export const probeAddress = '169.254.1.1';
 
-export interface CutNode {
+export interface PartitionNode {
   /** The node's addresses and pod CIDRs. */
   readonly ranges: readonly string[];
   /** Whether the node shares the machine's network with the other nodes. */
@@ -19,7 +19,7 @@ export interface CutNode {
 }
 
 /** A network partition: packets between `addresses` and `peers` are dropped. */
-export interface Cut {
+export interface Partition {
   readonly id: string;
   /** The addresses of the affected pods, or undefined for the whole node. */
   readonly addresses: readonly string[] | undefined;
@@ -37,11 +37,11 @@ type Match = readonly [direction: 'in' | 'out', hook: Hook, match: string];
 const familyOf = (range: string) => (range.includes(':') ? 'ip6' : 'ip');
 
 /** Returns the chains of an `inet` table. Each rule has a counter, and its fault's id as a comment. Pure. */
-export function cutChains(node: CutNode, cuts: readonly Cut[]): string {
-  const rules = cuts.flatMap((cut) =>
-    matchesOf(node, cut)
-      .filter(([direction]) => cut.direction === 'both' || cut.direction === direction)
-      .map(([, hook, match]) => ({ hook, text: `${match} counter drop comment "${cut.id}"` })),
+export function partitionChains(node: PartitionNode, partitions: readonly Partition[]): string {
+  const rules = partitions.flatMap((partition) =>
+    matchesOf(node, partition)
+      .filter(([direction]) => partition.direction === 'both' || partition.direction === direction)
+      .map(([, hook, match]) => ({ hook, text: `${match} counter drop comment "${partition.id}"` })),
   );
   const chains = Object.entries(priorities).map(([hook, priority]) => [
     `chain ${hook} {`,
@@ -63,7 +63,7 @@ export function droppedPackets(listing: string): Map<string, number> {
   return dropped;
 }
 
-function matchesOf(node: CutNode, { addresses, peers }: Cut): Match[] {
+function matchesOf(node: PartitionNode, { addresses, peers }: Partition): Match[] {
   if (addresses === undefined && peers === undefined && !node.sharesNetwork) return uplinkMatches(node);
   return (addresses ?? node.ranges).flatMap((localRange): Match[] => {
     const ip = familyOf(localRange);
@@ -82,10 +82,10 @@ function matchesOf(node: CutNode, { addresses, peers }: Cut): Match[] {
 
 function peerMatches(localRange: string, { range, port }: Peer): Match[] {
   const ip = familyOf(localRange);
-  const atPort = (field: string) => (port === undefined ? '' : ` meta l4proto { tcp, udp } th ${field} ${port}`);
+  const portMatch = (field: string) => (port === undefined ? '' : ` meta l4proto { tcp, udp } th ${field} ${port}`);
   return (['prerouting', 'forward', 'postrouting'] as const).flatMap((hook): Match[] => [
-    ['out', hook, `${ip} saddr ${localRange} ${ip} daddr ${range}${atPort('dport')}`],
-    ['in', hook, `${ip} saddr ${range} ${ip} daddr ${localRange}${atPort('sport')}`],
+    ['out', hook, `${ip} saddr ${localRange} ${ip} daddr ${range}${portMatch('dport')}`],
+    ['in', hook, `${ip} saddr ${range} ${ip} daddr ${localRange}${portMatch('sport')}`],
   ]);
 }
 
@@ -109,7 +109,7 @@ function sharedNodeMatches(podCidr: string): Match[] {
 }
 
 /** Matches traffic on all interfaces except loopback and kubelab's own, whose names begin with `kl`. */
-function uplinkMatches({ controlPorts }: CutNode): Match[] {
+function uplinkMatches({ controlPorts }: PartitionNode): Match[] {
   const uplink = (side: string) => `${side} != "lo" ${side} != "kl*"`;
   const ports = `{ ${controlPorts.join(', ')} }`;
   return [

@@ -57,7 +57,7 @@ export class Freezer {
     const world = this.#world;
     const path = `${this.#folder}/${holder}.json`;
     const earlier = await readRecord<FrozenFile>(world, path);
-    const containers = earlier?.containers ?? (await this.#containersOf(podUids));
+    const containers = earlier?.containers ?? (await this.#listContainerIds(podUids));
     const processes = [...(earlier?.processes ?? [])];
     await world.disk.makeDirectory(this.#folder);
     for (let search = 0; search < searchesMax; search += 1) {
@@ -87,7 +87,7 @@ export class Freezer {
     for (const name of released) await world.disk.remove(`${this.#folder}/${name}`);
   }
 
-  async #containersOf(podUids: readonly string[] | undefined): Promise<string[]> {
+  async #listContainerIds(podUids: readonly string[] | undefined): Promise<string[]> {
     const allPodUids = await namesIn(this.#world, this.#podsDirectory);
     const ids: string[] = [];
     for (const uid of allPodUids.filter((name) => podUids?.includes(name) ?? true)) {

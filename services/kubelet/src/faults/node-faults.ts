@@ -6,13 +6,13 @@ import { type ProbeClient, socketProbes } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writeRecord } from '../runtime/process/files.js';
 import { withOverrides } from '../runtime/with-calls.js';
-import { type Cut, type CutNode, probeAddress } from './cut-table.js';
+import { type Partition, type PartitionNode, probeAddress } from './cut-table.js';
 import { runSilenceScript, startResets } from './dead-node.js';
 import { type FaultFile, faultFileOf, readFaultFile } from './fault-file.js';
 import { Freezer } from './freezer.js';
 import { PacketCuts, runTool } from './packet-cuts.js';
 
-export interface NodeFaultsOptions extends CutNode {
+export interface NodeFaultsOptions extends PartitionNode {
   readonly world: World;
   readonly log: Logger;
   readonly dataDirectory: string;
@@ -32,7 +32,7 @@ export class NodeFaults implements FaultableNode {
   /** The node's runtime. Like runc, it refuses to run a command in a frozen container. */
   readonly runtime: ContainerRuntime;
   readonly #options: NodeFaultsOptions;
-  readonly #cuts: PacketCuts;
+  readonly #partitions: PacketCuts;
   readonly #serialize = createSerialQueue();
   /** The ids of the containers that each fault has frozen. */
   readonly #frozen = new Map<string, readonly string[]>();
@@ -44,7 +44,7 @@ export class NodeFaults implements FaultableNode {
     const { world, dataDirectory, runtime } = options;
     this.#options = options;
     this.freezer = new Freezer(world, dataDirectory);
-    this.#cuts = new PacketCuts(world, dataDirectory, options);
+    this.#partitions = new PacketCuts(world, dataDirectory, options);
     this.runtime = withOverrides(runtime, {
       ExecSync: async (id, ...rest) => runtime.ExecSync(this.#requireNotFrozen(id), ...rest),
       Exec: async (id, ...rest) => runtime.Exec(this.#requireNotFrozen(id), ...rest),
@@ -83,10 +83,10 @@ export class NodeFaults implements FaultableNode {
   }
 
   async list(): Promise<FaultActivity[]> {
-    await this.#serialize(() => this.#cuts.refreshCounters());
+    await this.#serialize(() => this.#partitions.refreshCounters());
     const activityOf = async (fault: NodeFault) => ({
       id: fault.id,
-      hits: this.#cuts.hits(fault.id),
+      hits: this.#partitions.hits(fault.id),
       warnings: await this.#warnings(fault),
     });
     return Promise.all((this.#faultFile?.faults ?? []).map(activityOf));
@@ -104,7 +104,7 @@ export class NodeFaults implements FaultableNode {
       ranges,
       sharesNetwork,
       pods: await Promise.all(pods),
-      cutProblem: await this.#cutProblem(),
+      cutProblem: await this.#partitionProblem(),
       freezeProblem: await this.#freezeProblem(),
     };
   }
@@ -128,7 +128,7 @@ export class NodeFaults implements FaultableNode {
       await writeRecord(world, faultFileOf(dataDirectory), { faults, hasCuts });
       this.#faultFile = { faults, hasCuts };
     }
-    if (hasCuts) await this.#applyCuts(faults);
+    if (hasCuts) await this.#applyPartitions(faults);
     for (const { id, fault } of faults) {
       if (fault.action === 'cut' || this.#frozen.has(id)) continue;
       this.#frozen.set(id, await this.freezer.freeze(id, fault.action === 'freeze' ? fault.pods : undefined));
@@ -139,15 +139,15 @@ export class NodeFaults implements FaultableNode {
   }
 
   /** Looks up the addresses each time, so that a later pod with the same address is not affected. */
-  async #applyCuts(faults: readonly NodeFault[]): Promise<void> {
+  async #applyPartitions(faults: readonly NodeFault[]): Promise<void> {
     const { runtime, sharesNetwork } = this.#options;
     const sandboxes = await runtime.ListPodSandbox();
-    const attached = sandboxes.filter((sandbox) => this.#hasOwnNetwork(sandbox));
+    const networkedSandboxes = sandboxes.filter((sandbox) => this.#hasOwnNetwork(sandbox));
     const addressesOf = (pods: readonly string[]) =>
-      attached
+      networkedSandboxes
         .filter(({ uid }) => pods.includes(uid))
         .flatMap(({ ip, additionalIps = [] }) => [ip, ...additionalIps]);
-    const cuts = faults.flatMap(({ id, fault }): Cut[] => {
+    const partitions = faults.flatMap(({ id, fault }): Partition[] => {
       if (fault.action === 'freeze') return [];
       if (fault.action === 'powerOff')
         return [{ id, addresses: undefined, peers: undefined, direction: 'both' }];
@@ -160,11 +160,11 @@ export class NodeFaults implements FaultableNode {
         },
       ];
     });
-    const isIsolated = cuts.some(({ addresses, peers }) => addresses === undefined && peers === undefined);
+    const isIsolated = partitions.some(({ addresses, peers }) => addresses === undefined && peers === undefined);
     const hosts = new Set(sharesNetwork && isIsolated ? sandboxes.map(({ ip }) => ip) : []);
     // Switch the probes' source address before the isolation begins, and back only after it has ended.
     if (isIsolated) this.#isolatedHosts = hosts;
-    await this.#cuts.write(cuts);
+    await this.#partitions.write(partitions);
     this.#isolatedHosts = hosts;
   }
 
@@ -204,13 +204,13 @@ export class NodeFaults implements FaultableNode {
     return containers.flat().filter(({ state }) => state === 'CONTAINER_RUNNING');
   }
 
-  async #cutProblem(): Promise<string | undefined> {
+  async #partitionProblem(): Promise<string | undefined> {
     const { runtimeKind, sharesNetwork } = this.#options;
     if (runtimeKind === 'remote') return remoteProblem;
     if (runtimeKind === 'process' && sharesNetwork) {
       return "its pods are processes on the loopback network; start the cluster with '--runtime namespace'";
     }
-    return this.#cuts.problem();
+    return this.#partitions.problem();
   }
 
   async #freezeProblem(): Promise<string | undefined> {

@@ -3,7 +3,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { RuntimeError } from '../runtime/cri.js';
 import { nodeNames } from '../runtime/namespace/records.js';
 import { systemPath } from '../runtime/namespace/shell.js';
-import { type Cut, type CutNode, cutChains, droppedPackets } from './cut-table.js';
+import { type Partition, type PartitionNode, partitionChains, droppedPackets } from './cut-table.js';
 
 const counterRefreshMs = 2_000;
 
@@ -24,7 +24,7 @@ export async function removeCuts(world: World, dataDirectory: string): Promise<v
 export class PacketCuts {
   readonly #world: World;
   readonly #table: string;
-  readonly #node: CutNode;
+  readonly #node: PartitionNode;
   /** The nft commands that were last applied, or undefined if the table's content is unknown. */
   #written: string | undefined;
   /**
@@ -35,7 +35,7 @@ export class PacketCuts {
   #currentHits = new Map<string, number>();
   #countedAtMs = 0;
 
-  constructor(world: World, dataDirectory: string, node: CutNode) {
+  constructor(world: World, dataDirectory: string, node: PartitionNode) {
     this.#world = world;
     this.#table = tableOf(dataDirectory);
     this.#node = node;
@@ -43,19 +43,19 @@ export class PacketCuts {
 
   /** Returns why nftables cannot be used, or undefined. Changes no rule. */
   problem(): Promise<string | undefined> {
-    const sample: Cut = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
-    return nft(this.#world, this.#commands([sample]), ['--check']).then(
+    const sample: Partition = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
+    return nft(this.#world, this.#buildCommands([sample]), ['--check']).then(
       () => undefined,
       (error: unknown) => `that needs nftables (${messageOf(error)})`,
     );
   }
 
-  async write(cuts: readonly Cut[]): Promise<void> {
-    const commands = this.#commands(cuts);
+  async write(partitions: readonly Partition[]): Promise<void> {
+    const commands = this.#buildCommands(partitions);
     if (commands === this.#written) return;
     await nft(this.#world, commands);
     this.#written = commands;
-    this.#earlierHits = new Map(cuts.map(({ id }) => [id, this.hits(id)]));
+    this.#earlierHits = new Map(partitions.map(({ id }) => [id, this.hits(id)]));
     this.#currentHits = new Map();
   }
 
@@ -81,8 +81,8 @@ export class PacketCuts {
     }
   }
 
-  #commands(cuts: readonly Cut[]): string {
-    const table = cuts.length === 0 ? '' : `table ${this.#table} {\n${cutChains(this.#node, cuts)}\n}\n`;
+  #buildCommands(partitions: readonly Partition[]): string {
+    const table = partitions.length === 0 ? '' : `table ${this.#table} {\n${partitionChains(this.#node, partitions)}\n}\n`;
     return `${deleteTableCommands(this.#table)}${table}`;
   }
 }

@@ -239,13 +239,13 @@ function hollowNodeStatus(
   },
 ): NonNullable<Node['status']> {
   const { name, host, port, capacity, now } = dependencies;
-  const condition = (type: string, status: string, reason: string, message: string) => {
+  const buildCondition = (type: string, status: string, reason: string, message: string) => {
     const previousCondition = node?.status?.conditions?.find((existing) => existing.type === type);
     const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
     return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
   };
   const noPressure = (type: string, reason: string, message: string) =>
-    condition(type, 'False', reason, message);
+    buildCondition(type, 'False', reason, message);
   return {
     addresses: [
       { type: 'InternalIP', address: host },
@@ -270,7 +270,7 @@ function hollowNodeStatus(
       noPressure('MemoryPressure', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
       noPressure('DiskPressure', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
       noPressure('PIDPressure', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
-      condition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'),
+      buildCondition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'),
     ],
   };
 }

@@ -72,7 +72,7 @@ export class HollowPods {
     this.#podInformer.handle({
       changed: (pod, oldPod, trace) => {
         const node = this.#nodes.get(pod.spec?.nodeName ?? '');
-        if (node?.manager.concerns(pod, oldPod) === true) this.#enqueue(pod, trace);
+        if (node?.manager.needsReconcile(pod, oldPod) === true) this.#enqueue(pod, trace);
       },
       deleted: (pod, trace) => this.#enqueue(pod, trace),
     });

@@ -7,15 +7,15 @@ import type { UsageReport } from '../stats/snapshot.js';
  * its pods.
  */
 export function hollowUsage(
-  byName: ReadonlyMap<string, { readonly runtime: SimulatedRuntime }>,
+  nodesByName: ReadonlyMap<string, { readonly runtime: SimulatedRuntime }>,
   timeMs: number,
 ): UsageReport {
-  const byNode = [...byName].map(([name, { runtime }]) => ({ name, pods: runtime.usage() }));
-  const nodes = byNode.map(({ name, pods }) => {
+  const podsByNode = [...nodesByName].map(([name, { runtime }]) => ({ name, pods: runtime.usage() }));
+  const nodes = podsByNode.map(({ name, pods }) => {
     const allContainers = pods.flatMap(({ containers }) => containers);
     const sum = (key: 'cpuNanoCores' | 'memoryBytes') =>
       allContainers.reduce((total, container) => total + container[key], 0);
     return { name, cpuNanoCores: sum('cpuNanoCores'), memoryBytes: sum('memoryBytes') };
   });
-  return { timeMs, windowMs: statsIntervalMs, nodes, pods: byNode.flatMap(({ pods }) => pods) };
+  return { timeMs, windowMs: statsIntervalMs, nodes, pods: podsByNode.flatMap(({ pods }) => pods) };
 }

@@ -151,8 +151,8 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
       matchesSelector({ matchLabels: match.labels ?? {} }, labels),
   );
   if (matchingRules.length === 0) return annotations;
-  const annotate = (container: Container, candidates: readonly ParsedRule[]) => {
-    for (const [key, value] of Object.entries(settingsOf(container, candidates))) {
+  const annotate = (container: Container, candidateRules: readonly ParsedRule[]) => {
+    for (const [key, value] of Object.entries(settingsOf(container, candidateRules))) {
       // The start delay applies to the whole pod, so its annotation has no container prefix.
       const prefix = key === 'start-delay' ? '' : `${container.name}.`;
       if (hollowSetting(podAnnotations, key, container.name) === undefined)

@@ -23,14 +23,14 @@ const timeLengthMax = '2016-10-06T00:17:09.669794202+02:00'.length;
 /** Offsets after the time: ` stdout F CONTENT`. */
 const streamAt = ' '.length;
 const tagAt = streamAt + 'stdout '.length;
-const contentAt = tagAt + 'F '.length;
+const contentOffset = tagAt + 'F '.length;
 const newline = 10;
 const space = 32;
 const utc = 'Z'.charCodeAt(0);
 const fullLineTag = 'F'.charCodeAt(0);
 /** Longer lines are split, like in containerd and Docker. */
 export const contentBytesMax = 16 * 1024;
-export const entryBytesMax = timeLengthMax + contentAt + contentBytesMax + 1;
+export const entryBytesMax = timeLengthMax + contentOffset + contentBytesMax + 1;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -83,7 +83,7 @@ export function parseEntries(data: Uint8Array): { readonly entries: LogEntry[]; 
     entries.push({
       time: normalizeTime(decoder.decode(data.subarray(startOffset, timeEnd))),
       stream: data[timeEnd + streamAt + 3] === 'o'.charCodeAt(0) ? 'stdout' : 'stderr',
-      content: data.subarray(Math.min(end, timeEnd + contentAt), endsLine ? end + 1 : end),
+      content: data.subarray(Math.min(end, timeEnd + contentOffset), endsLine ? end + 1 : end),
       endsLine,
     });
     startOffset = end + 1;

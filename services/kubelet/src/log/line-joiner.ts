@@ -54,7 +54,7 @@ export class LineJoiner {
    * The bytes of a UTF-8 character that was split at the end of a partial line. They are prepended to the
    * stream's next output.
    */
-  #carried: Record<Stream, string>;
+  #carriedBytes: Record<Stream, string>;
   #output = '';
   #fromMs = Number.POSITIVE_INFINITY;
   #toMs = 0;
@@ -66,7 +66,7 @@ export class LineJoiner {
       .split('-')
       .slice(5)
       .map((hex) => Buffer.from(hex, 'hex').toString('latin1'));
-    this.#carried = { o, e };
+    this.#carriedBytes = { o, e };
     this.#lineCount = lineCount;
     this.#resumed = { o: { part: outPart, offset: out }, e: { part: errPart, offset: err } };
     this.readOffset = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
@@ -78,8 +78,8 @@ export class LineJoiner {
       const resumed = this.#resumed[stream];
       return this.#unfinished.get(stream)?.startOffset ?? (isBefore(this.readOffset, resumed) ? resumed : this.readOffset);
     });
-    const carried = streams.map((stream) => Buffer.from(this.#carried[stream], 'latin1').toString('hex'));
-    return [this.#lineCount, ...offsets.flatMap(({ part, offset }) => [part, offset]), ...carried].join('-');
+    const carriedBytes = streams.map((stream) => Buffer.from(this.#carriedBytes[stream], 'latin1').toString('hex'));
+    return [this.#lineCount, ...offsets.flatMap(({ part, offset }) => [part, offset]), ...carriedBytes].join('-');
   }
 
   /** When the oldest unfinished line began. */
@@ -131,7 +131,7 @@ export class LineJoiner {
    */
   skipTo(part: number, lines: number | undefined): number {
     this.flush();
-    this.#carried = { o: '', e: '' };
+    this.#carriedBytes = { o: '', e: '' };
     // Without a count, at least one line is missed.
     const missed = lines === undefined ? 1 : Math.max(0, lines - this.#lineCount);
     this.#lineCount += missed;
@@ -148,14 +148,14 @@ export class LineJoiner {
   }
 
   #finish(stream: Stream, { timeMs, text: lastPart }: PartialLine, isPartial: boolean): void {
-    const text = this.#carried[stream] + lastPart;
-    const carried = isPartial ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
-    this.#carried[stream] = carried;
+    const text = this.#carriedBytes[stream] + lastPart;
+    const carriedBytes = isPartial ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
+    this.#carriedBytes[stream] = carriedBytes;
     this.#unfinished.delete(stream);
     // A terminal ends its lines with CR LF.
     const content = text.slice(
       0,
-      text.length - (!isPartial && text.charCodeAt(text.length - 1) === carriageReturn ? 1 : carried.length),
+      text.length - (!isPartial && text.charCodeAt(text.length - 1) === carriageReturn ? 1 : carriedBytes.length),
     );
     this.#output += `${linePrefix(timeMs, stream, isPartial)}${content}\n`;
     this.#fromMs = Math.min(this.#fromMs, timeMs);

@@ -48,10 +48,10 @@ export async function removePart(world: Disk, logPath: string, part: number): Pr
     const file = await disk.open(path);
     try {
       for (let offset = 0; ; ) {
-        const counted = countLines(await file.read(offset, chunkBytes));
-        if (counted.bytes === 0) break;
-        lines += counted.lines;
-        offset += counted.bytes;
+        const chunkCounts = countLines(await file.read(offset, chunkBytes));
+        if (chunkCounts.bytes === 0) break;
+        lines += chunkCounts.lines;
+        offset += chunkCounts.bytes;
       }
     } finally {
       await file.close();

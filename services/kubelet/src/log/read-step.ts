@@ -24,7 +24,7 @@ export async function readLogChunk(
   const { disk, clock } = world;
   const { part, offset } = joiner.readOffset;
   const parts = await partsOf(world, logPath);
-  const [nextPart, afterNext] = parts.filter((number) => number > part);
+  const [nextPart, partAfterNext] = parts.filter((number) => number > part);
   if (!parts.includes(part)) {
     const removed = await readRemovedParts(world, logPath);
     if (removed.part > part) return { isAtEnd: false, dropped: joiner.skipTo(removed.part, removed.lines) };
@@ -34,7 +34,7 @@ export async function readLogChunk(
   // the next file has data or has itself been rotated.
   const isComplete =
     nextPart !== undefined &&
-    (afterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${nextPart}`))) !== 0);
+    (partAfterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${nextPart}`))) !== 0);
   const file = await unlessAbsent(disk.open(`${logPath}/${part}`));
   if (file === undefined) return { isAtEnd: false, dropped: 0 };
   try {

@@ -26,7 +26,7 @@ export const logPartsMax = 5;
 /**
  * How often the writer checks that the node's data directory still exists. If it is gone, the writer exits.
  */
-const checkEveryMs = 1_000;
+const directoryCheckIntervalMs = 1_000;
 const countChunkBytes = 64 * 1024;
 const streams: readonly LogStream[] = ['stdout', 'stderr'];
 
@@ -79,10 +79,10 @@ function removePart(folder: string, part: number): void {
     let { lines } = decodeRemovedParts(existsSync(recordPath) ? readFileSync(recordPath, 'utf8') : '');
     const chunk = new Uint8Array(countChunkBytes);
     for (let offset = 0; ; ) {
-      const counted = countLines(chunk.subarray(0, readSync(fd, chunk, 0, chunk.length, offset)));
-      if (counted.bytes === 0) break;
-      lines += counted.lines;
-      offset += counted.bytes;
+      const chunkCounts = countLines(chunk.subarray(0, readSync(fd, chunk, 0, chunk.length, offset)));
+      if (chunkCounts.bytes === 0) break;
+      lines += chunkCounts.lines;
+      offset += chunkCounts.bytes;
     }
     writeFileSync(`${recordPath}.tmp`, encodeRemovedParts({ part: part + 1, lines }), { mode: 0o600 });
     renameSync(`${recordPath}.tmp`, recordPath);
@@ -120,12 +120,12 @@ export class LogWriter {
 
   /** Runs until the node's folder is removed, then calls `onEnd`. */
   start(onEnd: () => void): void {
-    const control = `${this.#dataDirectory}/logs/control`;
+    const controlPath = `${this.#dataDirectory}/logs/control`;
     // Scan before opening the control pipe, to unblock shims that are waiting for a log writer. Scan again
     // afterwards to find shims that wrote to the pipe while no writer was reading it.
     this.#scanContainers();
     // Open the pipe read-write, so that it does not report EOF when a shim closes it.
-    const fd = openSync(control, O_RDWR | O_NONBLOCK);
+    const fd = openSync(controlPath, O_RDWR | O_NONBLOCK);
     let partialLine = '';
     new Socket({ fd, readable: true, writable: false }).on('data', (chunk: Buffer) => {
       const lines = (partialLine + chunk.toString()).split('\n');
@@ -134,8 +134,8 @@ export class LogWriter {
     });
     this.#scanContainers();
     setInterval(() => {
-      if (!existsSync(control)) onEnd();
-    }, checkEveryMs);
+      if (!existsSync(controlPath)) onEnd();
+    }, directoryCheckIntervalMs);
   }
 
   #scanContainers(): void {

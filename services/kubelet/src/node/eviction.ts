@@ -44,7 +44,7 @@ export interface Candidate {
 }
 
 /** Returns the active pods together with their resource use. */
-export function candidatesOf(pods: readonly Pod[], uses: readonly PodUsage[]): Candidate[] {
+export function listCandidates(pods: readonly Pod[], uses: readonly PodUsage[]): Candidate[] {
   return pods.flatMap((pod) => {
     const use = uses.find(({ uid }) => uid === pod.metadata.uid);
     return use === undefined || !isActive(pod) ? [] : [{ pod, use }];
@@ -106,9 +106,9 @@ export interface EvictionDependencies {
   readonly log: Logger;
   readonly thresholds: readonly Threshold[];
   /** Returns undefined if the signal cannot be measured. */
-  readonly available: (signal: Signal) => Promise<number | undefined>;
+  readonly readAvailableBytes: (signal: Signal) => Promise<number | undefined>;
   /** The pods that run on this node. */
-  readonly candidates: () => Promise<readonly Candidate[]>;
+  readonly getCandidates: () => Promise<readonly Candidate[]>;
   readonly evict: (pod: Pod, message: string, signal: Signal) => void;
 }
 
@@ -124,22 +124,22 @@ export class EvictionManager {
 
   start(): void {
     if (this.#dependencies.thresholds.length === 0) return;
-    this.#timer = this.#dependencies.world.timers.setInterval(() => void this.#check(), checkIntervalMs);
+    this.#timer = this.#dependencies.world.timers.setInterval(() => void this.#checkThresholds(), checkIntervalMs);
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  async #check(): Promise<void> {
+  async #checkThresholds(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
-    const { thresholds, available, candidates, evict, log } = this.#dependencies;
+    const { thresholds, readAvailableBytes, getCandidates, evict, log } = this.#dependencies;
     try {
       for (const threshold of thresholds) {
-        const availableBytes = await available(threshold.signal);
+        const availableBytes = await readAvailableBytes(threshold.signal);
         if (availableBytes === undefined || availableBytes >= threshold.bytes) continue;
-        const [victim] = rankForMemory(await candidates());
+        const [victim] = rankForMemory(await getCandidates());
         if (victim === undefined) return;
         const message = evictionMessage(threshold, availableBytes, victim);
         log.warn({ pod: victim.pod.metadata.name, message }, 'a pod is evicted');

@@ -155,7 +155,7 @@ export class Heartbeat {
     const now = timestamp(world.clock.nowMs());
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
     const measured = await measurePressure(world, { dataDirectory, use: readMachineUsage(), thresholds });
-    const condition = (type: string, status: string, reason: string, message: string) => {
+    const buildCondition = (type: string, status: string, reason: string, message: string) => {
       const previousCondition = node.status?.conditions?.find((existing) => existing.type === type);
       const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
       return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
@@ -185,11 +185,11 @@ export class Heartbeat {
       },
       conditions: [
         ...[...measured, ...runtimeInfo.conditions].map(({ type, status, reason, message }) =>
-          condition(type, status, reason, message),
+          buildCondition(type, status, reason, message),
         ),
         this.#shuttingDown
-          ? condition('Ready', 'False', 'KubeletNotReady', shutdownMessages.notReady)
-          : condition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'),
+          ? buildCondition('Ready', 'False', 'KubeletNotReady', shutdownMessages.notReady)
+          : buildCondition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status'),
       ],
     };
     // The strategic patch keeps conditions that others wrote, such as those of a node problem detector.

@@ -9,7 +9,7 @@ import type { LocalRuntime } from '../runtime/by-handler.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 import type { StatsCollector } from '../stats/collector.js';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
-import { candidatesOf, EvictionManager, type Threshold } from './eviction.js';
+import { listCandidates, EvictionManager, type Threshold } from './eviction.js';
 import { ImageCollector, type ImageGcThresholds } from './image-gc.js';
 import { LocalStorageManager, type LocalStorageUsage } from './local-storage.js';
 import { freeDiskBytes } from './pressure.js';
@@ -114,11 +114,11 @@ function createEvictionManager(dependencies: HousekeepingDependencies): Eviction
     world,
     log,
     thresholds,
-    available: async (signal) =>
+    readAvailableBytes: async (signal) =>
       signal === 'memory.available'
         ? readMachineUsage().availableMemoryBytes
         : freeDiskBytes(world, dataDirectory),
-    candidates: async () => candidatesOf(pods.pods(), (await stats.snapshot()).pods),
+    getCandidates: async () => listCandidates(pods.pods(), (await stats.snapshot()).pods),
     evict: (pod, message, signal) => {
       metrics.evictions.add({ eviction_signal: signal });
       pods.manager.evict(pod, message);

@@ -79,14 +79,14 @@ export class LocalStorageManager {
   }
 
   start(): void {
-    this.#timer = this.#dependencies.world.timers.setInterval(() => void this.#check(), checkIntervalMs);
+    this.#timer = this.#dependencies.world.timers.setInterval(() => void this.#enforceLimits(), checkIntervalMs);
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  async #check(): Promise<void> {
+  async #enforceLimits(): Promise<void> {
     if (this.#isChecking) return;
     this.#isChecking = true;
     const { listPods, measure, evict, log } = this.#dependencies;

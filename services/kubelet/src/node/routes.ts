@@ -6,7 +6,7 @@ import { RuntimeError } from '../runtime/cri.js';
 import { readText } from '../runtime/process/files.js';
 import { runIp } from '../runtime/process/network.js';
 
-const checkEveryMs = 2_000;
+const checkIntervalMs = 2_000;
 
 export interface NodeRoutesOptions {
   readonly world: World;
@@ -60,7 +60,7 @@ export class NodeRoutes {
     this.#nodeInformer.start();
     this.#timer = world.timers.setInterval(() => {
       this.#findLost().catch((error: unknown) => log.warn({ error }, 'the routes could not be read'));
-    }, checkEveryMs);
+    }, checkIntervalMs);
     void runWorkers(this.#queue, (name) => this.#reconcile(name), { workers: 1, log, name: 'node-routes' });
   }
 

@@ -3,7 +3,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { criticalPriority } from '../pod/admission/priority.js';
 
-const checkEveryMs = 100;
+const pollIntervalMs = 100;
 
 export interface ShutdownPeriods {
   /** The total time that the node's pods get to terminate. If 0, pods keep running when the kubelet stops. */
@@ -43,7 +43,7 @@ export class NodeShutdown {
   }
 
   /** True once the shutdown has begun; new pods are then rejected. */
-  get begun(): boolean {
+  get hasStarted(): boolean {
     return this.#hasStarted;
   }
 
@@ -73,7 +73,7 @@ export class NodeShutdown {
           .map(async (pod) => !isTerminal(pod) || (await countRunningContainers(pod)) > 0),
       );
       if (!stillRunning.includes(true)) return;
-      await world.timers.sleep(Math.min(checkEveryMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));
+      await world.timers.sleep(Math.min(pollIntervalMs, Math.max(1, deadlineMs - world.clock.monotonicMs())));
     }
   }
 }

@@ -158,7 +158,7 @@ export class PodManager {
   }
 
   /** Whether a change of the pod needs a reconciliation. */
-  concerns(pod: Pod, oldPod: Pod | undefined): boolean {
+  needsReconcile(pod: Pod, oldPod: Pod | undefined): boolean {
     return !isOwnWrite(pod, oldPod, this.#podStates.get(pod.metadata.uid ?? '')?.writtenVersion);
   }
 
@@ -239,7 +239,7 @@ export class PodManager {
     this.#tokens.forget(uid);
     this.#options.certificates?.forget(uid);
     this.#allocations.release(uid);
-    this.#podStates.get(uid)?.slowWrite?.cancel.abort();
+    this.#podStates.get(uid)?.slowWrite?.abortController.abort();
     this.#podStates.delete(uid);
   }
 

@@ -42,7 +42,7 @@ export interface PodSyncState extends PodTrace {
 export interface StatusWrite {
   readonly statusJson: string;
   readonly startedMs: number;
-  readonly cancel: AbortController;
+  readonly abortController: AbortController;
   readonly done: Promise<void>;
 }
 

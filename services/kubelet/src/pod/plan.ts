@@ -83,10 +83,10 @@ function withoutEarlierSandboxes(
  */
 function planFreshStart(container: Container, runs: readonly ContainerStatus[]): PodAction[] {
   const [run] = runs;
-  const cause = run !== undefined && restartsAll(container, run) ? { after: run } : {};
+  const backoffFields = run !== undefined && restartsAll(container, run) ? { after: run } : {};
   return [
     ...removalsOf(container, runs),
-    { do: 'start', container, attempt: (run?.attempt ?? -1) + 1, ...cause },
+    { do: 'start', container, attempt: (run?.attempt ?? -1) + 1, ...backoffFields },
   ];
 }
 

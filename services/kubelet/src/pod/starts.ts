@@ -6,10 +6,10 @@
  */
 export class PendingOperations {
   readonly #pending = new Set<Promise<unknown>>();
-  #closed = false;
+  #isClosed = false;
 
   run<T>(startOperation: () => Promise<T>): Promise<T> {
-    if (this.#closed) return new Promise(() => undefined);
+    if (this.#isClosed) return new Promise(() => undefined);
     const operation = startOperation().finally(() => this.#pending.delete(operation));
     this.#pending.add(operation);
     return operation;
@@ -17,7 +17,7 @@ export class PendingOperations {
 
   /** Resolves when all started work has succeeded or failed. */
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#isClosed = true;
     await Promise.allSettled(this.#pending);
   }
 }

@@ -95,14 +95,14 @@ export class PodSyncLoop {
     this.#serviceInformer = new Informer<Service>(client, serviceKind, { world, log });
     this.#queue = new WorkQueue(world);
     const [pods, services, queue] = [this.#podInformer, this.#serviceInformer, this.#queue];
-    const changed = (key: string) => queue.add(key);
-    this.#staticPods = new StaticPods({ ...options, directory: options.manifestDirectory, pods, changed });
+    const onChange = (key: string) => queue.add(key);
+    this.#staticPods = new StaticPods({ ...options, directory: options.manifestDirectory, pods, onChange });
     this.manager = new PodManager({ ...options, pods: this.#staticPods, services, queue });
     // The status writes and events of the kubelet continue the trace of the write that caused them.
     this.#podInformer.handle({
       changed: (pod, oldPod, trace) => {
         this.#measureStart(pod, oldPod);
-        if (this.manager.concerns(pod, oldPod)) queue.add(keyOf(pod), trace);
+        if (this.manager.needsReconcile(pod, oldPod)) queue.add(keyOf(pod), trace);
       },
       deleted: (pod, trace) => {
         this.#firstSeenMs.delete(pod.metadata.uid ?? '');
@@ -232,8 +232,8 @@ export class PodSyncLoop {
   #countStarts(containers: readonly ContainerStatus[]): void {
     const { metrics } = this.#options;
     if (metrics === undefined || !this.#listed) return;
-    const alreadyStarted = [...this.#containerStates].filter(([, state]) => state !== 'CONTAINER_CREATED');
-    const startedPodUids = new Set(alreadyStarted.map(([id]) => id.slice(0, id.indexOf('_'))));
+    const startedEntries = [...this.#containerStates].filter(([, state]) => state !== 'CONTAINER_CREATED');
+    const startedPodUids = new Set(startedEntries.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {
       const previousState = this.#containerStates.get(id);
       if (state === 'CONTAINER_CREATED' || (previousState !== undefined && previousState !== 'CONTAINER_CREATED')) continue;

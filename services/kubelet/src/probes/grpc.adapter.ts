@@ -9,7 +9,7 @@ const responseBytesMax = 4_096;
  */
 const deadlineMarginMs = 3_600_000;
 
-const check = {
+const healthCheckMethod = {
   path: '/grpc.health.v1.Health/Check',
   request: message({ service: text(1) }),
   response: message({ status: choice(1, ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']) }),
@@ -33,14 +33,14 @@ export function grpcProbe(
   const channel = new GrpcChannel({ host, port, localAddress }, responseBytesMax);
   return new Promise((resolve) => {
     const finish = (ok: boolean, output: string) => {
-      cancel();
+      cancelTimeout();
       channel.destroy();
       resolve({ ok, output });
     };
-    const cancel = probeTimeout(timeoutMs, () =>
+    const cancelTimeout = probeTimeout(timeoutMs, () =>
       finish(false, `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s`),
     );
-    channel.call(check, { service }, timeoutMs + deadlineMarginMs).then(
+    channel.call(healthCheckMethod, { service }, timeoutMs + deadlineMarginMs).then(
       ({ status }) =>
         status === 'SERVING' ? finish(true, '') : finish(false, `service unhealthy (responded with "${status}")`),
       (error: Error) => finish(false, `error: ${reasonOf(error)}`),

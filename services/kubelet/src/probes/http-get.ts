@@ -6,7 +6,7 @@ import type { ProbeResult } from './probe.adapter.js';
 /** Sends the HTTP request of a probe or hook. With HTTPS, any certificate is accepted, as in Kubernetes. */
 export function httpGetOnce(
   { scheme, host, port, path = '/', httpHeaders = [] }: HTTPGetAction,
-  options: { readonly container: Container; readonly podIp: string; readonly agent: string },
+  options: { readonly container: Container; readonly podIp: string; readonly userAgent: string },
   timeoutMs: number,
   client: ProbeClient = socketProbes,
 ): Promise<ProbeResult> {
@@ -16,7 +16,7 @@ export function httpGetOnce(
     host: host || options.podIp,
     port: portOf(options.container, port),
     path: escapePath(path.startsWith('/') ? path : `/${path}`),
-    headers: { 'User-Agent': options.agent, Accept: '*/*', ...probeHeaders },
+    headers: { 'User-Agent': options.userAgent, Accept: '*/*', ...probeHeaders },
   };
   return client.http(target, timeoutMs);
 }

@@ -23,7 +23,7 @@ export async function probeOnce(
     if (httpGet !== undefined)
       return await httpGetOnce(
         httpGet,
-        { container, podIp, agent: `kube-probe/1.${minorOf(cluster)}` },
+        { container, podIp, userAgent: `kube-probe/1.${minorOf(cluster)}` },
         timeoutMs,
         client,
       );

@@ -20,7 +20,7 @@ export interface ProbeResult {
   readonly ok: boolean;
   readonly output: string;
   /** The server sent an HTTP response, whatever its status code. */
-  readonly answered?: boolean;
+  readonly hasResponse?: boolean;
   /** The connection was refused. */
   readonly refused?: boolean;
 }
@@ -47,11 +47,11 @@ const bodyBytesMax = 10 * 1024;
  */
 export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<ProbeResult> {
   const timeout = new AbortController();
-  const cancel = probeTimeout(timeoutMs, () => timeout.abort());
+  const cancelTimeout = probeTimeout(timeoutMs, () => timeout.abort());
   try {
     return await getAndFollow(target, timeout.signal);
   } finally {
-    cancel();
+    cancelTimeout();
   }
 }
 
@@ -78,7 +78,7 @@ async function getAndFollow(target: HttpTarget, signal: AbortSignal): Promise<Pr
         isRedirect && URL.canParse(location, requestUrl) ? new URL(location, requestUrl) : undefined;
       if (redirectUrl?.hostname !== initialUrl.hostname || !/^https?:$/.test(redirectUrl.protocol)) {
         const ok = code >= 200 && code < 400;
-        return { ok, answered: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
+        return { ok, hasResponse: true, output: ok ? '' : `HTTP probe failed with statuscode: ${code}` };
       }
       if (redirects + 1 === redirectsMax) return fail(requestUrl, `stopped after ${redirectsMax} redirects`);
       [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
@@ -142,11 +142,11 @@ export function tcpProbe(
   return new Promise((resolve) => {
     const socket = connect(target);
     const finish = (result: ProbeResult) => {
-      cancel();
+      cancelTimeout();
       socket.destroy();
       resolve(result);
     };
-    const cancel = probeTimeout(timeoutMs, () =>
+    const cancelTimeout = probeTimeout(timeoutMs, () =>
       finish({ ok: false, output: `dial tcp ${target.host}:${target.port}: i/o timeout` }),
     );
     socket.on('error', (error) =>

@@ -64,7 +64,7 @@ export interface ProberDependencies {
    */
   readonly span?: () => Span | undefined;
   /** Called when a verdict has changed, so that the pod is reconciled. */
-  readonly changed: (trace?: Traceparent) => void;
+  readonly onVerdictChange: (trace?: Traceparent) => void;
 }
 
 /**
@@ -169,5 +169,5 @@ async function tryProbe(
   span?.rename(`probe ${kind}`);
   span?.set('k8s.container.ready', result.ok);
   span?.end(result.ok ? undefined : result.output);
-  dependencies.changed(span?.traceparent);
+  dependencies.onVerdictChange(span?.traceparent);
 }

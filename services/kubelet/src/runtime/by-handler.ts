@@ -30,7 +30,7 @@ export class RuntimeByHandler implements LocalRuntime {
   readonly #handlers: ReadonlyMap<string, LocalRuntime>;
   readonly #runtimes: readonly LocalRuntime[];
   /** The runtime of each sandbox, by its id. */
-  readonly #bySandbox = new Map<string, LocalRuntime>();
+  readonly #runtimesBySandbox = new Map<string, LocalRuntime>();
   readonly PullProgress?: NonNullable<ContainerRuntime['PullProgress']>;
   readonly CollectImages?: NonNullable<ContainerRuntime['CollectImages']>;
 
@@ -47,7 +47,7 @@ export class RuntimeByHandler implements LocalRuntime {
   static async open(handlers: ReadonlyMap<string, LocalRuntime>): Promise<RuntimeByHandler> {
     const router = new RuntimeByHandler(handlers);
     for (const runtime of router.#runtimes)
-      for (const { id } of await runtime.ListPodSandbox()) router.#bySandbox.set(id, runtime);
+      for (const { id } of await runtime.ListPodSandbox()) router.#runtimesBySandbox.set(id, runtime);
     return router;
   }
 
@@ -64,7 +64,7 @@ export class RuntimeByHandler implements LocalRuntime {
 
   /** Falls back to the default runtime for unknown sandboxes. */
   #runtimeOfSandbox(podSandboxId: string): LocalRuntime {
-    return this.#bySandbox.get(podSandboxId) ?? this.#runtimeOfHandler();
+    return this.#runtimesBySandbox.get(podSandboxId) ?? this.#runtimeOfHandler();
   }
 
   /** A container's id begins with that of its sandbox. */
@@ -73,14 +73,14 @@ export class RuntimeByHandler implements LocalRuntime {
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-    const runtime = this.#bySandbox.get(config.uid) ?? this.#runtimeOfHandler(config.runtimeHandler);
-    this.#bySandbox.set(config.uid, runtime);
+    const runtime = this.#runtimesBySandbox.get(config.uid) ?? this.#runtimeOfHandler(config.runtimeHandler);
+    this.#runtimesBySandbox.set(config.uid, runtime);
     try {
       return await runtime.RunPodSandbox(config);
     } catch (error) {
       // A failed start may leave a sandbox, which this runtime has to remove.
       const sandboxes = await runtime.ListPodSandbox();
-      if (!sandboxes.some(({ id }) => id === config.uid)) this.#bySandbox.delete(config.uid);
+      if (!sandboxes.some(({ id }) => id === config.uid)) this.#runtimesBySandbox.delete(config.uid);
       throw error;
     }
   }
@@ -91,7 +91,7 @@ export class RuntimeByHandler implements LocalRuntime {
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
     await this.#runtimeOfSandbox(podSandboxId).RemovePodSandbox(podSandboxId);
-    this.#bySandbox.delete(podSandboxId);
+    this.#runtimesBySandbox.delete(podSandboxId);
   }
 
   ListPodSandbox(): Promise<PodSandbox[]> {

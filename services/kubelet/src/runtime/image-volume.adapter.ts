@@ -34,7 +34,7 @@ export function copyImageVolumes(
   catalogue: ImageCatalogue,
   directory: string,
 ): Promise<Mount[]> {
-  const copies = mounts.map(async (mount, index) => {
+  const copiedMounts = mounts.map(async (mount, index) => {
     if (mount.image === undefined) return mount;
     const { reference } = mount.image;
     const source = await imageVolumeFolder(mount.image, await catalogue.find(reference));
@@ -44,5 +44,5 @@ export function copyImageVolumes(
     });
     return { ...mount, hostPath };
   });
-  return Promise.all(copies);
+  return Promise.all(copiedMounts);
 }

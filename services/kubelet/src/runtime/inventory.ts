@@ -147,10 +147,10 @@ export class Inventory<Sandbox extends StoredSandbox> {
   /**
    * Saves the sandbox and returns the saved record. Increments `attempt` if the pause process has changed.
    */
-  async saveSandbox(changed: Sandbox): Promise<Sandbox> {
-    const previousSandbox = this.#sandboxes.get(changed.id);
-    const isNew = changed.pause !== undefined && changed.pause.startToken !== previousSandbox?.pause?.startToken;
-    const sandbox = isNew ? { ...changed, attempt: (previousSandbox?.attempt ?? 0) + 1 } : changed;
+  async saveSandbox(updatedSandbox: Sandbox): Promise<Sandbox> {
+    const previousSandbox = this.#sandboxes.get(updatedSandbox.id);
+    const isNew = updatedSandbox.pause !== undefined && updatedSandbox.pause.startToken !== previousSandbox?.pause?.startToken;
+    const sandbox = isNew ? { ...updatedSandbox, attempt: (previousSandbox?.attempt ?? 0) + 1 } : updatedSandbox;
     this.hold(sandbox);
     await writeSandbox(this.#options.world, sandbox);
     return sandbox;

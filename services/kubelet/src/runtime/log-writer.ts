@@ -42,7 +42,7 @@ export class LogWriterProcess {
   }
 
   /** The named pipe through which shims announce their containers. */
-  get control(): string {
+  get controlPipe(): string {
     return controlPathOf(this.#dataDirectory);
   }
 
@@ -66,7 +66,7 @@ export class LogWriterProcess {
     if (recordedWriter !== undefined)
       this.#log.warn({ pid: recordedWriter.pid }, 'the log writer exited and is being restarted');
     await disk.makeDirectory(`${this.#dataDirectory}/logs`);
-    if (!(await disk.exists(this.control))) await makePipe(this.#world, this.control);
+    if (!(await disk.exists(this.controlPipe))) await makePipe(this.#world, this.controlPipe);
     const child = await processes.spawn({
       command: this.#nodePath,
       args: [...nodeFlags, writerScript, this.#dataDirectory],

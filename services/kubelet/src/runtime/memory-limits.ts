@@ -1,7 +1,7 @@
 import type { ContainerFile } from './container-file.js';
 import type { PodSandbox } from './cri.js';
 import type { Inventory } from './inventory.js';
-import { anonymousBytes, processTable, proportionalAnonymousBytes } from './process/proc.adapter.js';
+import { readAnonymousBytes, processTable, proportionalAnonymousBytes } from './process/proc.adapter.js';
 import { processTreeOf } from './process/stats.js';
 
 interface ProcessControl {
@@ -44,7 +44,7 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   const usageByPod = new Map<string, { readonly limitBytes: number; readonly containerUsages: readonly MemoryUsage[] }>();
   for (const [id, file] of limited) {
     const pids = processTreeOf(table, await leaders(id, file)).map(({ pid }) => pid);
-    const usage = { id, pids, bytes: await anonymousBytes(pids) };
+    const usage = { id, pids, bytes: await readAnonymousBytes(pids) };
     const wasKilled = await enforce([usage], limitOf(file));
     const limitBytes = file.config.linux?.podResources?.memoryLimitInBytes ?? 0;
     if (!wasKilled && limitBytes > 0)

@@ -9,7 +9,7 @@ import type { Image } from './process/images.js';
  * way, all nodes that share the image store see the records, and the records are removed with the image.
  */
 
-const anonymous = 'anonymous';
+const anonymousRecord = 'anonymous';
 /**
  * The maximum number of credentials recorded per image. Pods with unrecorded credentials contact the registry
  * at each start.
@@ -28,7 +28,7 @@ async function recordsOf({ disk }: World, image: Image): Promise<string[]> {
 }
 
 export async function recordPull(world: World, image: Image, auth: AuthConfig | undefined): Promise<void> {
-  const recordName = auth === undefined ? anonymous : credentialsHash(auth);
+  const recordName = auth === undefined ? anonymousRecord : credentialsHash(auth);
   const records = await recordsOf(world, image);
   if (records.includes(recordName) || records.length >= recordsMax) return;
   // Each record is an empty folder, because creating a folder is safe when several nodes do it concurrently.
@@ -38,5 +38,5 @@ export async function recordPull(world: World, image: Image, auth: AuthConfig | 
 /** Adds `pulledWith`, unless the image is public or no pod has pulled it. */
 export async function withPullRecords(world: World, image: Image): Promise<Image> {
   const pulledWith = await recordsOf(world, image);
-  return pulledWith.length === 0 || pulledWith.includes(anonymous) ? image : { pulledWith, ...image };
+  return pulledWith.length === 0 || pulledWith.includes(anonymousRecord) ? image : { pulledWith, ...image };
 }

@@ -98,9 +98,9 @@ function metric(name: string, help: string, samples: readonly Sample[]): string[
 }
 
 /** Returns the response of `/metrics/cadvisor`, with the names, types and labels of Kubernetes' kubelet. */
-export function cadvisorMetrics(metrics: CadvisorMetrics): string {
+export function formatCadvisorMetrics(metrics: CadvisorMetrics): string {
   return [
-    ...containerMetrics(metrics),
+    ...formatContainerMetrics(metrics),
     ...networkMetrics(metrics.networks),
     ...metric(
       'container_scrape_error',
@@ -112,7 +112,7 @@ export function cadvisorMetrics(metrics: CadvisorMetrics): string {
   ].join('\n');
 }
 
-function containerMetrics(metrics: CadvisorMetrics): string[] {
+function formatContainerMetrics(metrics: CadvisorMetrics): string[] {
   const { device } = metrics.machine.disk;
   const extraLabels: Readonly<Record<string, Labels>> = {
     cpu_usage_seconds_total: { cpu: 'total' },

@@ -4,7 +4,7 @@ import { diskUse } from '../machine/disk-use.adapter.js';
 import { type Hardware, readHardware } from '../machine/hardware.adapter.js';
 import type { Machine } from '../machine/machine.adapter.js';
 import type { ContainerStatus } from '../runtime/cri.js';
-import { type CadvisorContainer, type CadvisorNetwork, cadvisorMetrics } from './cadvisor-page.js';
+import { type CadvisorContainer, type CadvisorNetwork, formatCadvisorMetrics } from './cadvisor-page.js';
 import { createPodTrafficReader, type NetworkDependencies } from './networks.js';
 
 /** Folders are measured once a minute, as in cAdvisor, because that visits all their files. */
@@ -66,7 +66,7 @@ export class Cadvisor {
     const nodeTraffic = nodeInterface?.();
     if (nodeTraffic !== undefined)
       networks.push({ id: '', namespace: '', pod: '', interfaces: [nodeTraffic] });
-    return cadvisorMetrics({
+    return formatCadvisorMetrics({
       timeMs: world.clock.nowMs(),
       machine: { ...machine, ...this.#hardware },
       containers,

@@ -1,5 +1,5 @@
 import { hasFeature } from '@kubelab/api';
-import { atSampleTimes, sampleStepMs } from '@kubelab/history/usage';
+import { scheduleSampling, sampleStepMs } from '@kubelab/history/usage';
 import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type World } from '@kubelab/world';
 import { type Machine, readMachineUsage, readProcessUsage } from '../machine/machine.adapter.js';
@@ -50,7 +50,7 @@ export class StatsCollector {
    */
   start(nowMs: () => number, onMeasured: (timeMs: number, snapshot: StatsSnapshot) => Promise<void>): void {
     const { world, log } = this.#dependencies;
-    this.#timer = atSampleTimes({ nowMs, timers: world.timers }, (timeMs) => {
+    this.#timer = scheduleSampling({ nowMs, timers: world.timers }, (timeMs) => {
       if (this.#isBusy) return;
       this.#isBusy = true;
       this.#refresh()
@@ -97,7 +97,7 @@ export class StatsCollector {
           image: statuses.get(id)?.image ?? '',
           startedAtMs: statuses.get(id)?.startedAtMs ?? createdAtMs,
           cpuNanoSeconds,
-          cpuNanoCores: this.#cpuRate(id, cpuNanoSeconds),
+          cpuNanoCores: this.#updateCpuRate(id, cpuNanoSeconds),
           memoryBytes,
           processes,
           ...(pressure && { pressure }),
@@ -109,7 +109,7 @@ export class StatsCollector {
       timeMs: world.clock.nowMs(),
       kubelet: {
         ...kubeletUsage,
-        cpuNanoCores: this.#cpuRate('', kubeletUsage.cpuNanoSeconds),
+        cpuNanoCores: this.#updateCpuRate('', kubeletUsage.cpuNanoSeconds),
         startedAtMs: this.#startedAtMs,
       },
       machine: {
@@ -123,7 +123,7 @@ export class StatsCollector {
     return this.#latest;
   }
 
-  #cpuRate(id: string, cpuNanoSeconds: number): number | undefined {
+  #updateCpuRate(id: string, cpuNanoSeconds: number): number | undefined {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
     const previousSample = this.#cpuSamples.get(id);
     const tookMs = nowMs - (previousSample?.atMs ?? nowMs);

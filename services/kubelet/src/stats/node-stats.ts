@@ -13,7 +13,7 @@ export interface NodeStats {
   /** Returns the latest of the periodic measurements. */
   snapshot(): Promise<StatsSnapshot>;
   /** Returns the body of `/metrics/cadvisor`. */
-  cadvisorPage(): Promise<string>;
+  cadvisorText(): Promise<string>;
   /** Measures newly started containers at once, so that even short-lived containers get a sample. */
   started(ids: readonly string[]): void;
   start(): void;
@@ -46,7 +46,7 @@ export function nodeStats(
   });
   return {
     snapshot: () => collector.snapshot(),
-    cadvisorPage: () => cadvisor.page(),
+    cadvisorText: () => cadvisor.page(),
     started: (ids) => void sampler.started(ids),
     start: () => {
       sockets.start();

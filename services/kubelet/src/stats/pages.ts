@@ -10,7 +10,7 @@ import { nodeUsage, type StatsSnapshot, totalUsage, type Usage } from './snapsho
 export function statsSummary(snapshot: StatsSnapshot): object {
   const { nodeName, machine, kubelet, pods, timeMs } = snapshot;
   const time = timestamp(timeMs);
-  const cpu = ({ cpuNanoCores, cpuNanoSeconds }: Usage) => ({
+  const cpuStatsOf = ({ cpuNanoCores, cpuNanoSeconds }: Usage) => ({
     time,
     ...(cpuNanoCores === undefined ? {} : { usageNanoCores: cpuNanoCores }),
     usageCoreNanoSeconds: cpuNanoSeconds,
@@ -22,7 +22,7 @@ export function statsSummary(snapshot: StatsSnapshot): object {
     rssBytes: memoryBytes,
   });
   const statsOf = (use: Usage, pressure: Pressure = {}) => ({
-    cpu: { ...cpu(use), ...(pressure.cpu && { psi: pressure.cpu }) },
+    cpu: { ...cpuStatsOf(use), ...(pressure.cpu && { psi: pressure.cpu }) },
     memory: { ...memoryStatsOf(use), ...(pressure.memory && { psi: pressure.memory }) },
     ...(pressure.io && { io: { time, psi: pressure.io } }),
   });
@@ -66,18 +66,18 @@ export function resourceMetrics(snapshot: StatsSnapshot): string {
     use: totalUsage(podContainers),
   }));
   const node = [{ labels: {}, use: nodeUsage(snapshot) }];
-  const cpu = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
+  const cpuSamplesOf = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
     labeledUsages.map(({ labels, use }) => ({ labels, value: toSeconds(use.cpuNanoSeconds) }));
   const memorySamplesOf = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
     labeledUsages.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
   const startTimeSamples = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
   return [
-    ...family('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpu(containers)),
+    ...family('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpuSamplesOf(containers)),
     ...family('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memorySamplesOf(containers)),
     ...family('container_start_time_seconds', 'gauge', 'When a container started.', startTimeSamples),
-    ...family('node_cpu_usage_seconds_total', 'counter', 'CPU time of the node.', cpu(node)),
+    ...family('node_cpu_usage_seconds_total', 'counter', 'CPU time of the node.', cpuSamplesOf(node)),
     ...family('node_memory_working_set_bytes', 'gauge', 'Memory of the node.', memorySamplesOf(node)),
-    ...family('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpu(pods)),
+    ...family('pod_cpu_usage_seconds_total', 'counter', 'CPU time of a pod.', cpuSamplesOf(pods)),
     ...family('pod_memory_working_set_bytes', 'gauge', 'Memory of a pod.', memorySamplesOf(pods)),
     ...family('resource_scrape_error', 'gauge', '1 when the figures could not be measured.', [
       { labels: {}, value: 0 },

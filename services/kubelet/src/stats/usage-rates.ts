@@ -60,7 +60,7 @@ export function workloadOf({ metadata: { ownerReferences, labels } }: Pod): stri
 export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; readonly node: Measurement } {
   const { previousCounters, now, initialSamples } = input;
   const elapsedSeconds = previousCounters === undefined ? undefined : (now.atMs - previousCounters.atMs) / 1_000;
-  const cores = (nanoSeconds: number) => (elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds);
+  const toCores = (nanoSeconds: number) => (elapsedSeconds === undefined ? undefined : nanoSeconds / 1e9 / elapsedSeconds);
   const earlier = new Map(
     previousCounters?.snapshot.pods.flatMap(({ containers }) =>
       containers.map(({ id, cpuNanoSeconds }) => [id, cpuNanoSeconds]),
@@ -91,7 +91,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     const earlierInterfaces = previousCounters?.networks === undefined ? undefined : (interfacesOf(previousCounters) ?? []);
     const values = {
       // The CPU time of an exited process is lost unless its parent waited for it, so the counter may fall.
-      cpu: cores(
+      cpu: toCores(
         sum(used.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (earlier.get(id) ?? 0)))),
       ),
       memory:
@@ -104,7 +104,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
     };
     return [{ values, ...podIdentity }];
   });
-  const kubeletCpu = cores(
+  const kubeletCpu = toCores(
     now.snapshot.kubelet.cpuNanoSeconds - (previousCounters?.snapshot.kubelet.cpuNanoSeconds ?? 0),
   );
   const nodeCounters = (counters: Counters | undefined) =>
@@ -133,9 +133,9 @@ function nodeValues(
   const requests = input.pods.flatMap((pod) =>
     pod.spec === undefined || isFinished(pod) ? [] : [podResources(pod.spec, 'requests')],
   );
-  const allocatable = (name: string) => quantityValue(input.allocatable[name]);
+  const allocatableOf = (name: string) => quantityValue(input.allocatable[name]);
   const unrequested = (name: string) =>
-    allocatable(name) - sum(requests.map((amounts) => quantityValue(amounts[name])));
+    allocatableOf(name) - sum(requests.map((amounts) => quantityValue(amounts[name])));
   const cpu = kubeletCpu === undefined ? undefined : kubeletCpu + (total('cpu') ?? 0);
   const memory = input.now.snapshot.kubelet.memoryBytes + (total('memory') ?? 0);
   return {
@@ -148,8 +148,8 @@ function nodeValues(
     // Sums of millicores are not exact in floating point.
     cpuUnrequested: Math.round(unrequested('cpu') * 1_000) / 1_000,
     memoryUnrequested: unrequested('memory'),
-    cpuUnused: cpu === undefined ? undefined : allocatable('cpu') - cpu,
-    memoryUnused: allocatable('memory') - memory,
+    cpuUnused: cpu === undefined ? undefined : allocatableOf('cpu') - cpu,
+    memoryUnused: allocatableOf('memory') - memory,
   };
 }
 
@@ -172,13 +172,13 @@ function trafficOf(
  * pods' statuses are not updated while the node is partitioned.
  */
 function restartsOf(previousCounters: Counters | undefined, now: Counters): Map<string, number> {
-  const attemptsOf = (containers: readonly ContainerStatus[]) => {
+  const latestAttemptsOf = (containers: readonly ContainerStatus[]) => {
     const latest = containers.toSorted((a, b) => a.attempt - b.attempt);
     return new Map(latest.map((status) => [`${status.podSandboxId} ${status.name}`, status]));
   };
-  const earlier = attemptsOf(previousCounters?.containers ?? []);
+  const earlier = latestAttemptsOf(previousCounters?.containers ?? []);
   const restarts = new Map<string, number>();
-  for (const [key, { podSandboxId, attempt, createdAtMs }] of attemptsOf(now.containers)) {
+  for (const [key, { podSandboxId, attempt, createdAtMs }] of latestAttemptsOf(now.containers)) {
     const wasRestartedByThisKubelet = attempt > 0 && createdAtMs >= now.snapshot.kubelet.startedAtMs;
     const count =
       previousCounters === undefined ? Number(wasRestartedByThisKubelet) : attempt - (earlier.get(key)?.attempt ?? 0);

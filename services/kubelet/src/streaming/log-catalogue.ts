@@ -121,9 +121,9 @@ export class LogCatalogue {
 
   async #addNewLogs(containers: readonly ContainerStatus[]): Promise<void> {
     const { world, runtime, nodeName } = this.#options;
-    const added = containers.filter((container) => this.#isNew(container));
-    const sandboxes = added.length === 0 ? [] : await runtime.ListPodSandbox();
-    for (const container of added) {
+    const newContainers = containers.filter((container) => this.#isNew(container));
+    const sandboxes = newContainers.length === 0 ? [] : await runtime.ListPodSandbox();
+    for (const container of newContainers) {
       const sandbox = sandboxes.find(({ id }) => id === container.podSandboxId);
       // Skip a container that was removed after it was listed.
       if (sandbox === undefined || !(await world.disk.exists(dirname(container.logPath)))) continue;

@@ -30,7 +30,7 @@ export function kubeletPage(
   listPods: () => readonly Pod[],
   stats?: () => Promise<StatsSnapshot>,
   metrics?: KubeletMetrics,
-  cadvisor?: () => Promise<string>,
+  scrapeCadvisor?: () => Promise<string>,
   readLog?: LogReader,
 ): UnaryHandler {
   return async ({ head }) => {
@@ -44,8 +44,8 @@ export function kubeletPage(
       const podList = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
       return respond(200, 'application/json', JSON.stringify(podList));
     }
-    if (page === '/metrics/cadvisor' && cadvisor !== undefined)
-      return respond(200, prometheusTextType, await cadvisor());
+    if (page === '/metrics/cadvisor' && scrapeCadvisor !== undefined)
+      return respond(200, prometheusTextType, await scrapeCadvisor());
     const render = Object.hasOwn(statsPages, page) ? statsPages[page] : undefined;
     if (render === undefined || stats === undefined)
       return respond(404, plainTextType, '404 page not found\n');

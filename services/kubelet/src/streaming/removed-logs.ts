@@ -9,7 +9,7 @@ import { readRecord, writeRecord } from '../runtime/process/files.js';
  * The total size limit of retained logs. Above it, the oldest file of the largest log is deleted, and
  * history-0 counts those lines as dropped.
  */
-const bytesMax = 64 * 2 ** 20;
+const totalBytesMax = 64 * 2 ** 20;
 /** The maximum number of retained logs. Above it, the oldest log is deleted with a warning. */
 const logsMax = 1_000;
 
@@ -86,7 +86,7 @@ export class RemovedLogs {
       );
       await this.delete(log);
     }
-    while ([...this.#logs.values()].reduce((sum, bytes) => sum + bytes, 0) > bytesMax) {
+    while ([...this.#logs.values()].reduce((sum, bytes) => sum + bytes, 0) > totalBytesMax) {
       const [largest] = [...this.#logs].reduce((most, entry) => (entry[1] > most[1] ? entry : most));
       const [oldest] = await partsOf(this.#world, largest.path);
       // history-0 may have stored and released the log meanwhile.

@@ -34,10 +34,10 @@ export function streamingHandlers(dependencies: StreamingDependencies): NonNulla
     const { id } = await runningContainer(runtime, request);
     await serveSession(world, stream, () => runtime.Attach(id), request, 'attachment');
   };
-  const command = limitConcurrency('command', sessionsMax.command);
+  const withSessionLimit = limitConcurrency('command', sessionsMax.command);
   return {
-    'kubelet.exec': command(exec),
-    'kubelet.attach': command(attach),
+    'kubelet.exec': withSessionLimit(exec),
+    'kubelet.attach': withSessionLimit(attach),
     'kubelet.portForward': limitConcurrency('connection', sessionsMax.connection)(portForward(runtime)),
   };
 }

@@ -51,7 +51,7 @@ export async function serveSession(
     new OutputPump(stream, options.stderr ? channels.stderr : undefined, stderr),
   ];
   const exited = session.exited.then((code) => {
-    void closeWhenQuiet(world, pumps, session);
+    void closeWhenIdle(world, pumps, session);
     return code;
   });
   exited.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
@@ -67,7 +67,7 @@ export async function serveSession(
 }
 
 /** Ends the session when the command has exited and the processes that it left behind no longer write. */
-async function closeWhenQuiet(
+async function closeWhenIdle(
   world: World,
   pumps: readonly OutputPump[],
   session: CommandStreams,

@@ -59,9 +59,9 @@ function simulatedNode({ isWatched = true } = {}) {
       originOf: ({ origin }) => origin,
       release: async ({ id }) => void logs.delete(id),
     },
-    watchOnce: (path, changed) => {
+    watchOnce: (path, onChange) => {
       if (!isWatched) return undefined;
-      watches.set(path, changed);
+      watches.set(path, onChange);
       return () => void watches.delete(path);
     },
   };
@@ -106,16 +106,16 @@ t.test('stdout and stderr lines are reassembled correctly wherever reading resum
     pieces.map((piece) => entries(piece[3] === 'o' ? 'stdout' : 'stderr', piece.slice(7))),
   );
   const expected = ['o ab', 'e xy', 'o c\xff', 'o ', 'e z'];
-  for (let cut = 0; cut <= data.length; cut += 7) {
+  for (let splitOffset = 0; splitOffset <= data.length; splitOffset += 7) {
     const lines: string[] = [];
     let position = '';
-    for (const end of [cut, cut + 50, data.length]) {
+    for (const end of [splitOffset, splitOffset + 50, data.length]) {
       const joiner = new LineJoiner(position);
       joiner.read(data.subarray(joiner.readOffset.offset, end), 0);
       lines.push(...linesOf(joiner.take()?.payload));
       position = joiner.position;
     }
-    if (lines.join() !== expected.join()) t.strictSame(lines, expected, `cut at ${cut}`);
+    if (lines.join() !== expected.join()) t.strictSame(lines, expected, `cut at ${splitOffset}`);
   }
   t.pass('resuming works at every entry');
   t.end();

@@ -45,7 +45,7 @@ async function startWriter(t: Test) {
     containerCount += 1;
     const directory = `${dataDirectory}/pods/p/containers/c_${containerCount}`;
     mkdirSync(directory, { recursive: true });
-    const shim = shimCommand({ directory, input: '', logWriter: writer.control }, ['/bin/sh', '-c', script]);
+    const shim = shimCommand({ directory, input: '', logWriter: writer.controlPipe }, ['/bin/sh', '-c', script]);
     const child = spawn(shim.command, shim.args, {
       env,
       detached: true,
@@ -156,9 +156,9 @@ t.test('a log writer exits when its node is removed', async (t) => {
   const { dataDirectory } = await startWriter(t);
   const writerRecord = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
   rmSync(`${dataDirectory}/logs/control`);
-  const alive = () => existsSync(`/proc/${writerRecord?.pid}`) && !isZombie(writerRecord?.pid ?? 0);
-  for (let n = 0; n < 200 && alive(); n += 1) await world.timers.sleep(25);
-  t.notOk(alive());
+  const isAlive = () => existsSync(`/proc/${writerRecord?.pid}`) && !isZombie(writerRecord?.pid ?? 0);
+  for (let n = 0; n < 200 && isAlive(); n += 1) await world.timers.sleep(25);
+  t.notOk(isAlive());
 });
 
 function isZombie(pid: number): boolean {

@@ -28,7 +28,7 @@ t.test('probes and restarts continue during an API outage', async (t) => {
   };
   const writesBefore = api.writes.length;
   const hasRestarted = () => runtime.calls.some((call) => call.endsWith('start main_1'));
-  runtime.commands.set('live', () => ({ exitCode: hasRestarted() ? 0 : 1, output: '', timedOut: false }));
+  runtime.execHandlers.set('live', () => ({ exitCode: hasRestarted() ? 0 : 1, output: '', timedOut: false }));
   await kubelet.advanceTime(7_000);
   t.ok(hasRestarted(), 'the container restarts with the last known ConfigMaps');
 

@@ -8,17 +8,17 @@ import t from 'tap';
 import { ConfigError } from '../../src/pod/sources/env.js';
 import { PodCertificates } from '../../src/pod/sources/pod-certificates.js';
 import { generatePodKey } from '../../src/pod/sources/pod-key.adapter.js';
-import { credentialFiles, trustAnchors } from '../../src/pod/volumes/certificate-files.js';
+import { buildCredentialFiles, trustAnchors } from '../../src/pod/volumes/certificate-files.js';
 import { PodApi } from '../pod-api.js';
 
 const pem = (content: string) => `-----BEGIN CERTIFICATE-----\n${content}\n-----END CERTIFICATE-----\n`;
-const baseObject = (kind: string, name: string, overrides = {}) => ({
+const createObject = (kind: string, name: string, overrides = {}) => ({
   apiVersion: 'v1',
   kind,
   metadata: { name, uid: `uid-${name}`, ...overrides },
 });
 const pod: Pod = {
-  ...baseObject('Pod', 'web', { namespace: 'default' }),
+  ...createObject('Pod', 'web', { namespace: 'default' }),
   spec: { nodeName: 'a', containers: [] },
 };
 const fail = (message: string) => new ConfigError(message);
@@ -35,23 +35,23 @@ t.test('trust bundles are selected by labels, and concatenated without duplicate
   const long = pem(`${'A'.repeat(64)}\nAAAA`);
   const trustBundles = async () => [
     {
-      ...baseObject('ClusterTrustBundle', 'a', { labels: { live: 'yes' } }),
+      ...createObject('ClusterTrustBundle', 'a', { labels: { live: 'yes' } }),
       spec: { trustBundle: `note\n${long}` },
     },
-    { ...baseObject('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + long } },
+    { ...createObject('ClusterTrustBundle', 'b'), spec: { trustBundle: pem('BBBB') + long } },
   ];
-  const anchors = (overrides: object) =>
+  const readAnchors = (overrides: object) =>
     trustAnchors({ path: 'ca', signerName: 'a/b', ...overrides }, { pod, fail, sources: { trustBundles } });
-  t.equal(await anchors({ labelSelector: {} }), long + pem('BBBB'));
-  t.equal(await anchors({ labelSelector: { matchLabels: { live: 'yes' } } }), long);
-  t.equal(await anchors({ optional: true }), '');
-  await t.rejects(anchors({}), /matched zero/);
+  t.equal(await readAnchors({ labelSelector: {} }), long + pem('BBBB'));
+  t.equal(await readAnchors({ labelSelector: { matchLabels: { live: 'yes' } } }), long);
+  t.equal(await readAnchors({ optional: true }), '');
+  await t.rejects(readAnchors({}), /matched zero/);
 });
 
 t.test('a certificate is awaited, renewed with a new key, and kept if its renewal is denied', async (t) => {
   const [api, resource] = [new PodApi(), 'podcertificaterequests'];
-  api.put('nodes', baseObject('Node', 'a'));
-  api.put('serviceaccounts', baseObject('ServiceAccount', 'default', { namespace: 'default' }));
+  api.put('nodes', createObject('Node', 'a'));
+  api.put('serviceaccounts', createObject('ServiceAccount', 'default', { namespace: 'default' }));
   let nowMs = 0;
   const reasons: string[] = [];
   const certificates = new PodCertificates({
@@ -61,7 +61,7 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   });
   const source = { signerName: 'a/b', keyType: 'ED25519', credentialBundlePath: 'both', keyPath: 'key' };
   const context = { pod, fail, sources: { certificates, trustBundles: async () => [] } };
-  const readCredentials = async () => Object.fromEntries(await credentialFiles('v/0', source, context));
+  const readCredentials = async () => Object.fromEntries(await buildCredentialFiles('v/0', source, context));
   const pendingRequest = () => api.list(resource)[0] as PodCertificateRequest;
   const deleteRequest = () => api.remove(resource, `default/${pendingRequest().metadata.name}`);
   const completeRequest = async (type: string) => {

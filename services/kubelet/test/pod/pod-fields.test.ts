@@ -28,16 +28,16 @@ import { everyFieldPods } from './every-field-pods.js';
  * table accounts for it. Fields are named TYPE.FIELD.
  */
 
-const core = 'io.k8s.api.core.v1.';
+const coreTypePrefix = 'io.k8s.api.core.v1.';
 const scheduler = 'services/scheduler/src';
-const admission = 'services/apiserver/src/admission/plugins';
+const admissionFolder = 'services/apiserver/src/admission/plugins';
 
 /** Fields that another component implements, including their subfields, and the file that reads them. */
 const handledElsewhere: Readonly<Record<string, string>> = {
   'PodSpec.affinity': `${scheduler}/framework/pod-info.ts`,
-  'PodSpec.automountServiceAccountToken': `${admission}/token-volume.ts`,
+  'PodSpec.automountServiceAccountToken': `${admissionFolder}/token-volume.ts`,
   'PodSpec.preemptionPolicy': `${scheduler}/plugins/default-preemption.ts`,
-  'PodSpec.priorityClassName': `${admission}/priority.ts`,
+  'PodSpec.priorityClassName': `${admissionFolder}/priority.ts`,
   'PodSpec.schedulerName': `${scheduler}/scheduler.ts`,
   'PodSpec.schedulingGates': `${scheduler}/plugins/scheduling-gates.ts`,
   'PodSpec.serviceAccount': 'packages/api/src/defaults.ts',
@@ -75,7 +75,7 @@ const supportedVolumes = [
   'projected',
   'secret',
 ];
-const unsupportedVolumes = [...objectType(`${core}Volume`).keys()].filter(
+const unsupportedVolumes = [...objectType(`${coreTypePrefix}Volume`).keys()].filter(
   (name) => name !== 'name' && !supportedVolumes.includes(name),
 );
 
@@ -135,8 +135,8 @@ const unenforcedValues: typeof rejectedValues = [
  * the kubelet runs both with the same code.
  */
 function fieldName(type: string, field: string): string {
-  const short = type.slice(core.length);
-  const isShared = short === 'EphemeralContainer' && objectType(`${core}Container`).has(field);
+  const short = type.slice(coreTypePrefix.length);
+  const isShared = short === 'EphemeralContainer' && objectType(`${coreTypePrefix}Container`).has(field);
   return `${isShared ? 'Container' : short}.${field}`;
 }
 
@@ -233,7 +233,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
   const port = listeningPort(server);
-  const type = { is: 'object', name: `${core}PodSpec` } as const;
+  const type = { is: 'object', name: `${coreTypePrefix}PodSpec` } as const;
   const allFields = fieldsBelow(type);
   t.ok(allFields.size > 250, 'the schema is found');
   const listed = [

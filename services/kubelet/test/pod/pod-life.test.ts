@@ -25,7 +25,7 @@ t.test('init containers run in sequence and sidecars keep running; then app cont
     { name: 'two', image: 'x' },
   ];
   let probeCount = 0;
-  kubelet.runtime.commands.set('up', () => {
+  kubelet.runtime.execHandlers.set('up', () => {
     probeCount += 1;
     return probeCount > 1 ? { exitCode: 0, output: '', timedOut: false } : failedExec;
   });
@@ -82,15 +82,15 @@ t.test('restartPolicy and the exit code determine the pod phase and the restart 
     ['Never', '0', 'Succeeded', 0],
     ['Never', '1', 'Failed', 0],
   ] as const;
-  for (const [restartPolicy, code, phase, restartCount] of cases) {
+  for (const [restartPolicy, exitCode, phase, restartCount] of cases) {
     const kubelet = virtualKubelet();
     kubelet.addPod(
       'p',
       { restartPolicy },
-      { ...hollowAnnotation('run-duration', '2s'), ...hollowAnnotation('exit-code', code) },
+      { ...hollowAnnotation('run-duration', '2s'), ...hollowAnnotation('exit-code', exitCode) },
     );
     await kubelet.advanceTime(3_000);
-    const name = `${restartPolicy}, exit code ${code}`;
+    const name = `${restartPolicy}, exit code ${exitCode}`;
     t.equal(kubelet.pod('p')?.status?.phase, phase, name);
     t.equal(mainStatus(kubelet.pod('p'))?.restartCount, restartCount, name);
     kubelet.stop();
@@ -165,8 +165,8 @@ t.test('probes honor their thresholds and the probe-level termination grace peri
   const kubelet = virtualKubelet();
   let live = true;
   let isReady = false;
-  kubelet.runtime.commands.set('live', () => (live ? { ...failedExec, exitCode: 0 } : failedExec));
-  kubelet.runtime.commands.set('ready', () => (isReady ? { ...failedExec, exitCode: 0 } : failedExec));
+  kubelet.runtime.execHandlers.set('live', () => (live ? { ...failedExec, exitCode: 0 } : failedExec));
+  kubelet.runtime.execHandlers.set('ready', () => (isReady ? { ...failedExec, exitCode: 0 } : failedExec));
   const livenessProbe = {
     ...exec('live'),
     periodSeconds: 5,
@@ -315,8 +315,8 @@ t.test('the kubelet restores a Ready condition that another client set to False'
   kubelet.stop();
 });
 
-const restartAll = (operator: string, code: number) => ({
-  restartPolicyRules: [{ action: 'RestartAllContainers', exitCodes: { operator, values: [code] } }],
+const restartAll = (operator: string, exitCode: number) => ({
+  restartPolicyRules: [{ action: 'RestartAllContainers', exitCodes: { operator, values: [exitCode] } }],
 });
 
 t.test('RestartAllContainers restarts containers in order, even across a kubelet restart', async (t) => {
@@ -375,7 +375,7 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
       containers: [createContainer({ readinessProbe: { ...exec('ready'), periodSeconds: 2 } })],
     });
     await kubelet.advanceTime(1_000);
-    kubelet.runtime.commands.set('ready', () => failedExec);
+    kubelet.runtime.execHandlers.set('ready', () => failedExec);
     kubelet.restart();
     await kubelet.advanceTime(1_000);
     t.equal(mainStatus(kubelet.pod('web'))?.ready, version === newestVersion);
@@ -387,12 +387,12 @@ t.test('a restarted kubelet keeps pods ready until a probe fails, from 1.35 on',
 
 t.test('the resources of a pod and of an init container are resized if the node has room', async (t) => {
   const kubelet = virtualKubelet({ cpu: '2' }, newestVersion);
-  const cpu = (amount: string) => ({ resources: { requests: { cpu: amount }, limits: { cpu: amount } } });
-  const init = (amount: string) => ({ initContainers: [createContainer({ name: 'init', ...cpu(amount) })] });
-  kubelet.addPod('whole', cpu('500m'));
+  const withCpu = (amount: string) => ({ resources: { requests: { cpu: amount }, limits: { cpu: amount } } });
+  const init = (amount: string) => ({ initContainers: [createContainer({ name: 'init', ...withCpu(amount) })] });
+  kubelet.addPod('whole', withCpu('500m'));
   kubelet.addPod('init', init('500m'));
   for (const amount of ['500m', '1', '3']) {
-    kubelet.updatePod('whole', cpu(amount));
+    kubelet.updatePod('whole', withCpu(amount));
     kubelet.updatePod('init', init(amount));
     await kubelet.advanceTime(1_000);
   }
@@ -405,7 +405,7 @@ t.test('the resources of a pod and of an init container are resized if the node 
       ?.sort(),
     ['update init_0 cpu 100000', 'update main_0 cpu 100000'],
   );
-  t.has(kubelet.pod('whole')?.status, { allocatedResources: { cpu: '1' }, ...cpu('1') });
+  t.has(kubelet.pod('whole')?.status, { allocatedResources: { cpu: '1' }, ...withCpu('1') });
   for (const name of ['whole', 'init'])
     t.has(conditionOf(kubelet.pod(name), 'PodResizePending'), { reason: 'Infeasible' });
   kubelet.stop();

@@ -79,8 +79,8 @@ t.test('a restarted kubelet keeps the back-offs of the previous process', async 
   const api = new PodApi();
   const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('crashes', 'exit 1'));
-  const backsOff = () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
-  await eventually('it backs off', backsOff);
+  const isBackingOff = () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff';
+  await eventually('it backs off', isBackingOff);
   await firstKubelet.stop();
   const restartedKubelet = await startKubelet(directory, api);
   t.teardown(() => restartedKubelet.destroy());
@@ -145,12 +145,12 @@ t.test('hooks, deadlines and pull policies', async (t) => {
       reason: 'ErrImageNeverPull',
       message: 'Container image "absent" is not present with pull policy of Never',
     });
-    const backoff = await eventually('backs off', () => {
+    const backoffState = await eventually('backs off', () => {
       const state = waitingState('absent')();
       return state?.reason === 'ImagePullBackOff' && state;
     });
     t.match(
-      backoff.message,
+      backoffState.message,
       /^Back-off pulling image "absent": ErrImagePull: failed to pull and unpack image/,
     );
     t.equal(api.pod('absent')?.status?.phase, 'Pending');

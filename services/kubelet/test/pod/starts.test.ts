@@ -12,11 +12,11 @@ t.test('close() waits for in-flight operations; later operations never start or 
     events.push('begun before');
   });
   const fails = operations.run(() => Promise.reject(new Error('no such image')));
-  const closed = operations.close().then(() => events.push('closed'));
+  const closePromise = operations.close().then(() => events.push('closed'));
   const late = operations.run(async () => events.push('begun after')).then(() => events.push('answered'));
   await t.rejects(fails, /no such image/);
   finish();
-  await Promise.all([slow, closed]);
+  await Promise.all([slow, closePromise]);
   await Promise.race([late, new Promise((done) => setImmediate(done))]);
   t.strictSame(events, ['begun before', 'closed']);
 });

@@ -34,8 +34,8 @@ async function setUp() {
   const client = new Client(api);
   const pods = new Informer<Pod>(client, podKind, { world, log });
   const changedKeys: string[] = [];
-  const changed = (podKey: string) => void changedKeys.push(podKey);
-  const options = { world, log, client, nodeName: 'node-1', directory: '/manifests', pods, changed };
+  const onChange = (podKey: string) => void changedKeys.push(podKey);
+  const options = { world, log, client, nodeName: 'node-1', directory: '/manifests', pods, onChange };
   const statics = new StaticPods(options);
   const advance = async (ms: number) => {
     simulation.schedule(ms, () => {});

@@ -211,8 +211,8 @@ t.test('the status of exited containers depends on the restart policy', async (t
 });
 
 t.test('a pod is Running but not ready after one of its two containers exits', async (t) => {
-  const both = makePod({ policy: 'Never', containerNames: ['a', 'b'] });
-  const result = status(both, {
+  const twoContainerPod = makePod({ policy: 'Never', containerNames: ['a', 'b'] });
+  const result = status(twoContainerPod, {
     a: { runs: [makeContainerRun('a', 0, 1)] },
     b: { ...startedAndReady, runs: [makeContainerRun('b', 0)] },
   });

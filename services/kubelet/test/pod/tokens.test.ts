@@ -15,12 +15,12 @@ const pod: Pod = {
 /** A fake TokenRequest API. The Nth request returns `token-N`, with the requested lifetime. */
 function fakeTokenApi(nowMs: () => number) {
   const requests: { path: string; body: Record<string, Record<string, unknown>> }[] = [];
-  let broken = false;
+  let isUnavailable = false;
   const transport: ApiTransport = {
     request: async (request: ApiRequest) => {
       const body = JSON.parse(Buffer.from(request.body ?? []).toString());
       requests.push({ path: request.path, body });
-      if (broken) throw statusErrors.serviceUnavailable('away');
+      if (isUnavailable) throw statusErrors.serviceUnavailable('away');
       const expiresMs = nowMs() + Number(body.spec.expirationSeconds) * 1000;
       const status = {
         token: `token-${requests.length}`,
@@ -34,8 +34,8 @@ function fakeTokenApi(nowMs: () => number) {
   return {
     requests,
     client: new Client(transport),
-    break: (value: boolean) => {
-      broken = value;
+    setUnavailable: (value: boolean) => {
+      isUnavailable = value;
     },
   };
 }
@@ -97,7 +97,7 @@ t.test('a token that cannot be renewed is used until it expires', async (t) => {
   const { api, tokens, advanceSeconds: advance } = await setUp();
   const source = { expirationSeconds: 1000 };
   await tokens.get(pod, source);
-  api.break(true);
+  api.setUnavailable(true);
   await advance(900);
   t.equal(await tokens.get(pod, source), 'token-1');
   t.equal(api.requests.length, 2);
@@ -106,6 +106,6 @@ t.test('a token that cannot be renewed is used until it expires', async (t) => {
   t.equal(api.requests.length, 2, 'the renewal is not retried on every call');
   await advance(101);
   await t.rejects(tokens.get(pod, source), ApiError);
-  api.break(false);
+  api.setUnavailable(false);
   t.equal(await tokens.get(pod, source), 'token-4');
 });

@@ -259,8 +259,8 @@ t.test('a hostPath is checked or created according to its type', async (t) => {
     name: 'ConfigError',
     message: /ENOTDIR.* mkdir /,
   });
-  const belowProc = { name: 'h', hostPath: { path: '/proc/kubelab/data', type: 'DirectoryOrCreate' } };
-  await t.rejects(mount(belowProc), { name: 'ConfigError', message: / mkdir / });
+  const procVolume = { name: 'h', hostPath: { path: '/proc/kubelab/data', type: 'DirectoryOrCreate' } };
+  await t.rejects(mount(procVolume), { name: 'ConfigError', message: / mkdir / });
   await mountHostPath('made/deep', 'DirectoryOrCreate');
   t.ok((await stat(`${directory}/made/deep`)).isDirectory());
   await mountHostPath('touched', 'FileOrCreate');
@@ -278,10 +278,10 @@ t.test('a bound PVC resolves to the host path of its PV; an unusable PVC is an e
   await t.rejects(mount(volume), { message: /is not a directory/ });
   sources.volumes.set('pv-1', { spec: { hostPath: { path: `${directory}/pv`, type: 'DirectoryOrCreate' } } });
   t.equal(await mount(volume), `${directory}/pv`);
-  const bound = { spec: { volumeName: 'pv-1' }, status: { phase: 'Bound' } };
-  sources.claims.set('web-scratch', bound);
+  const boundPvc = { spec: { volumeName: 'pv-1' }, status: { phase: 'Bound' } };
+  sources.claims.set('web-scratch', boundPvc);
   await t.rejects(mount({ name: 'scratch', ephemeral: {} }), { message: /pod is not owner/ });
-  sources.claims.set('web-scratch', { ...bound, metadata: { ownerReferences: [{ uid: 'u' }] } });
+  sources.claims.set('web-scratch', { ...boundPvc, metadata: { ownerReferences: [{ uid: 'u' }] } });
   t.equal(
     await mount({ name: 'scratch', ephemeral: {} }),
     `${directory}/pv`,
@@ -361,11 +361,11 @@ t.test(
     const logPath = `${sandbox.directory}/log`;
     await mkdir(logPath, { recursive: true });
     const run = { id: 'u_main_3', podSandboxId: 'u', name: 'main', attempt: 3, logPath };
-    const collector = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
+    const collectorPod = shellPod('collector', '', { volumes: [{ name: 'v', hostPath: { path: '/var/log' } }] });
     const logs = new NodeLogs();
     for (const logSegment of ['9', '10']) {
       await writeFile(`${logPath}/${logSegment}`, logSegment);
-      await logs.update([collector], [sandbox], [run]);
+      await logs.update([collectorPod], [sandbox], [run]);
       t.equal(await readFile(`${directory}/var/log/pods/default_web_u/main/3.log`, 'utf8'), logSegment);
     }
     t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);

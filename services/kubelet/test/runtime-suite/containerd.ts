@@ -8,12 +8,12 @@ import { writeOciLayout } from './oci-layout.js';
 
 const startWaitMs = 30_000;
 const cniPluginDirectory = '/usr/lib/cni';
-const busybox = '/bin/busybox';
+const busyboxPath = '/bin/busybox';
 /** Programs that the test needs, with their Debian packages. */
 const requiredPackages = {
   '/usr/bin/containerd': 'containerd',
   [`${cniPluginDirectory}/ptp`]: 'containernetworking-plugins',
-  [busybox]: 'busybox-static',
+  [busyboxPath]: 'busybox-static',
 };
 
 /** Lists the prerequisites of the containerd tests that this machine lacks: root and Debian packages. */
@@ -51,14 +51,14 @@ export async function startContainerd(directory: string, podCidr: string): Promi
   // through.
   const cniConfig = { cniVersion: '0.4.0', name: 'kubelab', plugins: [network, { type: 'firewall' }] };
   writeFileSync(pathTo('cni/10-kubelab.conflist'), JSON.stringify(cniConfig));
-  const cri = 'plugins."io.containerd.grpc.v1.cri"';
+  const criSection = 'plugins."io.containerd.grpc.v1.cri"';
   const config = [
     `version = 2\nroot = "${pathTo('root')}"\nstate = "${pathTo('state')}"`,
     `[grpc]\naddress = "${socket}"`,
-    `[${cri}]\nsandbox_image = "docker.io/library/pause:latest"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
+    `[${criSection}]\nsandbox_image = "docker.io/library/pause:latest"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
     // Make older versions match the defaults of containerd 2.
     'enable_unprivileged_ports = true\nenable_unprivileged_icmp = true',
-    `[${cri}.cni]\nbin_dir = "${cniPluginDirectory}"\nconf_dir = "${pathTo('cni')}"`,
+    `[${criSection}.cni]\nbin_dir = "${cniPluginDirectory}"\nconf_dir = "${pathTo('cni')}"`,
   ];
   writeFileSync(pathTo('config.toml'), `${config.join('\n')}\n`);
   const daemon = spawn('containerd', ['--config', pathTo('config.toml'), '--log-level', 'warn'], {
@@ -85,13 +85,13 @@ export async function startContainerd(directory: string, podCidr: string): Promi
 }
 
 function importImages(directory: string, socket: string): void {
-  const applets = execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n');
+  const applets = execFileSync(busyboxPath, ['--list'], { encoding: 'utf8' }).trim().split('\n');
   // busybox lacks these programs, or has only limited versions.
-  const binaries = ['/usr/bin/perl', '/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
-  const links = applets.map((name) => `usr/bin/${name}`).filter((path) => !binaries.includes(`/${path}`));
+  const hostBinaries = ['/usr/bin/perl', '/usr/bin/pgrep', '/usr/bin/ps', '/usr/bin/stty', '/usr/bin/tar'];
+  const links = applets.map((name) => `usr/bin/${name}`).filter((path) => !hostBinaries.includes(`/${path}`));
   const programs = {
-    programs: [busybox, ...binaries],
-    links: Object.fromEntries(links.map((path) => [path, busybox])),
+    programs: [busyboxPath, ...hostBinaries],
+    links: Object.fromEntries(links.map((path) => [path, busyboxPath])),
     files: {
       'etc/passwd': 'root:x:0:0:root:/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n',
       'etc/group': 'root:x:0:\n',

@@ -40,7 +40,7 @@ async function setUp(t: Test, cacheParent: string) {
   const toolsDirectory = await copyTools(world, folder);
   const path = join(folder, 'image.tar');
   /** Writes the image archive with a fixed modification time, so that only its contents reveal a change. */
-  const build = (layers: readonly Buffer[], diffIds = layers.map(digestOf)): void => {
+  const writeArchive = (layers: readonly Buffer[], diffIds = layers.map(digestOf)): void => {
     const files = layers.map((layer, index) => ({ name: `${index}.tar`, text: layer.toString('latin1') }));
     const manifest = [{ Config: 'config.json', Layers: files.map(({ name }) => name) }];
     const config = { name: 'config.json', text: JSON.stringify({ rootfs: { diff_ids: diffIds } }) };
@@ -56,11 +56,11 @@ async function setUp(t: Test, cacheParent: string) {
     const imageStore = mkdtempSync(join(folder, 'store-'));
     const store = new ImageStore(world, imageStore);
     await store.bindCache(cache.binding);
-    const common = { world, architecture: 'amd64', nodePath: process.execPath, registries: undefined };
-    await loadImages({ ...common, store, path, name: 'app' });
+    const commonOptions = { world, architecture: 'amd64', nodePath: process.execPath, registries: undefined };
+    await loadImages({ ...commonOptions, store, path, name: 'app' });
     afterLoad?.(store);
     const image = new NamespaceImages({
-      ...common,
+      ...commonOptions,
       imageStore,
       imageDirectory: folder,
       toolsDirectory,
@@ -68,8 +68,8 @@ async function setUp(t: Test, cacheParent: string) {
     await Promise.allSettled([image]);
     return { warning: await cache.close(), root: (await image)?.rootfs ?? '' };
   };
-  build([baseLayer, topLayer('one')]);
-  return { build, loadImage, trees: join(directory, 'layers-1/unpacked') };
+  writeArchive([baseLayer, topLayer('one')]);
+  return { writeArchive, loadImage, trees: join(directory, 'layers-1/unpacked') };
 }
 
 function test(
@@ -94,21 +94,21 @@ const inspectRootfs = (root: string) => [
 for (const parent of [tmpdir(), '/dev/shm']) {
   test(
     `a cache in ${parent} spares unchanged layers, and never hides a changed one`,
-    async (t, { build, loadImage, trees }) => {
+    async (t, { writeArchive, loadImage, trees }) => {
       await loadImage();
-      const again = await loadImage(removeBase);
-      build([baseLayer, topLayer('two')]);
-      const changed = await loadImage(removeBase);
-      t.strictSame([again.warning, changed.warning], [undefined, undefined]);
-      build([baseLayer, topLayer('six')], [baseLayer, topLayer('one')].map(digestOf));
+      const reloadedImage = await loadImage(removeBase);
+      writeArchive([baseLayer, topLayer('two')]);
+      const changedImage = await loadImage(removeBase);
+      t.strictSame([reloadedImage.warning, changedImage.warning], [undefined, undefined]);
+      writeArchive([baseLayer, topLayer('six')], [baseLayer, topLayer('one')].map(digestOf));
       await t.rejects(loadImage(), /does not match the image configuration/);
       rmSync(trees, { recursive: true });
       t.strictSame(
-        inspectRootfs(again.root),
+        inspectRootfs(reloadedImage.root),
         ['one', 70, false],
         'a cache eviction does not affect the image store',
       );
-      t.strictSame(inspectRootfs(changed.root), ['two', 70, false]);
+      t.strictSame(inspectRootfs(changedImage.root), ['two', 70, false]);
     },
     parent,
   );
@@ -139,7 +139,7 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
 });
 
 test('stored blobs are verified, also those of earlier releases, which have no checksum', async (t, {
-  build,
+  writeArchive,
   loadImage,
 }) => {
   const damage = (store: ImageStore) =>
@@ -154,7 +154,7 @@ test('stored blobs are verified, also those of earlier releases, which have no c
     /its blob is damaged/,
   );
   t.strictSame(inspectRootfs((await loadImage(downgrade)).root), ['one', 70, false]);
-  build([gzipSync(baseLayer)]);
+  writeArchive([gzipSync(baseLayer)]);
   await t.rejects(
     loadImage(),
     /does not match the image configuration/,

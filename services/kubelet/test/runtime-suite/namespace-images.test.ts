@@ -45,26 +45,26 @@ t.test('all nodes of a machine share images', async (t) => {
   const createNodeImages = () =>
     new NamespaceImages({ ...options, nodePath: process.execPath, architecture: 'amd64' });
   const [nodeA, nodeB] = [createNodeImages(), createNodeImages()];
-  const base = layer(
+  const baseLayer = layer(
     { name: 'data', text: randomBytes(1_500_000).toString('latin1') },
     { name: 'etc/', type: '5' },
     { name: 'etc/name', text: 'base' },
   );
   registry.addImage('app', 'latest', [
-    base,
+    baseLayer,
     layer({ name: 'etc/name', text: 'app' }, { name: 'app', text: 'x' }),
   ]);
-  registry.addImage('other', 'latest', [base, layer({ name: 'etc/.wh.name' })]);
-  const [app, otherImage] = [`${registry.host}/app`, `${registry.host}/other`];
+  registry.addImage('other', 'latest', [baseLayer, layer({ name: 'etc/.wh.name' })]);
+  const [appImage, otherImage] = [`${registry.host}/app`, `${registry.host}/other`];
   const countUnpacked = () =>
     readdirSync(join(imageStore, 'unpacked')).filter((name) => !name.includes('.')).length;
 
   await t.test('two nodes that need an image at the same time fetch and unpack it once', async (t) => {
-    const [imageOnA, imageOnB] = await Promise.all([nodeA.pull(app, undefined), nodeB.pull(app, undefined)]);
+    const [imageOnA, imageOnB] = await Promise.all([nodeA.pull(appImage, undefined), nodeB.pull(appImage, undefined)]);
     t.equal(imageOnA.rootfs, imageOnB.rootfs);
     t.equal(registry.countRequests(/GET .*blobs/), 3);
     t.equal(readFileSync(`${imageOnA.rootfs}/etc/name`, 'utf8'), 'app');
-    t.strictSame(await nodeB.present(app), imageOnA);
+    t.strictSame(await nodeB.present(appImage), imageOnA);
   });
 
   await t.test('all nodes see an image’s pull credentials until an anonymous pull succeeds', async (t) => {
@@ -74,7 +74,7 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('images with the same base share its files, and do not change each other', async (t) => {
-    const [imageOnA, imageOnB] = [await nodeA.present(app), await nodeB.pull(otherImage, undefined)];
+    const [imageOnA, imageOnB] = [await nodeA.present(appImage), await nodeB.pull(otherImage, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
     t.equal(inode(imageOnA?.rootfs), inode(imageOnB.rootfs));
     t.strictSame(readdirSync(`${imageOnB.rootfs}/etc`), []);
@@ -94,7 +94,7 @@ t.test('all nodes of a machine share images', async (t) => {
         if (countUnpacked() <= unpackedCountBefore) return;
         clearInterval(poll);
         // Garbage collection must keep the lower layer, which only the unfinished pull references.
-        void nodeB.collect(diskNeverFull).then(() => response.end(upper));
+        void nodeB.collectGarbage(diskNeverFull).then(() => response.end(upper));
       }, 20);
       return true;
     };
@@ -103,22 +103,22 @@ t.test('all nodes of a machine share images', async (t) => {
     t.strictSame(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${registry.host}/slow:latest`);
-    await nodeB.collect(diskNeverFull);
+    await nodeB.collectGarbage(diskNeverFull);
     t.equal(countUnpacked(), unpackedCountBefore);
   });
 
   await t.test('files are kept while a container or an image needs them', async (t) => {
     const containerDirectory = join(directory, 'container');
     mkdirSync(containerDirectory);
-    const { rootfs = '' } = (await nodeA.present(app)) ?? {};
+    const { rootfs = '' } = (await nodeA.present(appImage)) ?? {};
     await nodeA.unpacked.use(rootfs, containerDirectory);
     const store = new ImageStore(world, imageStore);
-    await store.remove(`${app}:latest`);
-    await store.collect();
-    await nodeB.collect(diskNeverFull);
+    await store.remove(`${appImage}:latest`);
+    await store.collectGarbage();
+    await nodeB.collectGarbage(diskNeverFull);
     t.ok(existsSync(rootfs), 'a container still uses the rootfs');
     rmSync(containerDirectory, { recursive: true });
-    await nodeB.collect(diskNeverFull);
+    await nodeB.collectGarbage(diskNeverFull);
     t.notOk(existsSync(rootfs));
     t.equal(countUnpacked(), 2, 'the other image and its base');
   });
@@ -137,9 +137,9 @@ t.test('all nodes of a machine share images', async (t) => {
     if (image !== undefined)
       await store.put({ ...image, ...oldTimestamp, name: 'docker.io/library/gone:1', manifest: gone });
     t.equal(await nodeA.present('gone:1'), undefined);
-    await nodeA.collect(diskNeverFull);
+    await nodeA.collectGarbage(diskNeverFull);
     t.equal((await store.list()).length, 3);
-    await nodeA.collect(async () => true);
+    await nodeA.collectGarbage(async () => true);
     t.strictSame(
       (await store.list()).map(({ name }) => name),
       ['docker.io/library/mine:1'],
@@ -149,15 +149,15 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('a built-in stand-in image is used only if the registry is unreachable', async (t) => {
-    const certs = join(directory, 'certs.d');
-    const setHosts = (text: string) => writeFileSync(join(certs, 'docker.io/hosts.toml'), text);
-    mkdirSync(join(certs, 'docker.io'), { recursive: true });
-    const [closed, registryUrl] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
+    const certsDirectory = join(directory, 'certs.d');
+    const setHosts = (text: string) => writeFileSync(join(certsDirectory, 'docker.io/hosts.toml'), text);
+    mkdirSync(join(certsDirectory, 'docker.io'), { recursive: true });
+    const [unreachableUrl, registryUrl] = ['"http://127.0.0.1:1"', `"http://${registry.host}"`];
     const dockerHubImages = (responseTimeoutMs = 6_000) =>
       new NamespaceImages({
         ...options,
         imageDirectory: fileURLToPath(new URL('../../../../../images', import.meta.url)),
-        registries: { ...registries, hostsFolders: [certs], responseTimeoutMs },
+        registries: { ...registries, hostsFolders: [certsDirectory], responseTimeoutMs },
         nodePath: process.execPath,
         architecture: 'amd64',
       });
@@ -165,13 +165,13 @@ t.test('all nodes of a machine share images', async (t) => {
     const { digest } = registry.addImage('library/busybox', '1.36', [layer({ name: 'real' })]);
     registry.addImage('library/node', '18', [layer({ name: 'node' })]);
 
-    setHosts(`server = ${closed}`);
+    setHosts(`server = ${unreachableUrl}`);
     for (const name of ['busybox:1.36', `busybox@${digest}`])
       t.match(await pull(name), { isStandIn: true, unreachable: /connection refused/ });
     await t.rejects(pull('nginx'), /connection refused/);
     t.notOk((await pull('kubelab/echo')).unreachable, 'a built-in image needs no registry');
 
-    setHosts(`server = ${closed}\n[host.${registryUrl}]`);
+    setHosts(`server = ${unreachableUrl}\n[host.${registryUrl}]`);
     t.strictSame(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');
     t.match(await pull('busybox:2'), { isStandIn: true, unreachable: /not found; .*connection refused/ });
 
@@ -212,15 +212,15 @@ t.test('all nodes of a machine share images', async (t) => {
   });
 
   await t.test('damaged and incomplete images do not stop the clean-up', async (t) => {
-    const broken = `${registry.host}/broken`;
+    const brokenImage = `${registry.host}/broken`;
     registry.addImage('broken', 'latest', [layer({ name: 'b' })]);
-    const { rootfs = '' } = await nodeA.pull(broken, undefined);
+    const { rootfs = '' } = await nodeA.pull(brokenImage, undefined);
     const store = new ImageStore(world, imageStore);
-    const { manifest } = (await store.find(`${broken}:latest`)) ?? {};
+    const { manifest } = (await store.find(`${brokenImage}:latest`)) ?? {};
     writeFileSync(store.blobPath(manifest?.digest ?? ''), '');
     const partialUnpack = join(imageStore, 'unpacked', `${'f'.repeat(64)}.new`);
     mkdirSync(join(partialUnpack, 'rootfs'), { recursive: true }); // Left by a killed kubelet.
-    await nodeB.collect(diskNeverFull);
+    await nodeB.collectGarbage(diskNeverFull);
     t.notOk(existsSync(rootfs));
     t.notOk(existsSync(partialUnpack));
   });

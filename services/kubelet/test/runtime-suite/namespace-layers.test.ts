@@ -37,7 +37,7 @@ t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 const outside = join(directory, 'outside');
 let imageCount = 0;
 
-interface Budget {
+interface UnpackLimits {
   readonly entries?: number;
   readonly bytes?: number;
 }
@@ -45,7 +45,7 @@ interface Budget {
 /** Unpacks an image with these layers and returns its folder. */
 async function unpack(
   layers: readonly (readonly TarMember[])[],
-  { entries = 100, bytes = 10_000 }: Budget = {},
+  { entries = 100, bytes = 10_000 }: UnpackLimits = {},
 ) {
   imageCount += 1;
   const root = join(directory, `image-${imageCount}`);
@@ -112,7 +112,7 @@ testWithNamespaces('an image writes nothing outside of itself, whatever its link
 testWithNamespaces(
   'device nodes are left out; pipes, hard links, modes and file capabilities are kept',
   async (t) => {
-    const capability = '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
+    const capabilityXattr = '\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00';
     const { root, readText } = await unpack([
       [
         { name: 'disk', type: '4' },
@@ -124,7 +124,7 @@ testWithNamespaces(
           name: 'server',
           text: 'program',
           mode: 0o4755,
-          pax: { 'SCHILY.xattr.security.capability': capability },
+          pax: { 'SCHILY.xattr.security.capability': capabilityXattr },
         },
         { name: 'again', type: '1', target: 'server' },
         { name: 'marked', type: '5', pax: { 'SCHILY.xattr.trusted.overlay.opaque': 'y' } },
@@ -232,11 +232,11 @@ testWithNamespaces(
     const options = { toolsDirectory, budget: { entries: 9, bytes: 9999 } };
     const digest = `sha256:${'0'.repeat(64)}`;
     mkdirSync(join(directory, 'other'));
-    const apply = (layer: { digest: string; diffId?: string }) =>
+    const applyBlob = (layer: { digest: string; diffId?: string }) =>
       applyLayer(join(directory, 'other'), { blobPath, diffId: undefined, sizeBytes: 0, ...layer }, options);
-    await t.rejects(apply({ digest }), /its blob is damaged/);
+    await t.rejects(applyBlob({ digest }), /its blob is damaged/);
     const real = `sha256:${createHash('sha256').update(readFileSync(blobPath)).digest('hex')}`;
-    await t.rejects(apply({ digest: real, diffId: digest }), /does not match the image configuration/);
+    await t.rejects(applyBlob({ digest: real, diffId: digest }), /does not match the image configuration/);
   },
 );
 

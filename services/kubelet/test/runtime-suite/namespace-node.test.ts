@@ -140,11 +140,11 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
           }),
       },
     };
-    const connect = `ip link set lo up; ${forwardPackets}
+    const connectScript = `ip link set lo up; ${forwardPackets}
       ip link add lan type veth peer name eth0 netns ${neighbour}
       ip addr add 198.51.100.1/30 dev lan; ip link set lan up; ip route add default via 198.51.100.2
       nsenter --net=/proc/${neighbour}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
-    execFileSync('nsenter', nsenterArgs(machine, 'sh', '-ec', connect));
+    execFileSync('nsenter', nsenterArgs(machine, 'sh', '-ec', connectScript));
     const [up, down] = [1, 2].map((number) => ({
       name: `kl-test000${number}`,
       podCidr: `10.64.${number}.0/24`,

@@ -180,33 +180,33 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
   const problem = (await findNamespaceRuntimeProblems(world)).at(0) ?? (await packetFilterProblem(world));
   if (problem !== undefined)
     return void t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
-  const children: ChildProcess[] = [];
+  const probers: ChildProcess[] = [];
   t.teardown(async () => {
-    for (const child of children) child.kill('SIGKILL');
+    for (const child of probers) child.kill('SIGKILL');
     for (const { network } of nodes) await removePodNetwork(world, network);
   });
   for (const { network } of nodes) await setUpPodNetwork(world, network);
   const startAttachedPod = (address: string, podIndex: number) =>
     startPod(address, (pid) => attachPod(world, nodeOf(podIndex).network, { pid, address }));
-  children.push(...(await Promise.all(pods.map((pod, podIndex) => startAttachedPod(addressOf(pod), podIndex)))));
+  probers.push(...(await Promise.all(pods.map((pod, podIndex) => startAttachedPod(addressOf(pod), podIndex)))));
 
-  const applied = new Map<string, FilterTable>();
-  const apply = async (index: PolicyIndex, isKnown = (_pod: Pod) => true) => {
+  const appliedTables = new Map<string, FilterTable>();
+  const applyPolicies = async (index: PolicyIndex, isKnown = (_pod: Pod) => true) => {
     for (const { name, table, network } of nodes) {
       const isLocal = (pod: Pod) => pod.spec?.nodeName === name && isKnown(pod);
       const { podCidr } = network;
       const desiredTable = filterTable({ index, podCidr, nodes: nodes.map(({ ip }) => ip), isLocal });
-      const { apply: change, cleanUp } = diffTables(table, applied.get(name), desiredTable);
+      const { apply: change, cleanUp } = diffTables(table, appliedTables.get(name), desiredTable);
       if (change !== '') await nft(change);
       if (cleanUp !== '') await nft(cleanUp);
-      applied.set(name, desiredTable);
+      appliedTables.set(name, desiredTable);
     }
   };
 
   for (const [title, policies] of Object.entries(policySets))
     await t.test(`connectivity matches the policies: ${title}`, async (t) => {
       const index = new PolicyIndex({ policies, pods, namespaces });
-      await apply(index);
+      await applyPolicies(index);
       const mismatches = await Promise.all(
         pods.map(async (from, podIndex) => {
           const queries = pods.flatMap((to) =>
@@ -223,7 +223,7 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
               return { address: addressOf(to), port, protocol, waitMs, isOpen, name };
             }),
           );
-          const child = children[podIndex];
+          const child = probers[podIndex];
           assert.ok(child);
           const responses = await probe(child, queries);
           return queries.flatMap(({ name, isOpen }, n) =>
@@ -235,7 +235,7 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
     });
 
   await t.test('the node reaches its pods, whatever the policies are', async (t) => {
-    await apply(new PolicyIndex({ policies: [denyIngress, denyEgress], pods, namespaces }));
+    await applyPolicies(new PolicyIndex({ policies: [denyIngress, denyEgress], pods, namespaces }));
     const socket = connect({ host: addressOf(pods[0] ?? podOf('x/a', 0)), port: 80 });
     await once(socket, 'connect');
     t.equal(socket.localAddress, nodeOf(0).ip);
@@ -244,23 +244,23 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
 
   await t.test('traffic to a new pod is blocked until its policies are known', async (t) => {
     const [clientPod, newPod] = [pods[3], pods[6]];
-    const child = children[3];
+    const child = probers[3];
     assert.ok(clientPod && newPod && child);
     const index = new PolicyIndex({ policies: [denyIngress], pods, namespaces });
     const probeNewPod = (waitMs: number) =>
       probe(child, [{ address: addressOf(newPod), port: 80, protocol: 'TCP', waitMs }]);
-    await apply(index, (pod) => pod !== newPod);
+    await applyPolicies(index, (pod) => pod !== newPod);
     t.strictSame(await probeNewPod(blockedTimeoutMs), [false]);
-    await apply(index);
+    await applyPolicies(index);
     t.strictSame(await probeNewPod(allowedTimeoutMs), [true]);
   });
 
   await t.test('injected delays and partitions affect traffic between pods', async (t) => {
-    await apply(new PolicyIndex({ policies: [], pods, namespaces }));
+    await applyPolicies(new PolicyIndex({ policies: [], pods, namespaces }));
     await testPodFaults(t, {
       pods,
       nodes: nodes.map(({ name, network }) => ({ name, podCidr: network.podCidr })),
-      probe: (from, probes) => probe(children[pods.indexOf(from)] ?? assert.fail('no such pod'), probes),
+      probe: (from, probes) => probe(probers[pods.indexOf(from)] ?? assert.fail('no such pod'), probes),
     });
   });
 });

@@ -53,34 +53,34 @@ async function expectResponses(
 }
 
 /** The test addresses for one IP family. */
-interface Addresses {
+interface FamilyAddresses {
   readonly family: 'IPv4' | 'IPv6';
   /** Converts the IPv4 address of a node or pod to its address in this family. */
   readonly fromIpv4: (address: string) => string;
   readonly clusterIp: string;
   readonly outside: string;
   readonly external: string;
-  readonly balancer: string;
+  readonly loadBalancerIp: string;
   /** A CIDR that contains all pods and nodes. */
-  readonly cluster: string;
+  readonly clusterCidr: string;
 }
-const ipv4: Addresses = {
+const ipv4: FamilyAddresses = {
   family: 'IPv4',
   fromIpv4: (address) => address,
   clusterIp: '10.95.0.1',
   outside: '203.0.113.2',
   external: '198.51.100.1',
-  balancer: '198.51.100.2',
-  cluster: '10.94.0.0/16',
+  loadBalancerIp: '198.51.100.2',
+  clusterCidr: '10.94.0.0/16',
 };
-const ipv6: Addresses = {
+const ipv6: FamilyAddresses = {
   family: 'IPv6',
   fromIpv4: ipv6Of,
   clusterIp: 'fd00:95::1',
   outside: 'fd00:203::2',
   external: '2001:db8::1',
-  balancer: '2001:db8::2',
-  cluster: 'fd00::/32',
+  loadBalancerIp: '2001:db8::2',
+  clusterCidr: 'fd00::/32',
 };
 const hostPort = (address: string, port: number) =>
   address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
@@ -125,7 +125,7 @@ async function startSharedMachine(t: Test) {
       }),
   );
   /** Applies the Services on both nodes. `endpoints` maps each Service name to pod IPv4 addresses. */
-  const apply = async (
+  const applyServices = async (
     services: readonly Service[],
     endpoints: Readonly<Record<string, readonly string[]>>,
   ) => {
@@ -141,7 +141,7 @@ async function startSharedMachine(t: Test) {
     await Promise.all(proxies.map((proxy) => proxy.stop()));
   };
   t.teardown(stop);
-  return { machine, networks, a, b, c, outside, apply, stop };
+  return { machine, networks, a, b, c, outside, applyServices, stop };
 }
 
 type Lab = Awaited<ReturnType<typeof startSharedMachine>>;
@@ -157,10 +157,10 @@ async function testSharedMachine(t: Test): Promise<void> {
   const lab = await startSharedMachine(t);
   for (const addresses of [ipv4, ipv6])
     await t.test(addresses.family, (inner) => testFamily(inner, lab, addresses));
-  const { machine, b, apply, networks, stop } = lab;
+  const { machine, b, applyServices, networks, stop } = lab;
 
   await t.test('rules that another program removes are restored', async (t) => {
-    await apply([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
+    await applyServices([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
     await runScript(machine.world, 'nft flush ruleset');
     const response = () => b.request(hostPort(ipv4.clusterIp, 80), shortWait);
     const expected = `${ipA} ${ipB}`;
@@ -177,8 +177,8 @@ async function testSharedMachine(t: Test): Promise<void> {
   });
 }
 
-async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void> {
-  const { machine, a, b, c, outside, apply } = lab;
+async function testFamily(t: Test, lab: Lab, addresses: FamilyAddresses): Promise<void> {
+  const { machine, a, b, c, outside, applyServices } = lab;
   const { family, fromIpv4 } = addresses;
   const webService = makeService('web', { clusterIP: addresses.clusterIp, type: 'NodePort', ports: nodePorts });
   const serviceAddress = hostPort(addresses.clusterIp, 80);
@@ -187,25 +187,25 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   ) as [string, string];
 
   await t.test('all endpoints respond, and see the address of the client', async (t) => {
-    await apply([webService], { web: [ipA, ipC] });
+    await applyServices([webService], { web: [ipA, ipC] });
     for (const options of [{}, udp]) {
-      const both = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
-      t.equal(await expectResponses({ from: b, to: serviceAddress }, both(fromIpv4(ipB)), options), 'all', 'a pod');
-      t.equal(await expectResponses({ from: outside, to: nodePort1 }, both(addresses.outside), options), 'all');
-      t.equal(await expectResponses({ from: outside, to: nodePort2 }, both(addresses.outside), options), 'all');
+      const expectedResponses = (client: string) => [`${ipA} ${client}`, `${ipC} ${client}`];
+      t.equal(await expectResponses({ from: b, to: serviceAddress }, expectedResponses(fromIpv4(ipB)), options), 'all', 'a pod');
+      t.equal(await expectResponses({ from: outside, to: nodePort1 }, expectedResponses(addresses.outside), options), 'all');
+      t.equal(await expectResponses({ from: outside, to: nodePort2 }, expectedResponses(addresses.outside), options), 'all');
       const [, client = ''] = (await machine.request(serviceAddress, options)).split(' ');
       t.ok([fromIpv4('10.94.1.1'), fromIpv4('10.94.2.1')].includes(client), `the node itself, as ${client}`);
     }
   });
 
   await t.test('a pod reaches itself through its Service, with the address of its node', async (t) => {
-    await apply([webService], { web: [ipA] });
+    await applyServices([webService], { web: [ipA] });
     t.equal(await a.request(serviceAddress), `${ipA} ${fromIpv4('10.94.1.1')}`);
     t.equal(await a.request(serviceAddress, udp), `${ipA} ${fromIpv4('10.94.1.1')}`);
   });
 
   await t.test('an address without endpoints refuses connections immediately', async (t) => {
-    await apply([webService], {});
+    await applyServices([webService], {});
     for (const from of [b, machine]) {
       t.equal(await from.request(serviceAddress), 'ECONNREFUSED');
       t.equal(await from.request(serviceAddress, udp), 'ECONNREFUSED');
@@ -219,7 +219,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
     });
-    await apply([local], { web: [ipC] });
+    await applyServices([local], { web: [ipC] });
     t.equal(await c.request(serviceAddress), `${ipC} ${fromIpv4('10.94.2.1')}`);
     t.equal(await b.request(serviceAddress, shortWait), 'no answer');
     t.equal(await outside.request(nodePort2), `${ipC} ${addresses.outside}`);
@@ -229,11 +229,11 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
 
   await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
     const sticky = makeService('web', { ...webService.spec, sessionAffinity: 'ClientIP' });
-    await apply([sticky], { web: [ipA, ipC] });
+    await applyServices([sticky], { web: [ipA, ipC] });
     const firstResponse = await b.request(serviceAddress);
     for (let attempt = 0; attempt < 12; attempt += 1) t.equal(await b.request(serviceAddress), firstResponse);
     const otherEndpoint = firstResponse.startsWith(ipA) ? ipC : ipA;
-    await apply([sticky], { web: [otherEndpoint] });
+    await applyServices([sticky], { web: [otherEndpoint] });
     t.equal(await b.request(serviceAddress), `${otherEndpoint} ${fromIpv4(ipB)}`);
   });
 
@@ -241,31 +241,31 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     const skip = missingPrograms('conntrack');
     if (skip !== undefined) return void t.pass(t.name, { skip });
     const fixedPort = { ...udp, localPort: 4_444 };
-    await apply([webService], { web: [ipA] });
+    await applyServices([webService], { web: [ipA] });
     t.equal(await b.request(serviceAddress, fixedPort), `${ipA} ${fromIpv4(ipB)}`);
-    await apply([webService], { web: [ipC] });
+    await applyServices([webService], { web: [ipC] });
     t.equal(await b.request(serviceAddress, fixedPort), `${ipC} ${fromIpv4(ipB)}`);
   });
 
   await t.test('loadBalancerSourceRanges and externalIPs', async (t) => {
-    const balancer = makeService(
+    const loadBalancer = makeService(
       'web',
       {
         clusterIP: addresses.clusterIp,
         type: 'LoadBalancer',
         externalIPs: [addresses.external],
-        loadBalancerSourceRanges: [addresses.cluster],
+        loadBalancerSourceRanges: [addresses.clusterCidr],
       },
-      { loadBalancer: { ingress: [{ ip: addresses.balancer }] } },
+      { loadBalancer: { ingress: [{ ip: addresses.loadBalancerIp }] } },
     );
-    await apply([balancer], { web: [ipA] });
+    await applyServices([loadBalancer], { web: [ipA] });
     t.equal(await outside.request(hostPort(addresses.external, 80)), `${ipA} ${addresses.outside}`);
-    t.equal(await outside.request(hostPort(addresses.balancer, 80), shortWait), 'no answer');
-    t.equal(await b.request(hostPort(addresses.balancer, 80)), `${ipA} ${fromIpv4(ipB)}`);
+    t.equal(await outside.request(hostPort(addresses.loadBalancerIp, 80), shortWait), 'no answer');
+    t.equal(await b.request(hostPort(addresses.loadBalancerIp, 80)), `${ipA} ${fromIpv4(ipB)}`);
   });
 
   await t.test('NetworkPolicies apply to the endpoint behind a Service', async (t) => {
-    await apply([webService], { web: [ipA] });
+    await applyServices([webService], { web: [ipA] });
     const pods = [ipA, ipB, ipC].map(
       (podIP, index): Pod => ({
         apiVersion: 'v1',

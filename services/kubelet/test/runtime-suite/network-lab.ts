@@ -27,17 +27,17 @@ export interface Host {
   request(to: string, overrides?: Partial<ProbeRequest>): Promise<string>;
 }
 
-const children: ChildProcess[] = [];
+const hostProcesses: ChildProcess[] = [];
 
 export function killHosts(): void {
-  for (const child of children) child.kill('SIGKILL');
+  for (const child of hostProcesses) child.kill('SIGKILL');
 }
 
 export async function startHost(name: string): Promise<Host> {
   const child = spawn('unshare', ['--net', process.execPath, program, name], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
-  children.push(child);
+  hostProcesses.push(child);
   await once(child, 'message');
   const { pid } = child;
   assert.ok(pid !== undefined);
@@ -74,7 +74,7 @@ export async function connectHosts(
 ): Promise<void> {
   const device = `c${host.pid % 10_000}-${peer.pid % 10_000}`;
   // With `nodad`, an IPv6 address can be used immediately.
-  const configureVeth = `set -e; device=$1; shift; ip link set lo up; ip link set "$device" up
+  const configureVethScript = `set -e; device=$1; shift; ip link set lo up; ip link set "$device" up
     for address; do
       case $address in
         *:*) ip addr add "$address" dev "$device" nodad ;;
@@ -85,8 +85,8 @@ export async function connectHosts(
     device,
     String(peer.pid),
   ]);
-  await runScript(host.world, configureVeth, [device, ...hostAddresses]);
-  await runScript(peer.world, configureVeth, [device, ...peerAddresses]);
+  await runScript(host.world, configureVethScript, [device, ...hostAddresses]);
+  await runScript(peer.world, configureVethScript, [device, ...peerAddresses]);
 }
 
 export const makeNode = (nodeNumber: number): Node & { readonly spec: { readonly podCIDR: string } } => ({

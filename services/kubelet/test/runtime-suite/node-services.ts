@@ -16,7 +16,7 @@ export const nodeFacilities: readonly Behaviour[] = [
     not: { process: 'only if the kubelet may mount; otherwise a pod that exceeds sizeLimit is evicted' },
     run: async (node) => {
       const prefix = uniqueName('sized');
-      const createPod = (name: string, emptyDir: object, limits: Record<string, string>) =>
+      const runWithMemoryVolume = (name: string, emptyDir: object, limits: Record<string, string>) =>
         createTestPod(node, `${prefix}-${name}`, {
           ...neverRestart,
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
@@ -29,8 +29,8 @@ export const nodeFacilities: readonly Behaviour[] = [
           ],
         }).output();
       const outputs = await Promise.all([
-        createPod('volume', { sizeLimit: '100Mi' }, {}),
-        createPod('pod', {}, { memory: '64Mi' }),
+        runWithMemoryVolume('volume', { sizeLimit: '100Mi' }, {}),
+        runWithMemoryVolume('pod', {}, { memory: '64Mi' }),
       ]);
       assert.deepEqual(outputs, ['2000\n100\n', '2000\n64\n']);
       await node.dropPods();

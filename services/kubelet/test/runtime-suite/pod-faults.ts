@@ -50,8 +50,8 @@ function createPodFaults({ name, podCidr }: PodNetworks['nodes'][number], pods: 
  * `isKept` reuse an established TCP connection.
  */
 export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks): Promise<void> {
-  const [a, b, c, unaffectedPod] = pods;
-  assert.ok(a && b && c && unaffectedPod);
+  const [podA, podB, podC, unaffectedPod] = pods;
+  assert.ok(podA && podB && podC && unaffectedPod);
   const proxies = nodes.map((node) => createPodFaults(node, pods));
   t.teardown(() => Promise.all(proxies.map((proxy) => proxy.stop())));
   const setFaults = (...faults: Parameters<PodFaults['set']>[0]) =>
@@ -67,11 +67,11 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
         ...options,
       })),
     );
-  const between = { from: { namespace: 'x', name: 'a' }, to: { namespace: 'x' } };
-  t.strictSame(await probePods(a, [b, c], { isKept: true }), [true, true]);
+  const selectors = { from: { namespace: 'x', name: 'a' }, to: { namespace: 'x' } };
+  t.strictSame(await probePods(podA, [podB, podC], { isKept: true }), [true, true]);
 
   const delayMs = 150;
-  const thirdOfDelay = { ...between, delayMs: delayMs / 3 };
+  const thirdOfDelay = { ...selectors, delayMs: delayMs / 3 };
   await setFaults(
     { id: 'd1', fault: { kind: 'podDelay', ...thirdOfDelay } },
     { id: 'd2', fault: { kind: 'podDelay', ...thirdOfDelay } },
@@ -82,41 +82,41 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     [],
   );
   for (const [target, options] of [
-    [b, { isKept: true }],
-    [c, {}],
-    [b, { protocol: 'UDP' }],
+    [podB, { isKept: true }],
+    [podC, {}],
+    [podB, { protocol: 'UDP' }],
   ] as const) {
     const startedMs = performance.now();
-    t.strictSame(await probePods(a, [target], options), [true]);
+    t.strictSame(await probePods(podA, [target], options), [true]);
     t.ok(
       performance.now() - startedMs > 1.5 * delayMs,
       `delays add up in both directions: ${JSON.stringify(options)}`,
     );
   }
 
-  await setFaults({ id: 'f2', fault: { kind: 'podPartition', ...between } });
-  t.strictSame(await probePods(a, [unaffectedPod], {}), [true], 'a partition does not affect other pods');
-  t.strictSame(await probePods(b, [c], {}), [true], 'pods on the same side still connect');
-  t.strictSame(await probePods(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
+  await setFaults({ id: 'f2', fault: { kind: 'podPartition', ...selectors } });
+  t.strictSame(await probePods(podA, [unaffectedPod], {}), [true], 'a partition does not affect other pods');
+  t.strictSame(await probePods(podB, [podC], {}), [true], 'pods on the same side still connect');
+  t.strictSame(await probePods(podB, [podA], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
   t.strictSame(
-    await probePods(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }),
+    await probePods(podA, [podB, podC], { isKept: true, waitMs: blockedTimeoutMs }),
     [false, false],
     'established connections stop',
   );
   await setFaults();
   t.strictSame(
-    await probePods(a, [b, c], { isKept: true }),
+    await probePods(podA, [podB, podC], { isKept: true }),
     [true, true],
     'the connections resume after healing',
   );
 
-  await setFaults({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
+  await setFaults({ id: 'f3', fault: { kind: 'podPartition', ...selectors, oneWay: true } });
   t.strictSame(
-    await probePods(b, [a], { isKept: true }),
+    await probePods(podB, [podA], { isKept: true }),
     [true],
     'a one-way partition allows the reverse direction',
   );
-  t.strictSame(await probePods(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
+  t.strictSame(await probePods(podA, [podB, podC], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
 
   await setFaults();
   const kernelState = await runScript(world, 'nft list tables; ip -o link; ip rule', []);

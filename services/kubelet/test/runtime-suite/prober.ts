@@ -45,11 +45,11 @@ if (process.send !== undefined) {
   void Promise.all(listening).then(() => process.send?.('listening'));
 }
 
-const connections = new Map<string, Socket>();
+const persistentSockets = new Map<string, Socket>();
 
 function probePersistentTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
-  const socket: Socket = connections.get(host) ?? connect({ host, port }).on('error', () => socket.destroy());
-  connections.set(host, socket);
+  const socket: Socket = persistentSockets.get(host) ?? connect({ host, port }).on('error', () => socket.destroy());
+  persistentSockets.set(host, socket);
   return new Promise((resolve) => {
     const finish = (isOpen: boolean) => {
       clearTimeout(timer);

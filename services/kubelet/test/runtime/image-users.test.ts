@@ -28,8 +28,8 @@ t.test('garbage collection keeps an image that a container on another node uses'
     new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });
   const rootfs = await imagesOf('node-1').rootOf([]);
   await imagesOf('node-1').use(rootfs, `${directory}/container-of-node-1`);
-  await imagesOf('node-2').collect([], { layouts: true });
+  await imagesOf('node-2').collectGarbage([], { layouts: true });
   t.ok(await world.disk.exists(rootfs));
-  await imagesOf('node-1').collect([], { layouts: true });
+  await imagesOf('node-1').collectGarbage([], { layouts: true });
   t.notOk(await world.disk.exists(rootfs), 'node-1 sees that its container is gone');
 });

@@ -56,16 +56,16 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
   const dnsSetup = new PodDnsSetup(world, { serviceIps: [], endpoints: [] });
-  t.strictSame(await dnsSetup.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
+  t.strictSame(await dnsSetup.wrapCommand(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
 });
 
 t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
   const dnsSetup = new PodDnsSetup(world, servers);
   const pod = sandbox(t.testdir({}), dnsConfig);
   await dnsSetup.prepare(pod);
-  const [program = '', ...args] = await dnsSetup.command(pod, ['cat', '/etc/resolv.conf']);
-  const bind = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
-  const isAllowed = await execFileAsync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bind]).then(
+  const [program = '', ...args] = await dnsSetup.wrapCommand(pod, ['cat', '/etc/resolv.conf']);
+  const bindMountCommand = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
+  const isAllowed = await execFileAsync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bindMountCommand]).then(
     () => true,
     () => false,
   );
@@ -99,7 +99,7 @@ async function startServer(t: { teardown(after: () => void): void }, knownName: 
 t.test('Node.js programs find cluster names with the search list', async (t) => {
   const server = await startServer(t, 'db.svc.cluster.local');
   const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
-  const code = `
+  const lookupScript = `
     import { lookup } from 'node:dns';
     import { promisify } from 'node:util';
     import { lookup as ask } from 'node:dns/promises';
@@ -112,7 +112,7 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
     KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: [server] }),
     POD_IP: '127.0.0.1',
   };
-  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '--input-type=module', '-e', code], {
+  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '--input-type=module', '-e', lookupScript], {
     env,
   });
   const address = { address: '127.0.0.77', family: 4 };
@@ -140,11 +140,11 @@ t.test('names with many dots are tried as they are first, then with the search l
   const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   const options = ['ndots:1'];
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [server] }) };
-  const code = `
+  const lookupScript = `
     const { lookup } = require('node:dns');
     for (const name of ['db.shop.svc', 'a.example', 'b.example'])
       lookup(name, (error, address) => console.log(name, error?.message ?? address));`;
-  const args = ['--require', `${directory}/machine.cjs`, '--require', preload, '-e', code];
+  const args = ['--require', `${directory}/machine.cjs`, '--require', preload, '-e', lookupScript];
   const { stdout } = await execFileAsync(process.execPath, args, { env });
   t.strictSame(stdout.trim().split('\n').sort(), [
     'a.example 127.0.0.78',
@@ -157,7 +157,7 @@ t.test('Node.js programs get EAI_AGAIN if the DNS server is unreachable', async 
   const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   // Nothing listens on port 1.
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: ['127.0.0.1:1'] }) };
-  const code = "require('dns').lookup('db', (error) => console.log(error.message))";
-  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '-e', code], { env });
+  const lookupScript = "require('dns').lookup('db', (error) => console.log(error.message))";
+  const { stdout } = await execFileAsync(process.execPath, ['--require', preload, '-e', lookupScript], { env });
   t.equal(stdout, 'getaddrinfo EAI_AGAIN db\n');
 });

@@ -147,7 +147,7 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
     metadata: { name: 'a' },
     spec: { hostUsers: false, containers: [], ...overrides },
   });
-  const config = (overrides: object, hostNetwork = false) => ({
+  const makeSandboxConfig = (overrides: object, hostNetwork = false) => ({
     name: 'a',
     namespace: 'default',
     uid: 'a',
@@ -156,25 +156,25 @@ t.test('a user namespace needs 65,536 ids for each pod; its address selects the 
     linux: linuxSandbox(makePod(overrides)),
   });
   const fullIdCount = 2 ** 32 - 1;
-  t.equal(findUserNamespaceProblem(config({}), fullIdCount), undefined);
-  t.match(findUserNamespaceProblem(config({}), 65_537), /needs 65536 user ids .* with 65537/);
-  t.equal(findUserNamespaceProblem(config({ hostUsers: true }), 1), undefined);
-  t.match(findUserNamespaceProblem(config({ hostPID: true }), fullIdCount), /cannot be combined/);
-  t.match(findUserNamespaceProblem(config({}, true), fullIdCount), /cannot be combined/);
-  t.equal(firstHostIdOf({ ...config({}), ip: '10.244.1.2' }), 258 * 65_536);
-  t.equal(firstHostIdOf({ ...config({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
+  t.equal(findUserNamespaceProblem(makeSandboxConfig({}), fullIdCount), undefined);
+  t.match(findUserNamespaceProblem(makeSandboxConfig({}), 65_537), /needs 65536 user ids .* with 65537/);
+  t.equal(findUserNamespaceProblem(makeSandboxConfig({ hostUsers: true }), 1), undefined);
+  t.match(findUserNamespaceProblem(makeSandboxConfig({ hostPID: true }), fullIdCount), /cannot be combined/);
+  t.match(findUserNamespaceProblem(makeSandboxConfig({}, true), fullIdCount), /cannot be combined/);
+  t.equal(firstHostIdOf({ ...makeSandboxConfig({}), ip: '10.244.1.2' }), 258 * 65_536);
+  t.equal(firstHostIdOf({ ...makeSandboxConfig({ hostUsers: true }), ip: '10.244.1.2' }), undefined);
 });
 
 t.test('an ordinary user has a copy of /etc without its private files', async (t) => {
   const target = freshDirectory();
   mkdirSync(target);
   t.teardown(() => rmSync(target, { recursive: true, force: true }));
-  const copy = readFileSync(scriptPath('copy-rootfs.sh'), 'utf8');
+  const copyScript = readFileSync(scriptPath('copy-rootfs.sh'), 'utf8');
   const isRoot = process.getuid?.() === 0;
   if (isRoot) chownSync(target, 65_534, 65_534);
-  const asNobody = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : [];
+  const runAsNobodyArgs = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : [];
   const [program = '', ...args] = [
-    ...asNobody,
+    ...runAsNobodyArgs,
     'unshare',
     '--user',
     '--map-root-user',
@@ -182,7 +182,7 @@ t.test('an ordinary user has a copy of /etc without its private files', async (t
     '/bin/sh',
     '-ec',
   ];
-  const { status, stderr } = spawnSync(program, [...args, `echo made >&2\n${copy}`, 'copy', '/etc', target], {
+  const { status, stderr } = spawnSync(program, [...args, `echo made >&2\n${copyScript}`, 'copy', '/etc', target], {
     encoding: 'utf8',
   });
   if (!stderr.includes('made'))

@@ -30,7 +30,7 @@ const sandboxOf = (spec: object = {}) => ({
   createdAtMs: 0,
   linux: linuxSandbox(shellPod('p', 'true', spec)),
 });
-const contextOf = (securityContext: Container['securityContext'] = {}) =>
+const makeLinuxConfig = (securityContext: Container['securityContext'] = {}) =>
   linuxContainer(shellPod('p', 'true'), { name: 'main', securityContext });
 
 function specOf(overrides: Partial<SpecInput> = {}) {
@@ -43,7 +43,7 @@ function specOf(overrides: Partial<SpecInput> = {}) {
       image: 'app',
       mounts: [],
       annotations: {},
-      linux: contextOf(),
+      linux: makeLinuxConfig(),
       ...streams,
       ...commandConfig,
     },
@@ -117,17 +117,17 @@ t.test('an ID outside the pod’s user namespace is rejected, with the valid ran
 });
 
 t.test('default capabilities, and the effect of add and drop', async (t) => {
-  const available = capabilityNames.filter((name) => name !== 'CAP_SYS_RESOURCE');
+  const availableCapabilities = capabilityNames.filter((name) => name !== 'CAP_SYS_RESOURCE');
   const capabilitiesFor = (add: string[], drop: string[], privileged = false) =>
-    capabilitiesOf(contextOf({ privileged, capabilities: { add, drop } }).securityContext, available);
+    capabilitiesOf(makeLinuxConfig({ privileged, capabilities: { add, drop } }).securityContext, availableCapabilities);
   t.equal(capabilitiesFor([], []).length, 13);
   t.notOk(capabilitiesFor([], []).includes('CAP_MKNOD'));
   t.ok(capabilitiesFor(['cap_sys_time'], []).includes('CAP_SYS_TIME'));
   t.notOk(capabilitiesFor([], ['CHOWN']).includes('CAP_CHOWN'));
   t.strictSame(capabilitiesFor(['NET_ADMIN', 'CHOWN', 'SYS_RESOURCE'], ['ALL', 'CHOWN']), ['CAP_NET_ADMIN']);
   t.strictSame(capabilitiesFor(['ALL'], ['ALL']), []);
-  t.strictSame(capabilitiesFor(['ALL'], ['CHOWN']), available.slice(1));
-  t.strictSame(capabilitiesFor([], ['ALL'], true), available);
+  t.strictSame(capabilitiesFor(['ALL'], ['CHOWN']), availableCapabilities.slice(1));
+  t.strictSame(capabilitiesFor([], ['ALL'], true), availableCapabilities);
 });
 
 t.test('volumes are mounted in order of depth, following symlinks in the image', async (t) => {
@@ -152,7 +152,7 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
     '/volume:/dev',
     '/volume:/run/link',
   ]);
-  const imageVolumes = ['/data', '/more'].map((path) => ({ path, content: path }));
+  const imageVolumes = ['/data', '/more'].map((path) => ({ path, contentFolder: path }));
   t.strictSame(mountsFor(['/data', '/dev/shm'], { imageVolumes }), [
     '/volume:/data',
     '/c/stage/1:/more',
@@ -219,16 +219,16 @@ t.test('errors of every OCI runtime are normalized to the wording of containerd 
 });
 
 t.test('a privileged container gets a writable sysfs only where the node can mount one', async (t) => {
-  const accessOf = (writableSysfs: boolean) =>
+  const sysfsAccessMode = (writableSysfs: boolean) =>
     specOf({ writableSysfs })
       .mounts.find(({ type }) => type === 'sysfs')
       ?.options.at(-1);
-  t.strictSame([accessOf(true), accessOf(false)], ['rw', 'ro']);
+  t.strictSame([sysfsAccessMode(true), sysfsAccessMode(false)], ['rw', 'ro']);
 });
 
 t.test('missingCapabilities ignores ALL, unknown names and dropped capabilities', async (t) => {
   const findMissing = (add: string[], drop: string[] = []) =>
-    missingCapabilities(contextOf({ capabilities: { add, drop } }).securityContext, ['CAP_CHOWN']);
+    missingCapabilities(makeLinuxConfig({ capabilities: { add, drop } }).securityContext, ['CAP_CHOWN']);
   t.strictSame(findMissing(['ipc_lock', 'CHOWN', 'NO_SUCH_THING'], ['ALL']), ['IPC_LOCK']);
   t.strictSame(findMissing(['ALL']), []);
   t.strictSame(findMissing(['SYS_NICE'], ['SYS_NICE']), []);

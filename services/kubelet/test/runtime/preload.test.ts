@@ -10,7 +10,7 @@ import t from 'tap';
 
 const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
 /** Connects to each HOST:PORT and prints the address that the server saw. */
-const client = `
+const clientScript = `
 const { connect } = require('node:net');
 for (const [host, port, localAddress] of process.argv.slice(1).map((one) => one.split(':')))
   connect({ host, port: Number(port), localAddress }).on('data', (data) => console.log(host, String(data)));`;
@@ -28,7 +28,7 @@ t.test('connections to pods and Services use the pod IP as their source address'
     `127.0.0.1:${port}`,
     `127.96.9.8:${port}:127.9.9.9`,
   ];
-  const child = spawn(process.execPath, ['--require', preload, '-e', client, '--', ...targets], {
+  const child = spawn(process.execPath, ['--require', preload, '-e', clientScript, '--', ...targets], {
     env: { POD_IP: '127.64.9.2', KUBERNETES_SERVICE_HOST: '127.96.0.1' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -69,7 +69,7 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
   }));
   const socketDirectory = await mkdtemp(`${tmpdir()}/kubelab-cri-`); // Socket paths have a length limit.
   t.teardown(() => rm(socketDirectory, { recursive: true }));
-  const createTwice = `
+  const createTwiceScript = `
     const socket = '${socketDirectory}/' + process.pid;
     await serveCri(socket, { createContainer: () => { throw new Error('no such user'); } });
     const options = { world, dataDirectory: '${directory}/no de', socket, nodeIp: '' };
@@ -84,9 +84,9 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     t.equal(await readFile(`${directory}/volume/file`, 'utf8').catch(String), 'kept', when);
   };
 
-  const checkDiskUsage = `if ((await diskUse('${directory}/no de/pods/u')) > 1_000_000) throw new Error('too much');`;
+  const diskUsageScript = `if ((await diskUse('${directory}/no de/pods/u')) > 1_000_000) throw new Error('too much');`;
   t.equal(
-    await runInMountNamespace(`${createTwice}${checkDiskUsage}await runtime.RemovePodSandbox('u');`),
+    await runInMountNamespace(`${createTwiceScript}${diskUsageScript}await runtime.RemovePodSandbox('u');`),
     '',
   );
   await assertRetained('the runtime refuses a container twice, and the pod is removed');
@@ -96,7 +96,7 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     await world.disk.writeFileAtomic(${quotedDataDirectory} + '/remote.json', '{"socket": "/nowhere"}');
     await endRemoteNode(world, ${quotedDataDirectory}).catch(() => undefined);
     await world.disk.remove(${quotedDataDirectory});`;
-  t.equal(await runInMountNamespace(`${createTwice}${removeNodeScript}`), '');
+  t.equal(await runInMountNamespace(`${createTwiceScript}${removeNodeScript}`), '');
   await assertRetained('the node ends without its runtime, and its data directory is deleted');
 });
 

@@ -51,7 +51,7 @@ let handlers: readonly string[] = [];
 let recursiveHandlers: readonly string[] = [];
 
 /** Creates a fake apiserver with one RuntimeClass per name. Each handler is named after its class. */
-function apiWith(...classNames: readonly string[]): PodApi {
+function createApiWithClasses(...classNames: readonly string[]): PodApi {
   const api = new PodApi();
   for (const name of classNames)
     api.put('runtimeclasses', {
@@ -70,7 +70,7 @@ const isRunning = (api: PodApi, name: string) => () => main(api.pod(name))?.stat
 t.test(
   'a pod whose RuntimeClass has an unknown handler waits, with the same Event as in Kubernetes',
   async (t) => {
-    const api = apiWith('process', 'runc', 'kata');
+    const api = createApiWithClasses('process', 'runc', 'kata');
     const kubelet = await startKubeletOn(runtimeOpener('process'), freshDirectory(), api);
     t.teardown(() => kubelet.destroy());
     t.strictSame(handlers, ['', 'process', 'runc']);
@@ -113,7 +113,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   const missing = await findNamespaceRuntimeProblems(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = freshDirectory();
-  const api = apiWith('process', 'namespace');
+  const api = createApiWithClasses('process', 'namespace');
   let kubelet = await startKubeletOn(runtimeOpener('namespace'), directory, api);
   t.teardown(async () => {
     await kubelet.stop();
@@ -138,8 +138,8 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   await checkPodAccess(t, kubelet.runtime);
   api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
   await eventually('a later pod runs', isRunning(api, 'later'));
-  const addresses = [...podNames, 'later'].map((name) => api.pod(name)?.status?.podIP);
-  t.equal(new Set(addresses).size, 4, 'a new pod reuses no IP of either runtime');
+  const podIps = [...podNames, 'later'].map((name) => api.pod(name)?.status?.podIP);
+  t.equal(new Set(podIps).size, 4, 'a new pod reuses no IP of either runtime');
   t.strictSame(
     podNames.map((name) => main(api.pod(name))?.restartCount),
     [0, 0, 0],
@@ -157,7 +157,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
     (all) => all?.map(({ address }) => address) ?? [],
   );
   t.notOk(
-    hostAddresses.some((address) => addresses.includes(address)),
+    hostAddresses.some((address) => podIps.includes(address)),
     'no address of a pod is left',
   );
 });

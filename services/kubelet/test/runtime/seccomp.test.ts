@@ -8,7 +8,7 @@ import { defaultProfile, parseProfile } from '../../src/runtime/namespace/seccom
 const syscallTables = architectures.amd64;
 const [x64, x86] = syscallTables as [SyscallTable, SyscallTable];
 // SECCOMP_RET_ALLOW and SECCOMP_RET_ERRNO. `errno + 1` is EPERM, and `errno + 38` is ENOSYS.
-const [allow, errno] = [0x7fff0000, 0x00050000];
+const [allowAction, errno] = [0x7fff0000, 0x00050000];
 
 /** Interprets a BPF filter for a system call, given by name or number, and returns the seccomp action. */
 function runFilter(
@@ -20,17 +20,17 @@ function runFilter(
   const syscallNumber = table.syscalls.get(name) ?? Number(name);
   const seccompData = new DataView(new ArrayBuffer(64));
   seccompData.setUint32(0, syscallNumber, true);
-  seccompData.setUint32(4, table.audit, true);
+  seccompData.setUint32(4, table.auditArch, true);
   for (const [index, value] of args.entries()) seccompData.setBigUint64(16 + 8 * index, value, true);
-  const code = new DataView(program.buffer);
+  const instructions = new DataView(program.buffer);
   let accumulator = 0;
   for (let pc = 0; ; pc += 1) {
-    const operand = code.getUint32(8 * pc + 4, true);
+    const operand = instructions.getUint32(8 * pc + 4, true);
     const jump = (holds: boolean) => {
-      pc += code.getUint8(8 * pc + (holds ? 2 : 3));
+      pc += instructions.getUint8(8 * pc + (holds ? 2 : 3));
     };
     // The opcodes below are, in order: LD, AND, JA, JEQ, JGT, JGE and RET.
-    const operation = code.getUint16(8 * pc, true);
+    const operation = instructions.getUint16(8 * pc, true);
     if (operation === 0x20) accumulator = seccompData.getUint32(operand, true);
     else if (operation === 0x54) accumulator = (accumulator & operand) >>> 0;
     else if (operation === 0x05) pc += operand;
@@ -44,49 +44,49 @@ function runFilter(
 
 t.test('RuntimeDefault refuses calls that escape namespaces, unless a capability allows them', async () => {
   const plain = compileProfile(defaultProfile('amd64', []), syscallTables);
-  const admin = compileProfile(defaultProfile('amd64', ['CAP_SYS_ADMIN']), syscallTables);
+  const adminFilter = compileProfile(defaultProfile('amd64', ['CAP_SYS_ADMIN']), syscallTables);
   for (const name of ['read', 'openat', 'execve', 'futex_waitv', 'seccomp', 'ptrace'])
-    assert.equal(runFilter(plain, name), allow, name);
+    assert.equal(runFilter(plain, name), allowAction, name);
   for (const name of ['mount', 'unshare', 'keyctl', 'bpf', 'chroot', 'io_uring_setup'])
     assert.equal(runFilter(plain, name), errno + 1, name);
-  for (const name of ['mount', 'unshare', 'bpf', 'clone3']) assert.equal(runFilter(admin, name), allow, name);
-  assert.equal(runFilter(admin, 'keyctl'), errno + 1);
+  for (const name of ['mount', 'unshare', 'bpf', 'clone3']) assert.equal(runFilter(adminFilter, name), allowAction, name);
+  assert.equal(runFilter(adminFilter, 'keyctl'), errno + 1);
   assert.equal(runFilter(plain, 'clone3'), errno + 38);
-  assert.equal(runFilter(plain, 'clone', [0x11n]), allow);
+  assert.equal(runFilter(plain, 'clone', [0x11n]), allowAction);
   assert.equal(runFilter(plain, 'clone', [0x10000011n]), errno + 1, 'a user namespace');
-  assert.equal(runFilter(plain, 'socket', [2n]), allow);
+  assert.equal(runFilter(plain, 'socket', [2n]), allowAction);
   for (const family of [38n, 40n]) assert.equal(runFilter(plain, 'socket', [family]), errno + 1);
-  for (const family of [39n, 41n]) assert.equal(runFilter(plain, 'socket', [family]), allow);
-  assert.equal(runFilter(plain, '452'), allow, 'fchmodat2');
-  assert.equal(runFilter(plain, 'personality', [0xffffffffn]), allow);
+  for (const family of [39n, 41n]) assert.equal(runFilter(plain, 'socket', [family]), allowAction);
+  assert.equal(runFilter(plain, '452'), allowAction, 'fchmodat2');
+  assert.equal(runFilter(plain, 'personality', [0xffffffffn]), allowAction);
   assert.equal(runFilter(plain, 'personality', [0x400000n]), errno + 38);
   assert.equal(runFilter(plain, '9999'), errno + 38, 'a call of a later kernel');
   assert.equal(runFilter(plain, String(0x40000000 + 165)), errno + 38, 'mount through the x32 interface');
   assert.equal(runFilter(plain, 'mount', [], x86), errno + 1);
-  assert.equal(runFilter(plain, 'read', [], x86), allow);
-  assert.equal(runFilter(plain, 'read', [], { ...x64, audit: 1 }), errno + 38, 'another architecture');
+  assert.equal(runFilter(plain, 'read', [], x86), allowAction);
+  assert.equal(runFilter(plain, 'read', [], { ...x64, auditArch: 1 }), errno + 38, 'another architecture');
 });
 
 t.test('each operator compares all 64 bits of an argument', async () => {
-  const big = 2n ** 33n + 5n;
+  const largeValue = 2n ** 33n + 5n;
   const holds: Readonly<Record<string, (value: bigint) => boolean>> = {
-    SCMP_CMP_EQ: (value) => value === big,
-    SCMP_CMP_NE: (value) => value !== big,
-    SCMP_CMP_LT: (value) => value < big,
-    SCMP_CMP_LE: (value) => value <= big,
-    SCMP_CMP_GT: (value) => value > big,
-    SCMP_CMP_GE: (value) => value >= big,
-    SCMP_CMP_MASKED_EQ: (value) => (value & big) === 4n,
+    SCMP_CMP_EQ: (value) => value === largeValue,
+    SCMP_CMP_NE: (value) => value !== largeValue,
+    SCMP_CMP_LT: (value) => value < largeValue,
+    SCMP_CMP_LE: (value) => value <= largeValue,
+    SCMP_CMP_GT: (value) => value > largeValue,
+    SCMP_CMP_GE: (value) => value >= largeValue,
+    SCMP_CMP_MASKED_EQ: (value) => (value & largeValue) === 4n,
   };
   for (const [op, isTrue] of Object.entries(holds)) {
-    const conditionUnderTest = { index: 1, op, value: Number(big), valueTwo: 4 };
+    const conditionUnderTest = { index: 1, op, value: Number(largeValue), valueTwo: 4 };
     const args = [{ index: 0, op: 'SCMP_CMP_EQ', value: 7 }, conditionUnderTest];
     const syscalls = [{ names: ['read', 'of_a_later_kernel'], action: 'SCMP_ACT_ALLOW', args }];
     const program = compileProfile({ defaultAction: 'SCMP_ACT_KILL_PROCESS', syscalls }, syscallTables);
-    for (const value of [0n, 4n, 5n, 6n, 2n ** 32n, big - 1n, big, big + 1n, 2n ** 34n, 2n ** 34n + 5n]) {
+    for (const value of [0n, 4n, 5n, 6n, 2n ** 32n, largeValue - 1n, largeValue, largeValue + 1n, 2n ** 34n, 2n ** 34n + 5n]) {
       assert.equal(
         runFilter(program, 'read', [7n, value]),
-        isTrue(value) ? allow : 0x80000000,
+        isTrue(value) ? allowAction : 0x80000000,
         `${value} ${op}`,
       );
       assert.equal(runFilter(program, 'read', [8n, value]), 0x80000000);

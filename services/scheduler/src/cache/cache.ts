@@ -9,7 +9,7 @@ interface CachedPod {
   readonly info: PodInfo;
   readonly nodeName: string;
   /** The pod was assigned by this scheduler but has not appeared as bound yet. */
-  readonly assumed: boolean;
+  readonly isAssumed: boolean;
   /** When the assumption expires. Undefined while the binding is in progress. */
   readonly deadlineMs?: number;
 }
@@ -25,7 +25,7 @@ export class SchedulerCache {
   readonly #pods = new Map<string, CachedPod>();
   /** Pod keys by node name. Includes unknown nodes, so that their pods count as soon as the node is added. */
   readonly #podsByNode = new Map<string, Set<string>>();
-  readonly #changed = new Set<string>();
+  readonly #changedNodeNames = new Set<string>();
   #generation = 0;
 
   get nodeCount(): number {
@@ -57,14 +57,14 @@ export class SchedulerCache {
 
   removeNode(name: string): void {
     this.#nodes.delete(name);
-    this.#changed.add(name);
+    this.#changedNodeNames.add(name);
   }
 
   /** Adds or updates a bound pod. */
   putPod(info: PodInfo, nodeName: string): void {
     const cachedPod = this.#pods.get(info.key);
     if (cachedPod !== undefined) this.#remove(cachedPod);
-    this.#add({ info, nodeName, assumed: false });
+    this.#add({ info, nodeName, isAssumed: false });
   }
 
   removePod(key: string): void {
@@ -75,12 +75,12 @@ export class SchedulerCache {
   /** Returns false if the pod is already in the cache. */
   assume(info: PodInfo, nodeName: string): boolean {
     if (this.#pods.has(info.key)) return false;
-    this.#add({ info, nodeName, assumed: true });
+    this.#add({ info, nodeName, isAssumed: true });
     return true;
   }
 
   isAssumed(key: string): boolean {
-    return this.#pods.get(key)?.assumed === true;
+    return this.#pods.get(key)?.isAssumed === true;
   }
 
   nodeOf(key: string): string | undefined {
@@ -108,13 +108,13 @@ export class SchedulerCache {
    */
   #findAssumed({ key, uid }: PodInfo): CachedPod | undefined {
     const cachedPod = this.#pods.get(key);
-    return cachedPod?.assumed === true && cachedPod.info.uid === uid ? cachedPod : undefined;
+    return cachedPod?.isAssumed === true && cachedPod.info.uid === uid ? cachedPod : undefined;
   }
 
   /** Removes and returns the assumed pods that did not appear in time. */
   expire(nowMs: number): PodInfo[] {
     const expired = [...this.#pods.values()].filter(
-      ({ assumed, deadlineMs }) => assumed && deadlineMs !== undefined && deadlineMs <= nowMs,
+      ({ isAssumed, deadlineMs }) => isAssumed && deadlineMs !== undefined && deadlineMs <= nowMs,
     );
     for (const assumed of expired) this.#remove(assumed);
     return expired.map(({ info }) => info);
@@ -122,17 +122,17 @@ export class SchedulerCache {
 
   /** Returns the nodes that changed since the last call. The value of a deleted node is undefined. */
   takeChanged(): [string, NodeInfo | undefined][] {
-    const changed = [...this.#changed].map((name): [string, NodeInfo | undefined] => [
+    const changedNodes = [...this.#changedNodeNames].map((name): [string, NodeInfo | undefined] => [
       name,
       this.#nodes.get(name),
     ]);
-    this.#changed.clear();
-    return changed;
+    this.#changedNodeNames.clear();
+    return changedNodes;
   }
 
   /** Removes all assumed pods. Bound pods and nodes stay. */
-  clear(): void {
-    for (const pod of [...this.#pods.values()]) if (pod.assumed) this.#remove(pod);
+  clearAssumed(): void {
+    for (const pod of [...this.#pods.values()]) if (pod.isAssumed) this.#remove(pod);
   }
 
   #add(pod: CachedPod): void {
@@ -157,6 +157,6 @@ export class SchedulerCache {
     if (node === undefined) return;
     this.#generation += 1;
     node.generation = this.#generation;
-    this.#changed.add(name);
+    this.#changedNodeNames.add(name);
   }
 }

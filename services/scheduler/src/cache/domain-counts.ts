@@ -41,15 +41,15 @@ export class DomainCounts {
   take(name: string, node: NodeInfo | undefined): void {
     const previousCount = this.#countsByNode.get(name);
     const value = getField(node?.labels, this.#query.topologyKey);
-    const counted = node !== undefined && value !== undefined && this.#query.includes(node);
-    const totalPods = counted ? this.#query.countPods(node) : 0;
-    if (counted && previousCount?.value === value && previousCount.totalPods === totalPods) return;
+    const isCounted = node !== undefined && value !== undefined && this.#query.includes(node);
+    const totalPods = isCounted ? this.#query.countPods(node) : 0;
+    if (isCounted && previousCount?.value === value && previousCount.totalPods === totalPods) return;
     this.#minima = undefined;
     if (previousCount !== undefined) {
       this.#adjustDomain(previousCount.value, -previousCount.totalPods, -1);
       this.#countsByNode.delete(name);
     }
-    if (!counted) return;
+    if (!isCounted) return;
     this.#adjustDomain(value, totalPods, 1);
     this.#countsByNode.set(name, { value, totalPods });
   }

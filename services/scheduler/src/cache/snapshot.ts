@@ -8,7 +8,7 @@ import { TermIndex } from './term-index.js';
  * The maximum length of the node change log, which is replayed to update cached `DomainCounts`. When the log
  * overflows, it is cleared, and counts that are behind are recomputed from scratch.
  */
-const changesMax = 20_000;
+const changeLogMax = 20_000;
 /** The maximum number of `DomainCounts` cached between cycles. The least recently used entry is evicted. */
 const cachedQueriesMax = 256;
 
@@ -24,14 +24,14 @@ interface CachedCounts {
  * that a sample of them (percentageOfNodesToScore) contains all zones.
  */
 export class Snapshot {
-  readonly #byName = new Map<string, NodeInfo>();
+  readonly #nodesByName = new Map<string, NodeInfo>();
   readonly #indexByName = new Map<string, number>();
   readonly #countsByQuery = new Map<string, CachedCounts>();
   readonly #imageNodes = new Map<string, number>();
   #nodes: NodeInfo[] = [];
-  /** The names of changed nodes, oldest first. The first entry has the position `#changesStart`. */
+  /** The names of changed nodes, oldest first. The first entry has the position `#changeLogStart`. */
   #changeLog: string[] = [];
-  #changesStart = 0;
+  #changeLogStart = 0;
   readonly terms = new TermIndex();
 
   /** The nodes in the order in which the scheduler evaluates them. */
@@ -40,7 +40,7 @@ export class Snapshot {
   }
 
   node(name: string): NodeInfo | undefined {
-    return this.#byName.get(name);
+    return this.#nodesByName.get(name);
   }
 
   /** The number of nodes that have the image. */
@@ -51,17 +51,17 @@ export class Snapshot {
   /** Applies the changes of the cache. Returns the number of copied nodes. */
   update(cache: SchedulerCache): number {
     let reorder = false;
-    let copied = 0;
+    let copiedCount = 0;
     for (const [name, node] of cache.takeChanged()) {
-      const oldNode = this.#byName.get(name);
+      const oldNode = this.#nodesByName.get(name);
       if (oldNode === undefined && node === undefined) continue;
       if (oldNode !== undefined && oldNode.generation === node?.generation) continue;
       const newNode = node?.clone();
-      copied += 1;
+      copiedCount += 1;
       this.terms.replace(oldNode, newNode);
       this.#countImages(oldNode, newNode);
-      if (newNode === undefined) this.#byName.delete(name);
-      else this.#byName.set(name, newNode);
+      if (newNode === undefined) this.#nodesByName.delete(name);
+      else this.#nodesByName.set(name, newNode);
       const index = this.#indexByName.get(name);
       if (newNode !== undefined && index !== undefined && zoneOf(oldNode?.node) === zoneOf(newNode.node))
         this.#nodes[index] = newNode;
@@ -69,24 +69,24 @@ export class Snapshot {
       this.#changeLog.push(name);
     }
     if (reorder) this.#interleaveZones();
-    if (this.#changeLog.length > changesMax) {
-      this.#changesStart += this.#changeLog.length;
+    if (this.#changeLog.length > changeLogMax) {
+      this.#changeLogStart += this.#changeLog.length;
       this.#changeLog = [];
     }
-    return copied;
+    return copiedCount;
   }
 
   /** Returns the number of matching pods per domain, updated by the changes since the last call. */
   countByDomain(query: DomainQuery): DomainCounts {
     let cached = this.#countsByQuery.get(query.key);
-    const logEnd = this.#changesStart + this.#changeLog.length;
-    if (cached === undefined || cached.position < this.#changesStart) {
+    const logEnd = this.#changeLogStart + this.#changeLog.length;
+    if (cached === undefined || cached.position < this.#changeLogStart) {
       cached = { counts: new DomainCounts(query), position: logEnd };
       for (const node of this.#nodes) cached.counts.take(node.name, node);
     }
     for (let index = cached.position; index < logEnd; index += 1) {
-      const name = this.#changeLog[index - this.#changesStart] ?? '';
-      cached.counts.take(name, this.#byName.get(name));
+      const name = this.#changeLog[index - this.#changeLogStart] ?? '';
+      cached.counts.take(name, this.#nodesByName.get(name));
     }
     cached.position = logEnd;
     this.#countsByQuery.delete(query.key);
@@ -111,7 +111,7 @@ export class Snapshot {
   /** Orders the nodes by taking one of each zone in turn. */
   #interleaveZones(): void {
     const zones = new Map<string, NodeInfo[]>();
-    for (const node of this.#byName.values()) {
+    for (const node of this.#nodesByName.values()) {
       const zone = zoneOf(node.node);
       const zoneNodes = zones.get(zone);
       if (zoneNodes === undefined) zones.set(zone, [node]);

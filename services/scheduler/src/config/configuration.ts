@@ -65,7 +65,7 @@ export function parseConfiguration(text: string): Configuration {
     'podMaxBackoffSeconds',
     'profiles',
   ];
-  root.allow('apiVersion', 'kind', ...supportedFields, ...ignoredFields);
+  root.allowFields('apiVersion', 'kind', ...supportedFields, ...ignoredFields);
   const readSecondsAsMs = (name: string, fallback: number) =>
     (root.field(name).optional((field) => field.int(1, 3_600)) ?? fallback) * 1_000;
   const backoffInitialMs = readSecondsAsMs('podInitialBackoffSeconds', 1);
@@ -91,9 +91,9 @@ function parsePercentage(reader: ConfigReader): number | undefined {
 }
 
 function parseProfile(reader: ConfigReader, percentage: number | undefined): ProfileConfiguration {
-  reader.allow('schedulerName', 'percentageOfNodesToScore', 'plugins', 'pluginConfig');
+  reader.allowFields('schedulerName', 'percentageOfNodesToScore', 'plugins', 'pluginConfig');
   const points = ['multiPoint', ...extensionPoints] as const;
-  const pluginSets = reader.field('plugins').allow(...points);
+  const pluginSets = reader.field('plugins').allowFields(...points);
   const plugins = new Map<ExtensionPoint | 'multiPoint', PluginSet>();
   for (const point of points) {
     const set = pluginSets.field(point);
@@ -101,7 +101,7 @@ function parseProfile(reader: ConfigReader, percentage: number | undefined): Pro
   }
   const args = new Map<string, ConfigReader>();
   for (const entry of reader.field('pluginConfig').list()) {
-    const name = parsePluginName(entry.allow('name', 'args').field('name'));
+    const name = parsePluginName(entry.allowFields('name', 'args').field('name'));
     if (args.has(name)) entry.field('name').fail(`repeated config for plugin ${name}`);
     args.set(name, entry.field('args'));
   }
@@ -114,19 +114,19 @@ function parseProfile(reader: ConfigReader, percentage: number | undefined): Pro
 }
 
 function parsePluginSet(reader: ConfigReader): PluginSet {
-  reader.allow('enabled', 'disabled');
+  reader.allowFields('enabled', 'disabled');
   return {
     enabled: reader
       .field('enabled')
       .list()
       .map((entry) => ({
-        name: parsePluginName(entry.allow('name', 'weight').field('name')),
+        name: parsePluginName(entry.allowFields('name', 'weight').field('name')),
         weight: entry.field('weight').optional((weight) => weight.int(0, 1_000_000)),
       })),
     disabled: reader
       .field('disabled')
       .list()
-      .map((entry) => entry.allow('name', 'weight').field('name').string()),
+      .map((entry) => entry.allowFields('name', 'weight').field('name').string()),
   };
 }
 

@@ -49,7 +49,7 @@ export class ConfigReader {
   }
 
   /** Rejects unknown fields, such as misspelt ones. */
-  allow(...names: readonly string[]): this {
+  allowFields(...names: readonly string[]): this {
     if (this.isAbsent) return this;
     if (typeof this.value !== 'object' || Array.isArray(this.value)) this.fail('must be an object');
     const unknown = Object.keys(propertiesOf(this.value)).find((name) => !names.includes(name));

@@ -35,16 +35,16 @@ export function poolFinder(
   slices: readonly ResourceSlice[],
   rules: readonly DeviceTaintRule[] = [],
 ): (node: Node) => Pool[] {
-  const byNode = groupBy(slices, ({ spec }) => spec.nodeName ?? '');
-  const shared = (byNode.get('') ?? []).map((slice) => ({
+  const slicesByNode = groupBy(slices, ({ spec }) => spec.nodeName ?? '');
+  const shared = (slicesByNode.get('') ?? []).map((slice) => ({
     slice,
     matches: compileNodeTerms(slice.spec.nodeSelector?.nodeSelectorTerms ?? []),
   }));
   return (node) => {
-    const accessible = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
-    const usable = [...(byNode.get(node.metadata.name) ?? []), ...accessible.map(({ slice }) => slice)];
-    const byPool = groupBy(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
-    return [...byPool].map(([id, members]) => poolOf(id, members, rules));
+    const accessibleSlices = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
+    const usable = [...(slicesByNode.get(node.metadata.name) ?? []), ...accessibleSlices.map(({ slice }) => slice)];
+    const slicesByPool = groupBy(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
+    return [...slicesByPool].map(([id, members]) => poolOf(id, members, rules));
   };
 }
 

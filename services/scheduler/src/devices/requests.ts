@@ -138,14 +138,14 @@ function allSelectorsMatch(
  * Caches each selector's compiled CEL program and its result per device. Informer objects are immutable, so
  * object identity is a safe cache key.
  */
-const compiled = new WeakMap<DeviceSelector, { program: CelProgram; results: WeakMap<Device, boolean> }>();
+const selectorCache = new WeakMap<DeviceSelector, { program: CelProgram; results: WeakMap<Device, boolean> }>();
 
 function selectorMatches(selector: DeviceSelector, { device, slice }: OfferedDevice): boolean {
-  const cacheEntry = compiled.get(selector) ?? {
+  const cacheEntry = selectorCache.get(selector) ?? {
     program: compileDeviceSelector(selector.cel?.expression ?? ''),
     results: new WeakMap<Device, boolean>(),
   };
-  compiled.set(selector, cacheEntry);
+  selectorCache.set(selector, cacheEntry);
   const result = cacheEntry.results.get(device) ?? selectsDevice(cacheEntry.program, slice.driver, device);
   cacheEntry.results.set(device, result);
   return result;

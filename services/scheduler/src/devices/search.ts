@@ -29,7 +29,7 @@ export class DeviceSearch {
   readonly #requests: readonly RequestAlternatives[];
   readonly #pools: readonly Pool[];
   readonly #inUse: ReadonlySet<string>;
-  readonly #candidates = new Map<Alternative, readonly OfferedDevice[]>();
+  readonly #candidateCache = new Map<Alternative, readonly OfferedDevice[]>();
   readonly #choices: DeviceChoice[] = [];
   #stepsLeft = stepsMax;
 
@@ -44,17 +44,17 @@ export class DeviceSearch {
    * invalid claim or pool.
    */
   run(): readonly DeviceChoice[] | 'impossible' | 'abandoned' {
-    this.#checkSizes();
+    this.#checkClaimSizes();
     if (this.#fulfilFrom(0)) return this.#choices;
     return this.#stepsLeft > 0 ? 'impossible' : 'abandoned';
   }
 
-  #checkSizes(): void {
+  #checkClaimSizes(): void {
     const sizes = new Map<string, number>();
     for (const request of this.#requests) {
       if (request[0] === undefined) continue;
       const key = keyOf(request[0].claim);
-      const least = Math.min(...request.map((alternative) => this.#countOf(alternative)));
+      const least = Math.min(...request.map((alternative) => this.#requiredCountOf(alternative)));
       sizes.set(key, (sizes.get(key) ?? 0) + least);
     }
     for (const [key, size] of sizes)
@@ -68,14 +68,14 @@ export class DeviceSearch {
     const request = this.#requests[index];
     if (request === undefined) return true;
     return request.some((alternative) => {
-      const count = this.#countOf(alternative);
+      const count = this.#requiredCountOf(alternative);
       if (count < 1 || this.#choicesOfClaim(alternative).length + count > claimDevicesMax) return false;
-      return this.#choose(alternative, { count, from: 0 }, () => this.#fulfilFrom(index + 1));
+      return this.#chooseDevices(alternative, { count, from: 0 }, () => this.#fulfilFrom(index + 1));
     });
   }
 
   /** Chooses `count` of the candidates from index `from` on, so that `fulfilRest` succeeds too. */
-  #choose(
+  #chooseDevices(
     alternative: Alternative,
     { count, from }: { count: number; from: number },
     fulfilRest: () => boolean,
@@ -86,18 +86,18 @@ export class DeviceSearch {
     for (let index = from; index + count <= candidates.length && this.#stepsLeft > 0; index += 1) {
       this.#stepsLeft -= 1;
       const offered = candidates[index];
-      if (offered === undefined || !this.#allows({ alternative, offered })) continue;
+      if (offered === undefined || !this.#canChoose({ alternative, offered })) continue;
       this.#choices.push({ alternative, offered });
-      if (this.#choose(alternative, { count: count - 1, from: index + 1 }, fulfilRest)) return true;
+      if (this.#chooseDevices(alternative, { count: count - 1, from: index + 1 }, fulfilRest)) return true;
       this.#choices.pop();
     }
     return false;
   }
 
-  #allows({ alternative, offered }: DeviceChoice): boolean {
+  #canChoose({ alternative, offered }: DeviceChoice): boolean {
     const siblings = this.#choicesOfClaim(alternative);
-    const conflicting = alternative.adminAccess ? siblings : this.#choices;
-    if (!this.#isAvailable(alternative, offered) || conflicting.some((choice) => choice.offered === offered))
+    const competingChoices = alternative.adminAccess ? siblings : this.#choices;
+    if (!this.#isAvailable(alternative, offered) || competingChoices.some((choice) => choice.offered === offered))
       return false;
     return (alternative.claim.spec.devices?.constraints ?? []).every((constraint) => {
       const { matchAttribute } = constraint;
@@ -116,15 +116,15 @@ export class DeviceSearch {
     return this.#choices.filter(({ alternative }) => alternative.claim === claim);
   }
 
-  #countOf(alternative: Alternative): number {
+  #requiredCountOf(alternative: Alternative): number {
     return alternative.count === 'all' ? this.#candidatesOf(alternative).length : alternative.count;
   }
 
   #candidatesOf(alternative: Alternative): readonly OfferedDevice[] {
     const candidates =
-      this.#candidates.get(alternative) ??
+      this.#candidateCache.get(alternative) ??
       this.#pools.flatMap((pool) => this.#candidatesIn(pool, alternative));
-    this.#candidates.set(alternative, candidates);
+    this.#candidateCache.set(alternative, candidates);
     return candidates;
   }
 

@@ -94,7 +94,7 @@ export interface NodeFilter {
    * Simulates that a pod is added to the node (a nominated pod, or a victim that can
    * stay). `node` already contains it.
    */
-  addPod?(added: PodInfo, node: NodeInfo): void;
+  addPod?(addedPod: PodInfo, node: NodeInfo): void;
   /**
    * Simulates that a pod is removed from the node. This method must exactly undo addPod of the same pod, and
    * vice versa.
@@ -127,7 +127,7 @@ export interface FailedCycle {
   readonly rejectedNodes: readonly RejectedNode[];
   /** Runs all filters of the cycle, taking nominated pods into account. */
   filter(node: NodeInfo): Status | undefined;
-  addPod(added: PodInfo, node: NodeInfo): void;
+  addPod(addedPod: PodInfo, node: NodeInfo): void;
   removePod(removed: PodInfo, node: NodeInfo): void;
 }
 
@@ -151,7 +151,7 @@ export interface QueueingHint {
 export interface QueuedPod {
   readonly info: PodInfo;
   /** Monotonic time when the pod was first queued. */
-  readonly addedMs: number;
+  readonly addedAtMs: number;
   readonly attempts: number;
 }
 

@@ -11,7 +11,7 @@ export interface Diagnosis {
   /** The nodes that a filter plugin rejected. */
   readonly rejectedNodes: readonly RejectedNode[];
   /** The status of nodes that were excluded from the search. */
-  readonly absent: Status | undefined;
+  readonly exclusionStatus: Status | undefined;
   /** Set if preFilter rejected the pod for all nodes. */
   readonly preFilterRejection: Status | undefined;
 }
@@ -25,8 +25,8 @@ export function fitMessage(diagnosis: Diagnosis): string {
     for (const reason of status.reasons) nodeCountByReason.set(reason, (nodeCountByReason.get(reason) ?? 0) + nodes);
   };
   for (const [status, nodes] of countStatuses(diagnosis.rejectedNodes)) countReasons(status, nodes);
-  const absent = diagnosis.nodes - diagnosis.rejectedNodes.length;
-  if (absent > 0 && diagnosis.absent !== undefined) countReasons(diagnosis.absent, absent);
+  const excludedCount = diagnosis.nodes - diagnosis.rejectedNodes.length;
+  if (excludedCount > 0 && diagnosis.exclusionStatus !== undefined) countReasons(diagnosis.exclusionStatus, excludedCount);
   // Sorts as text, like Kubernetes: `10 x` is before `2 y`.
   const reasons = [...nodeCountByReason].map(([reason, count]) => `${count} ${reason}`).sort();
   return reasons.length === 0 ? prefix : `${prefix} ${reasons.join(', ')}.`;

@@ -9,10 +9,10 @@ export function requiredNodeNames(pod: Pod): ReadonlySet<string> | undefined {
   if (required === undefined || required.nodeSelectorTerms.length === 0) return undefined;
   const nodeNames = new Set<string>();
   for (const term of required.nodeSelectorTerms) {
-    const byName = (term.matchFields ?? []).filter(
+    const nameRequirements = (term.matchFields ?? []).filter(
       ({ key, operator }) => key === 'metadata.name' && operator === 'In',
     );
-    const [firstNameList, ...otherNameLists] = byName.map(({ values }) => values ?? []);
+    const [firstNameList, ...otherNameLists] = nameRequirements.map(({ values }) => values ?? []);
     if (firstNameList === undefined) return undefined;
     for (const name of firstNameList) if (otherNameLists.every((values) => values.includes(name))) nodeNames.add(name);
   }

@@ -54,8 +54,8 @@ export interface CycleContext {
  */
 export function feasibleNodesToFind(nodes: number, percentage: number | undefined): number {
   if (nodes < feasibleMin) return nodes;
-  const adaptive = Math.max(percentageMin, 50 - Math.floor(nodes / 125));
-  const targetCount = Math.floor((nodes * (percentage ?? adaptive)) / 100);
+  const adaptivePercentage = Math.max(percentageMin, 50 - Math.floor(nodes / 125));
+  const targetCount = Math.floor((nodes * (percentage ?? adaptivePercentage)) / 100);
   return Math.min(nodes, Math.max(feasibleMin, targetCount));
 }
 
@@ -66,7 +66,7 @@ export function feasibleNodesToFind(nodes: number, percentage: number | undefine
 export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const { profile, snapshot } = context;
   if (snapshot.nodes.length === 0) {
-    const diagnosis = { nodes: 0, rejectedNodes: [], absent: undefined, preFilterRejection: undefined };
+    const diagnosis = { nodes: 0, rejectedNodes: [], exclusionStatus: undefined, preFilterRejection: undefined };
     return {
       kind: 'unfit',
       message: 'no nodes available to schedule pods',
@@ -78,8 +78,8 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const search = new NodeSearch(context, pod);
   const feasible = search.run();
   const refused = search.rejectedNodes;
-  if (search.broken !== undefined) {
-    const { reasons, plugin } = search.broken;
+  if (search.pluginError !== undefined) {
+    const { reasons, plugin } = search.pluginError;
     return { kind: 'error', message: `running "${plugin}" filter plugin: ${reasons.join(', ')}`, plugin };
   }
   const [only] = feasible;
@@ -118,10 +118,10 @@ function selectBestNode(
 }
 
 function unschedulableDecision(context: CycleContext, search: NodeSearch): Decision {
-  const { absent, preFilterRejection, rejectedNodes } = search;
-  const diagnosis = { nodes: context.snapshot.nodes.length, rejectedNodes, absent, preFilterRejection };
+  const { exclusionStatus, preFilterRejection, rejectedNodes } = search;
+  const diagnosis = { nodes: context.snapshot.nodes.length, rejectedNodes, exclusionStatus, preFilterRejection };
   const plugins = new Set([...countStatuses(rejectedNodes).keys()].map(({ plugin }) => plugin));
-  for (const status of [absent, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
+  for (const status of [exclusionStatus, preFilterRejection]) if (status !== undefined) plugins.add(status.plugin);
   const postFilterResult = context.dryRun === true ? undefined : postFilter(context.profile, search.toFailedCycle());
   const message = postFilterResult?.message
     ? `${fitMessage(diagnosis)} ${postFilterResult.message}`
@@ -161,11 +161,11 @@ class NodeSearch {
   /** The nodes that a filter rejected. */
   readonly rejectedNodes: RejectedNode[] = [];
   /** The reason why nodes outside `#allowedNodes` were not checked. */
-  absent: Status | undefined;
+  exclusionStatus: Status | undefined;
   /** Set if a preFilter plugin rejected the pod for every node. */
   preFilterRejection: Status | undefined;
   /** Set if a plugin returned an error, which aborts the search. */
-  broken: Status | undefined;
+  pluginError: Status | undefined;
 
   constructor(context: CycleContext, pod: PodInfo) {
     this.#context = context;
@@ -175,7 +175,7 @@ class NodeSearch {
   /** Returns the nodes on which the pod fits. */
   run(): readonly NodeInfo[] {
     this.#preFilter();
-    if (this.preFilterRejection !== undefined || this.broken !== undefined) return [];
+    if (this.preFilterRejection !== undefined || this.pluginError !== undefined) return [];
     const nominated = this.#tryNominatedNode();
     return nominated === undefined ? this.#findFeasibleNodes() : [nominated];
   }
@@ -187,7 +187,7 @@ class NodeSearch {
       const result = plugin.preFilter?.(this.#pod, snapshot);
       if (result === undefined) continue;
       if ('refused' in result) {
-        if (result.refused.code === 'error') this.broken = result.refused;
+        if (result.refused.code === 'error') this.pluginError = result.refused;
         else this.preFilterRejection = result.refused;
         return;
       }
@@ -203,7 +203,7 @@ class NodeSearch {
     }
     const [firstPlugin] = limiting;
     if (firstPlugin !== undefined)
-      this.absent = unresolvable(firstPlugin, `node(s) didn't satisfy plugin(s) [${limiting.sort().join(' ')}]`);
+      this.exclusionStatus = unresolvable(firstPlugin, `node(s) didn't satisfy plugin(s) [${limiting.sort().join(' ')}]`);
   }
 
   /**
@@ -233,19 +233,19 @@ class NodeSearch {
         : feasibleNodesToFind(nodes.length, profile.percentageOfNodesToScore);
     const feasible: NodeInfo[] = [];
     const startIndex = nodes.length === 0 ? 0 : start.index % nodes.length;
-    let checked = 0;
-    while (checked < nodes.length && feasible.length < targetCount) {
-      const node = nodes[(startIndex + checked) % nodes.length];
-      checked += 1;
+    let checkedCount = 0;
+    while (checkedCount < nodes.length && feasible.length < targetCount) {
+      const node = nodes[(startIndex + checkedCount) % nodes.length];
+      checkedCount += 1;
       if (node === undefined) continue;
       const status = this.filter(node);
       if (status === undefined) feasible.push(node);
       else if (status.code === 'error') {
-        this.broken = status;
+        this.pluginError = status;
         return [];
       } else this.rejectedNodes.push({ node: node.name, status });
     }
-    if (only === undefined && nodes.length > 0) start.index = (startIndex + checked) % nodes.length;
+    if (only === undefined && nodes.length > 0) start.index = (startIndex + checkedCount) % nodes.length;
     return feasible;
   }
 

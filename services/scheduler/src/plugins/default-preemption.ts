@@ -55,17 +55,17 @@ export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin 
       const reason = ineligibilityReason(failedCycle, handle);
       if (reason !== undefined) return { nominatedNode: undefined, message: `preemption: ${reason}` };
       const { candidates, refusals } = findCandidates(failedCycle, args, handle);
-      const best = pickCandidate(candidates);
-      if (best === undefined) return noCandidateResult(failedCycle, refusals);
+      const bestCandidate = pickCandidate(candidates);
+      if (bestCandidate === undefined) return noCandidateResult(failedCycle, refusals);
       const { pod } = failedCycle;
       const preemption = { isDue: false };
       activePreemptions.set(pod.key, preemption);
-      void evict(best, pod, handle).then((hasSucceeded) => {
+      void evict(bestCandidate, pod, handle).then((hasSucceeded) => {
         activePreemptions.delete(pod.key);
         if (!hasSucceeded) handle.retry(pod);
         else if (preemption.isDue) handle.activate(pod);
       });
-      return { nominatedNode: best.node.name, message: '' };
+      return { nominatedNode: bestCandidate.node.name, message: '' };
     },
     // The hints of other plugins requeue the pod when the victims are gone.
     hints: [],
@@ -102,7 +102,7 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
  */
 function noCandidateResult({ snapshot }: FailedCycle, rejectedNodes: readonly RejectedNode[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
-  const text = fitMessage({ nodes, rejectedNodes, absent: notHelpful, preFilterRejection: undefined });
+  const text = fitMessage({ nodes, rejectedNodes, exclusionStatus: notHelpful, preFilterRejection: undefined });
   return { nominatedNode: '', message: `preemption: ${text}` };
 }
 

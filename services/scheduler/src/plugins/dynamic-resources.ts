@@ -39,7 +39,7 @@ const searchFailures = {
 interface Attempt {
   readonly claims: readonly ResourceClaim[];
   /** Chooses devices on the node for the unallocated claims, or returns why the node does not fit. */
-  choose(node: Node): readonly DeviceChoice[] | Status;
+  chooseDevices(node: Node): readonly DeviceChoice[] | Status;
   /** Already allocated claims that ruled out a node, because the node cannot access their devices. */
   readonly obstacles: Set<ResourceClaim>;
   readonly allocations: Map<ResourceClaim, AllocationResult>;
@@ -51,7 +51,7 @@ interface Attempt {
  */
 export function dynamicResources(handle: Handle): Plugin {
   const { listers, actions } = handle;
-  const assumed = new AssumedAllocations(listers.resourceClaims);
+  const assumedAllocations = new AssumedAllocations(listers.resourceClaims);
   const attempts = new WeakMap<PodInfo, Attempt>();
   return {
     name,
@@ -63,11 +63,11 @@ export function dynamicResources(handle: Handle): Plugin {
     preFilter: (info) => {
       if (info.pod.spec?.resourceClaims === undefined) return undefined;
       attempts.delete(info);
-      const attempt = beginAttempt(info.pod, listers, assumed);
+      const attempt = beginAttempt(info.pod, listers, assumedAllocations);
       if (typeof attempt === 'string') return { refused: unresolvable(name, attempt) };
       attempts.set(info, attempt);
       const filter = ({ node }: { readonly node: Node }) => {
-        const choices = attempt.choose(node);
+        const choices = attempt.chooseDevices(node);
         return 'code' in choices ? choices : undefined;
       };
       return { filter: { filter } };
@@ -76,15 +76,15 @@ export function dynamicResources(handle: Handle): Plugin {
     reserve: (info, { node }) => {
       const attempt = attempts.get(info);
       if (attempt === undefined) return undefined;
-      const choices = attempt.choose(node);
+      const choices = attempt.chooseDevices(node);
       if ('code' in choices) return choices;
       for (const claim of attempt.claims)
         if (!isAllocated(claim)) attempt.allocations.set(claim, allocationOf(claim, choices));
-      for (const [claim, allocation] of attempt.allocations) assumed.assume(claim, allocation);
+      for (const [claim, allocation] of attempt.allocations) assumedAllocations.assume(claim, allocation);
       return undefined;
     },
     unreserve: (info) => {
-      for (const claim of attempts.get(info)?.allocations.keys() ?? []) assumed.forgetUnconfirmed(claim);
+      for (const claim of attempts.get(info)?.allocations.keys() ?? []) assumedAllocations.forgetUnconfirmed(claim);
     },
     needsPreBind: (info) => attempts.has(info),
     preBind: async (info) => {
@@ -93,7 +93,7 @@ export function dynamicResources(handle: Handle): Plugin {
       try {
         for (const claim of attempt.claims)
           if (!isReservedFor(claim, info.pod))
-            assumed.confirm(await actions.reserveClaim(claim, info, attempt.allocations.get(claim)));
+            assumedAllocations.confirm(await actions.reserveClaim(claim, info, attempt.allocations.get(claim)));
         return undefined;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -108,23 +108,23 @@ function isAllocated(claim: KubeObject | undefined): boolean {
 }
 
 /** Returns a reason if the pod fits on no node. */
-function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): Attempt | string {
+function beginAttempt(pod: Pod, listers: Listers, assumedAllocations: AssumedAllocations): Attempt | string {
   const claims = resourceClaimsOf(pod, listers);
   if (typeof claims === 'string') return claims;
   const unallocated = claims.filter((claim) => !isAllocated(claim));
-  const beingAllocated = unallocated.find((claim) => assumed.has(claim));
-  if (beingAllocated !== undefined)
-    return `resource claim ${keyOf(beingAllocated)} is in the process of being allocated`;
+  const claimBeingAllocated = unallocated.find((claim) => assumedAllocations.has(claim));
+  if (claimBeingAllocated !== undefined)
+    return `resource claim ${keyOf(claimBeingAllocated)} is in the process of being allocated`;
   const requests = requestsOf(unallocated, listers.deviceClasses);
   if (typeof requests === 'string') return requests;
   const poolsOn = poolFinder(listers.resourceSlices.list(), listers.deviceTaintRules.list());
-  const inUse = assumed.devicesInUse();
+  const inUse = assumedAllocations.devicesInUse();
   const obstacles = new Set<ResourceClaim>();
-  const choose = (node: Node) => {
+  const chooseDevices = (node: Node) => {
     try {
       const choices = new DeviceSearch(requests, poolsOn(node), inUse).run();
       if (typeof choices === 'string') return searchFailures[choices];
-      const unreachableClaims = claims.filter((claim) => !canAccess(node, claim));
+      const unreachableClaims = claims.filter((claim) => !canAccessDevices(node, claim));
       for (const claim of unreachableClaims) obstacles.add(claim);
       return unreachableClaims.length > 0 ? claimUnavailable : choices;
     } catch (error) {
@@ -132,10 +132,10 @@ function beginAttempt(pod: Pod, listers: Listers, assumed: AssumedAllocations): 
       return errorStatus(name, error.message);
     }
   };
-  return { claims, choose, obstacles, allocations: new Map() };
+  return { claims, chooseDevices, obstacles, allocations: new Map() };
 }
 
-function canAccess(node: Node, { status }: ResourceClaim): boolean {
+function canAccessDevices(node: Node, { status }: ResourceClaim): boolean {
   const selector = status?.allocation?.nodeSelector;
   return selector === undefined || compileNodeTerms(selector.nodeSelectorTerms ?? [])(node);
 }

@@ -37,8 +37,8 @@ export function imageLocality(): Plugin {
         score: (node) => {
           let sum = 0;
           for (const { image, spread } of images) sum += Math.trunc((node.images.get(image) ?? 0) * spread);
-          const clamped = Math.min(thresholdMax, Math.max(thresholdMin, sum));
-          return Math.trunc((100 * (clamped - thresholdMin)) / (thresholdMax - thresholdMin));
+          const clampedBytes = Math.min(thresholdMax, Math.max(thresholdMin, sum));
+          return Math.trunc((100 * (clampedBytes - thresholdMin)) / (thresholdMax - thresholdMin));
         },
       };
     },

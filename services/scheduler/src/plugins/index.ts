@@ -75,7 +75,7 @@ export const allPlugins: readonly {
   {
     name: 'NodeResourcesBalancedAllocation',
     weight: 1,
-    create: (pluginArgs) => balancedAllocation(args.balancedAllocationArgs(pluginArgs)),
+    create: (pluginArgs) => balancedAllocation(args.parseBalancedAllocationArgs(pluginArgs)),
   },
   { name: 'ImageLocality', weight: 1, create: imageLocality },
   { name: 'DefaultBinder', create: (_pluginArgs, handle) => defaultBinder(handle) },

@@ -36,7 +36,7 @@ export function interPodAffinity(args: InterPodAffinityArgs, { listers }: Pick<H
       const filter = new AffinityFilter(info, snapshot, lookup);
       return filter.isEmpty ? undefined : { filter };
     },
-    preScore: (info, _nodes, snapshot) => affinityScorer(info, snapshot, lookup, args),
+    preScore: (info, _nodes, snapshot) => createAffinityScorer(info, snapshot, lookup, args),
     hints: [
       {
         on: ['AssignedPod/Add', 'AssignedPod/UpdateLabel', 'AssignedPod/Delete'],
@@ -73,7 +73,7 @@ interface NamespaceLookup {
 }
 
 /** Counts the pods that match all terms, by the domains of one topology key. */
-function countMatching(
+function countMatchingPods(
   terms: readonly AffinityTerm[],
   topologyKey: string,
   snapshot: Snapshot,
@@ -118,7 +118,7 @@ function countMatching(
 interface TopologyCounts {
   readonly topologyKey: string;
   in(domain: string): number;
-  readonly added: Map<string, number>;
+  readonly adjustments: Map<string, number>;
   /** Whether tentatively adding or removing this pod changes the counts. */
   matchesPod(otherPod: PodInfo): boolean;
 }
@@ -137,32 +137,32 @@ class AffinityFilter implements NodeFilter {
     const { required, requiredAnti } = info.affinities;
     const { labelsOf } = lookup;
     const topologyKeys = [...new Set(required.map(({ topologyKey }) => topologyKey))];
-    const affinity = topologyKeys.map((topologyKey) => ({
+    const affinityCounts = topologyKeys.map((topologyKey) => ({
       topologyKey,
-      counts: countMatching(required, topologyKey, snapshot, lookup),
+      counts: countMatchingPods(required, topologyKey, snapshot, lookup),
       added: new Map<string, number>(),
     }));
     const matchesAffinity = (otherPod: PodInfo) => required.every((term) => termMatches(term, otherPod, labelsOf));
-    this.#affinity = affinity.map(({ topologyKey, counts, added }) => ({
+    this.#affinity = affinityCounts.map(({ topologyKey, counts, added: adjustments }) => ({
       topologyKey,
       in: (domain) => counts.in(domain),
-      added,
+      adjustments,
       matchesPod: matchesAffinity,
     }));
     this.#isFirstOfGroup = () =>
       matchesAffinity(info) &&
-      affinity.every(({ counts, added }) => {
+      affinityCounts.every(({ counts, added }) => {
         let pods = counts.totalPods;
         for (const simulated of added.values()) pods += simulated;
         return pods === 0;
       });
     this.#antiAffinity = requiredAnti.map((term) => {
-      const counts = countMatching([term], term.topologyKey, snapshot, lookup);
+      const counts = countMatchingPods([term], term.topologyKey, snapshot, lookup);
       const matches = (otherPod: PodInfo) => termMatches(term, otherPod, labelsOf);
       return {
         topologyKey: term.topologyKey,
         in: (domain) => counts.in(domain),
-        added: new Map(),
+        adjustments: new Map(),
         matchesPod: matches,
       };
     });
@@ -175,7 +175,7 @@ class AffinityFilter implements NodeFilter {
       existingAntiAffinity.push({
         topologyKey,
         in: (domain) => domains.get(domain) ?? 0,
-        added: new Map(),
+        adjustments: new Map(),
         matchesPod: hasTerm,
       });
     }
@@ -220,23 +220,23 @@ class AffinityFilter implements NodeFilter {
       for (const topology of list) {
         const domain = getField(labels, topology.topologyKey);
         if (domain === undefined || !topology.matchesPod(otherPod)) continue;
-        const sum = (topology.added.get(domain) ?? 0) + sign;
-        if (sum === 0) topology.added.delete(domain);
-        else topology.added.set(domain, sum);
+        const sum = (topology.adjustments.get(domain) ?? 0) + sign;
+        if (sum === 0) topology.adjustments.delete(domain);
+        else topology.adjustments.set(domain, sum);
       }
     }
   }
 }
 
-function podsInDomain({ in: counted, added }: TopologyCounts, domain: string): number {
-  return counted(domain) + (added.size === 0 ? 0 : (added.get(domain) ?? 0));
+function podsInDomain({ in: existingPodsIn, adjustments }: TopologyCounts, domain: string): number {
+  return existingPodsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
 }
 
 /**
  * Scores the preferred terms of the new pod, and the preferred and required terms
  * of existing pods that match it.
  */
-function affinityScorer(
+function createAffinityScorer(
   info: PodInfo,
   snapshot: Snapshot,
   lookup: NamespaceLookup,
@@ -247,7 +247,7 @@ function affinityScorer(
   const weightedTerms: { topologyKey: string; weight: number; in: (domain: string) => number }[] = [];
   const addIncomingTerms = (terms: readonly AffinityTerm[], sign: 1 | -1) => {
     for (const term of terms) {
-      const counts = countMatching([term], term.topologyKey, snapshot, lookup);
+      const counts = countMatchingPods([term], term.topologyKey, snapshot, lookup);
       if (counts.totalPods > 0)
         weightedTerms.push({
           topologyKey: term.topologyKey,

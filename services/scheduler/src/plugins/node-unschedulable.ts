@@ -3,7 +3,7 @@ import type { Plugin, PreFilterResult } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
 
 const name = 'NodeUnschedulable';
-const cordoned = unresolvable(name, 'node(s) were unschedulable');
+const cordonedStatus = unresolvable(name, 'node(s) were unschedulable');
 const cordonTaint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 
 const toleratesCordon = (tolerations: readonly Toleration[] | undefined) =>
@@ -15,7 +15,7 @@ export function nodeUnschedulable(): Plugin {
     name,
     preFilter: ({ pod }): PreFilterResult | undefined => {
       if (toleratesCordon(pod.spec?.tolerations)) return undefined;
-      return { filter: { filter: ({ unschedulable }) => (unschedulable ? cordoned : undefined) } };
+      return { filter: { filter: ({ unschedulable }) => (unschedulable ? cordonedStatus : undefined) } };
     },
     hints: [
       {

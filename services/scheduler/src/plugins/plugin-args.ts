@@ -17,14 +17,14 @@ const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const
 
 function resourceWeights(reader: ConfigReader): ResourceWeight[] {
   return reader.list().map((item) => ({
-    name: item.allow('name', 'weight').field('name').string(),
+    name: item.allowFields('name', 'weight').field('name').string(),
     weight: item.field('weight').optional((weight) => weight.int(1, 100)) ?? 1,
   }));
 }
 
 export function resourcesFitArgs(args: Args): ResourcesFitArgs {
   if (args === undefined) return {};
-  args.allow(...typeFields, 'ignoredResources', 'ignoredResourceGroups', 'scoringStrategy');
+  args.allowFields(...typeFields, 'ignoredResources', 'ignoredResourceGroups', 'scoringStrategy');
   return {
     ignoredResources: args.field('ignoredResources').strings(),
     ignoredResourceGroups: args.field('ignoredResourceGroups').strings(),
@@ -33,7 +33,7 @@ export function resourcesFitArgs(args: Args): ResourcesFitArgs {
 }
 
 function scoringStrategy(reader: ConfigReader): ScoringStrategy {
-  reader.allow('type', 'resources', 'requestedToCapacityRatio');
+  reader.allowFields('type', 'resources', 'requestedToCapacityRatio');
   const shape = reader.field('requestedToCapacityRatio').field('shape');
   const type = reader.field('type').oneOf(['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio']);
   const points = parseShape(shape);
@@ -55,19 +55,19 @@ function parseShape(shape: ConfigReader): ScoringStrategy['shape'] {
   return points.length === 0 ? undefined : points;
 }
 
-export function balancedAllocationArgs(args: Args): { readonly resources?: readonly ResourceWeight[] } {
+export function parseBalancedAllocationArgs(args: Args): { readonly resources?: readonly ResourceWeight[] } {
   const resources = args
-    ?.allow(...typeFields, 'resources')
+    ?.allowFields(...typeFields, 'resources')
     .field('resources')
     .optional(resourceWeights);
   return resources === undefined ? {} : { resources };
 }
 
 export function nodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAffinity } {
-  const added = args?.allow(...typeFields, 'addedAffinity').field('addedAffinity');
-  if (added === undefined || added.isAbsent) return {};
-  const required = added.field('requiredDuringSchedulingIgnoredDuringExecution');
-  const preferred = added.field('preferredDuringSchedulingIgnoredDuringExecution');
+  const affinityReader = args?.allowFields(...typeFields, 'addedAffinity').field('addedAffinity');
+  if (affinityReader === undefined || affinityReader.isAbsent) return {};
+  const required = affinityReader.field('requiredDuringSchedulingIgnoredDuringExecution');
+  const preferred = affinityReader.field('preferredDuringSchedulingIgnoredDuringExecution');
   return {
     addedAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: required.optional((selector) => ({
@@ -98,7 +98,7 @@ function nodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
 
 export function interPodAffinityArgs(args: Args): InterPodAffinityArgs {
   if (args === undefined) return {};
-  args.allow(...typeFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
+  args.allowFields(...typeFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
   return {
     hardPodAffinityWeight: args.field('hardPodAffinityWeight').optional((field) => field.int(0, 100)),
     ignorePreferredTermsOfExistingPods: args
@@ -109,7 +109,7 @@ export function interPodAffinityArgs(args: Args): InterPodAffinityArgs {
 
 export function topologySpreadArgs(args: Args): TopologySpreadArgs {
   if (args === undefined) return {};
-  args.allow(...typeFields, 'defaultConstraints', 'defaultingType');
+  args.allowFields(...typeFields, 'defaultConstraints', 'defaultingType');
   const listReader = args.field('defaultConstraints');
   const constraints = listReader.list().map((entry) => ({
     maxSkew: entry.field('maxSkew').int(1, 2 ** 31 - 1),
@@ -126,7 +126,7 @@ export function topologySpreadArgs(args: Args): TopologySpreadArgs {
 
 export function preemptionArgs(args: Args): PreemptionArgs {
   if (args === undefined) return {};
-  args.allow(...typeFields, 'minCandidateNodesPercentage', 'minCandidateNodesAbsolute');
+  args.allowFields(...typeFields, 'minCandidateNodesPercentage', 'minCandidateNodesAbsolute');
   return {
     minCandidateNodesPercentage: args
       .field('minCandidateNodesPercentage')
@@ -139,7 +139,7 @@ export function preemptionArgs(args: Args): PreemptionArgs {
 
 export function volumeBindingArgs(args: Args): VolumeBindingArgs {
   const seconds = args
-    ?.allow(...typeFields, 'bindTimeoutSeconds', 'shape')
+    ?.allowFields(...typeFields, 'bindTimeoutSeconds', 'shape')
     .field('bindTimeoutSeconds')
     .optional((field) => field.int(0, 86_400));
   return { bindTimeoutSeconds: seconds, shape: args?.field('shape').optional(parseShape) };

@@ -29,7 +29,7 @@ export interface Budget {
   readonly selector: Selector;
   /** Pods that the apiserver is already evicting. */
   readonly disrupted: Readonly<Record<string, string>>;
-  readonly allowed: number;
+  readonly disruptionsAllowed: number;
 }
 
 export function compileBudgets(budgets: readonly PodDisruptionBudget[]): Budget[] {
@@ -37,7 +37,7 @@ export function compileBudgets(budgets: readonly PodDisruptionBudget[]): Budget[
     namespace: metadata.namespace,
     selector: compileSelector(spec?.selector),
     disrupted: status?.disruptedPods ?? {},
-    allowed: status?.disruptionsAllowed ?? 0,
+    disruptionsAllowed: status?.disruptionsAllowed ?? 0,
   }));
 }
 
@@ -60,8 +60,8 @@ export function splitByBudget(
       // A pod that the apiserver is already evicting must not count twice.
       if (!budget.selector.matches(info.labels) || Object.hasOwn(budget.disrupted, info.pod.metadata.name))
         continue;
-      budget.allowed -= 1;
-      if (budget.allowed < 0) isViolated = true;
+      budget.disruptionsAllowed -= 1;
+      if (budget.disruptionsAllowed < 0) isViolated = true;
     }
     (isViolated ? violating : nonViolating).push(info);
   }

@@ -4,6 +4,6 @@ import type { Plugin } from '../framework/contract.js';
 export function prioritySort(): Plugin {
   return {
     name: 'PrioritySort',
-    compare: (a, b) => b.info.priority - a.info.priority || a.addedMs - b.addedMs,
+    compare: (a, b) => b.info.priority - a.info.priority || a.addedAtMs - b.addedAtMs,
   };
 }

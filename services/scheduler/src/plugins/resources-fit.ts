@@ -39,13 +39,13 @@ const singleReasonStatuses = new Map<string, Readonly<Record<'final' | 'open', S
 function rejectionStatus(reasons: readonly string[], isUnresolvable: boolean): Status {
   const [only = ''] = reasons;
   if (reasons.length > 1) return cachedStatus(reasons, isUnresolvable);
-  let both = singleReasonStatuses.get(only);
-  if (both === undefined) {
-    both = { final: cachedStatus(reasons, true), open: cachedStatus(reasons, false) };
+  let variants = singleReasonStatuses.get(only);
+  if (variants === undefined) {
+    variants = { final: cachedStatus(reasons, true), open: cachedStatus(reasons, false) };
     if (singleReasonStatuses.size >= statusesMax) singleReasonStatuses.clear();
-    singleReasonStatuses.set(only, both);
+    singleReasonStatuses.set(only, variants);
   }
-  return isUnresolvable ? both.final : both.open;
+  return isUnresolvable ? variants.final : variants.open;
 }
 
 function cachedStatus(reasons: readonly string[], isUnresolvable: boolean): Status {

@@ -38,9 +38,9 @@ export const systemDefaults: readonly DefaultConstraint[] = [
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
-export function explicitConstraints(pod: Pod, action: string): SpreadConstraint[] {
+export function explicitConstraints(pod: Pod, unsatisfiableAction: string): SpreadConstraint[] {
   return (pod.spec?.topologySpreadConstraints ?? [])
-    .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action)
+    .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === unsatisfiableAction)
     .map((constraint) => ({
       topologyKey: constraint.topologyKey,
       maxSkew: constraint.maxSkew,
@@ -60,10 +60,10 @@ export function explicitConstraints(pod: Pod, action: string): SpreadConstraint[
 export function defaultConstraints(
   pod: Pod,
   defaults: readonly DefaultConstraint[],
-  action: string,
+  unsatisfiableAction: string,
   listers: Listers,
 ): SpreadConstraint[] {
-  const matchingDefaults = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action);
+  const matchingDefaults = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === unsatisfiableAction);
   if (matchingDefaults.length === 0) return [];
   const selector = defaultSelector(pod, listers);
   if (selector === undefined) return [];
@@ -103,8 +103,8 @@ function defaultSelector({ metadata }: Pod, listers: Listers): Selector | undefi
   if (ownerWorkload?.spec?.selector === undefined)
     return requirements.length === 0 ? undefined : selectorOf(requirements);
   if (requirements.length === 0) return compileSelector(ownerWorkload.spec.selector);
-  const both = { ...ownerWorkload.spec.selector, matchLabels: { ...ownerWorkload.spec.selector.matchLabels, ...labels } };
-  return compileSelector(both);
+  const mergedSelector = { ...ownerWorkload.spec.selector, matchLabels: { ...ownerWorkload.spec.selector.matchLabels, ...labels } };
+  return compileSelector(mergedSelector);
 }
 
 export function hasAllKeys(labels: Labels, constraints: readonly SpreadConstraint[]): boolean {

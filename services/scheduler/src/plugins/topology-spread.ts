@@ -37,10 +37,10 @@ export interface TopologySpreadArgs {
 export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handle, 'listers'>): Plugin {
   const isSystem = (args.defaultingType ?? 'System') === 'System';
   const defaults = isSystem ? systemDefaults : (args.defaultConstraints ?? []);
-  const constraintsOf = (pod: Pod, action: string) =>
+  const constraintsOf = (pod: Pod, whenUnsatisfiable: string) =>
     (pod.spec?.topologySpreadConstraints ?? []).length > 0
-      ? explicitConstraints(pod, action)
-      : defaultConstraints(pod, defaults, action, listers);
+      ? explicitConstraints(pod, whenUnsatisfiable)
+      : defaultConstraints(pod, defaults, whenUnsatisfiable, listers);
   return {
     name,
     preFilter: (info, snapshot) => {
@@ -97,7 +97,7 @@ interface HardConstraint {
    * Changes to the pod count of each domain, from pods that preemption or nomination tentatively adds or
    * removes.
    */
-  readonly added: Map<string, number>;
+  readonly adjustments: Map<string, number>;
 }
 
 class SpreadFilter implements NodeFilter {
@@ -112,17 +112,17 @@ class SpreadFilter implements NodeFilter {
       constraint,
       counts: snapshot.countByDomain(spreadQuery(constraint, info, constraints)),
       self: constraint.selector.matches(info.labels) ? 1 : 0,
-      added: new Map(),
+      adjustments: new Map(),
     }));
   }
 
   filter({ labels }: NodeInfo): Status | undefined {
-    for (const { constraint, counts, self, added } of this.#hard) {
+    for (const { constraint, counts, self, adjustments } of this.#hard) {
       const domain = getField(labels, constraint.topologyKey);
       if (domain === undefined) return noLabel;
-      const pods = counts.in(domain) + (added.size === 0 ? 0 : (added.get(domain) ?? 0));
+      const pods = counts.in(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
       const hasMinDomains = counts.domains >= constraint.minDomains;
-      const lowest = hasMinDomains ? (added.size === 0 ? counts.lowest() : counts.lowest(domain, pods)) : 0;
+      const lowest = hasMinDomains ? (adjustments.size === 0 ? counts.lowest() : counts.lowest(domain, pods)) : 0;
       if (pods + self - lowest > constraint.maxSkew) return tooSkewed;
     }
     return undefined;
@@ -140,13 +140,13 @@ class SpreadFilter implements NodeFilter {
     // Terminating pods are not part of the counts.
     if (other.namespace !== this.#info.namespace || other.terminating) return;
     if (!hasAllKeys(node.labels, this.#constraints)) return;
-    for (const { constraint, added } of this.#hard) {
+    for (const { constraint, adjustments } of this.#hard) {
       if (constraint.selector.isEmpty || !constraint.selector.matches(other.labels)) continue;
       if (!includesNode(constraint, this.#info, node)) continue;
       const domain = getField(node.labels, constraint.topologyKey) ?? '';
-      const sum = (added.get(domain) ?? 0) + sign;
-      if (sum === 0) added.delete(domain);
-      else added.set(domain, sum);
+      const sum = (adjustments.get(domain) ?? 0) + sign;
+      if (sum === 0) adjustments.delete(domain);
+      else adjustments.set(domain, sum);
     }
   }
 }
@@ -163,15 +163,15 @@ function spreadScorer(
 ): NodeScorer {
   const { nodes, snapshot, everyKey } = options;
   const required = everyKey ? constraints : [];
-  const counted = everyKey ? nodes.filter(({ labels }) => hasAllKeys(labels, constraints)) : nodes;
+  const eligibleNodes = everyKey ? nodes.filter(({ labels }) => hasAllKeys(labels, constraints)) : nodes;
   const soft = constraints.map((constraint) => {
     const isHost = constraint.topologyKey === hostname;
-    const size = isHost ? counted.length : countDomains(counted, constraint.topologyKey);
+    const size = isHost ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
     const counts = snapshot.countByDomain(spreadQuery(constraint, info, required));
     return { constraint, counts, weight: Math.log(size + 2) };
   });
   const isIgnored = (node: NodeInfo) =>
-    counted.length < nodes.length && !hasAllKeys(node.labels, constraints);
+    eligibleNodes.length < nodes.length && !hasAllKeys(node.labels, constraints);
   return {
     score: (node) => {
       if (isIgnored(node)) return 0;

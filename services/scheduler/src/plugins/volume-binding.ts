@@ -12,7 +12,7 @@ import { errorStatus, type Status, unresolvable } from '../framework/status.js';
 import { type Shape, shapeFunction } from './resources-fit.js';
 import {
   canProvision,
-  capacityFor,
+  findStorageCapacity,
   claimKey,
   claimsOf,
   findVolume,
@@ -49,7 +49,7 @@ const defaultShape: Shape = [
 
 /** How a pod's unbound PVCs get volumes on a given node: by binding to an existing PV, or by provisioning. */
 interface Plan {
-  readonly bind: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
+  readonly staticBindings: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
   readonly provision: readonly PersistentVolumeClaim[];
 }
 
@@ -59,7 +59,7 @@ interface Plan {
  * and the pod is bound only after all its PVCs are.
  */
 export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
-  const binder = new Binder(handle, (args.bindTimeoutSeconds ?? 600) * 1_000);
+  const binder = new VolumeBinder(handle, (args.bindTimeoutSeconds ?? 600) * 1_000);
   const scoreAt = shapeFunction(args.shape ?? defaultShape);
   const preScore: Plugin['preScore'] = (info) => {
     const claims = info.claimKeys.length === 0 ? [] : claimsOf(info.pod, handle.listers);
@@ -110,7 +110,7 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
   };
 }
 
-class Binder {
+class VolumeBinder {
   readonly #handle: Handle;
   readonly #timeoutMs: number;
   /** The plans of reserved pods whose claims are not bound yet, by the pod's uid. */
@@ -127,7 +127,7 @@ class Binder {
   }
 
   plan(claims: readonly PersistentVolumeClaim[], node: Node): Plan | Status {
-    const conflict = this.#checkBound(claims.filter(isBound), node);
+    const conflict = this.#checkBoundClaims(claims.filter(isBound), node);
     const plan = this.#planUnbound(
       claims.filter((claim) => !isBound(claim)),
       node,
@@ -147,24 +147,24 @@ class Binder {
   utilizations(claims: readonly PersistentVolumeClaim[], node: Node): number[] {
     const plan = this.plan(claims, node);
     if ('code' in plan) return [];
-    const classes = new Map<string, { readonly requestedBytes: number; readonly room: number }>();
+    const usageByClass = new Map<string, { readonly requestedBytes: number; readonly room: number }>();
     const uses =
-      plan.bind.length > 0 ? plan.bind : plan.provision.map((claim) => ({ claim, volume: undefined }));
+      plan.staticBindings.length > 0 ? plan.staticBindings : plan.provision.map((claim) => ({ claim, volume: undefined }));
     for (const { claim, volume } of uses) {
-      const { requestedBytes = 0, room = 0 } = classes.get(storageClassOf(claim)) ?? {};
-      classes.set(storageClassOf(claim), {
+      const { requestedBytes = 0, room = 0 } = usageByClass.get(storageClassOf(claim)) ?? {};
+      usageByClass.set(storageClassOf(claim), {
         requestedBytes: requestedBytes + quantityValue(claim.spec?.resources?.requests?.storage),
         room: volume
           ? room + quantityValue(volume.spec?.capacity?.storage)
-          : quantityValue(capacityFor(claim, node, this.#handle.listers)?.capacity),
+          : quantityValue(findStorageCapacity(claim, node, this.#handle.listers)?.capacity),
       });
     }
-    return [...classes.values()].map(({ requestedBytes, room }) =>
+    return [...usageByClass.values()].map(({ requestedBytes, room }) =>
       requestedBytes < room ? Math.trunc((100 * requestedBytes) / room) : 100,
     );
   }
 
-  #checkBound(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
+  #checkBoundClaims(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
     for (const claim of claims) {
       const volume = this.#handle.listers.volumes.get(claim.spec?.volumeName ?? '');
       if (volume === undefined) return volumeGone;
@@ -175,7 +175,7 @@ class Binder {
 
   #planUnbound(claims: readonly PersistentVolumeClaim[], node: Node): Plan | Status {
     const { listers } = this.#handle;
-    const bind: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
+    const staticBindings: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
     const provision: PersistentVolumeClaim[] = [];
     const unassigned: PersistentVolumeClaim[] = [];
     for (const claim of claims) {
@@ -192,18 +192,18 @@ class Binder {
         const reservedFor = this.#claimByVolume.get(volume);
         return (
           (reservedFor !== undefined && reservedFor !== claimKey(claim)) ||
-          bind.some((other) => other.volume.metadata.name === volume)
+          staticBindings.some((other) => other.volume.metadata.name === volume)
         );
       };
       const volume = findVolume(claim, node, listers, isReserved);
       if (volume === undefined) provision.push(claim);
-      else bind.push({ claim, volume });
+      else staticBindings.push({ claim, volume });
     }
     for (const claim of provision) {
       if (!canProvision(listers.storageClasses.get(storageClassOf(claim)), node)) return noVolume;
       if (!hasCapacity(claim, node, listers)) return notEnoughStorage;
     }
-    return { bind, provision };
+    return { staticBindings, provision };
   }
 
   reserve(info: PodInfo, node: Node): Status | undefined {
@@ -211,8 +211,8 @@ class Binder {
     if (typeof claims === 'string') return unresolvable(name, claims);
     const plan = this.plan(claims, node);
     if ('code' in plan) return plan;
-    if (plan.bind.length + plan.provision.length > 0) this.#plans.set(info.uid, plan);
-    for (const { claim, volume } of plan.bind) this.#claimByVolume.set(volume.metadata.name, claimKey(claim));
+    if (plan.staticBindings.length + plan.provision.length > 0) this.#plans.set(info.uid, plan);
+    for (const { claim, volume } of plan.staticBindings) this.#claimByVolume.set(volume.metadata.name, claimKey(claim));
     for (const claim of plan.provision) this.#nodeByClaim.set(claimKey(claim), node.metadata.name);
     return undefined;
   }
@@ -221,7 +221,7 @@ class Binder {
     const plan = this.#plans.get(info.uid);
     if (plan === undefined) return;
     this.#plans.delete(info.uid);
-    for (const { volume } of plan.bind) this.#claimByVolume.delete(volume.metadata.name);
+    for (const { volume } of plan.staticBindings) this.#claimByVolume.delete(volume.metadata.name);
     for (const claim of plan.provision) this.#nodeByClaim.delete(claimKey(claim));
   }
 
@@ -230,7 +230,7 @@ class Binder {
     if (plan === undefined) return undefined;
     const { actions } = this.#handle;
     try {
-      for (const { claim, volume } of plan.bind) await actions.bindVolume(volume, claim);
+      for (const { claim, volume } of plan.staticBindings) await actions.bindVolume(volume, claim);
       for (const claim of plan.provision) {
         if (claim.metadata.annotations?.[selectedNodeAnnotation] !== nodeName)
           await actions.selectNode(claim, nodeName);
@@ -248,7 +248,7 @@ class Binder {
    * Checks the new volumes, because a provisioner may have made a volume that the selected node cannot reach.
    */
   #checkProvisioned(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
-    const inaccessible = claims.find((claim) => this.#checkBound([claim], node) === affinityConflict);
+    const inaccessible = claims.find((claim) => this.#checkBoundClaims([claim], node) === affinityConflict);
     if (inaccessible === undefined) return undefined;
     const mismatch = `pv "${inaccessible.spec?.volumeName}" node affinity doesn't match node "${node.metadata.name}"`;
     return errorStatus(name, `binding volumes: ${mismatch}: no matching NodeSelectorTerms`);

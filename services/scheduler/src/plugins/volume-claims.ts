@@ -144,10 +144,10 @@ export function canProvision(storageClass: StorageClass | undefined, node: Node)
 export function hasCapacity(claim: PersistentVolumeClaim, node: Node, listers: Listers): boolean {
   const driver = listers.storageClasses.get(storageClassOf(claim))?.provisioner ?? '';
   if (listers.csiDrivers.get(driver)?.spec.storageCapacity !== true) return true;
-  return capacityFor(claim, node, listers) !== undefined;
+  return findStorageCapacity(claim, node, listers) !== undefined;
 }
 
-export function capacityFor(claim: PersistentVolumeClaim, node: Node, listers: Listers) {
+export function findStorageCapacity(claim: PersistentVolumeClaim, node: Node, listers: Listers) {
   const requestedBytes = quantityValue(claim.spec?.resources?.requests?.storage);
   return listers.storageCapacities
     .list()

@@ -21,7 +21,7 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
   };
   const volumesOf = (claims: Iterable<string>) =>
     [...claims].map((key) => volumeOf(listers.claims.get(key))).filter((volume) => volume !== undefined);
-  const attachedTo = (nodeName: string) =>
+  const volumesAttachedTo = (nodeName: string) =>
     listers.volumeAttachments.list().flatMap(({ spec }) => {
       if (spec.nodeName !== nodeName) return [];
       const csi = listers.volumes.get(spec.source.persistentVolumeName ?? '')?.spec?.csi;
@@ -47,12 +47,12 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
             if (missingDriver !== undefined) return missingDriver.status;
             if (podVolumes.every(({ driver }) => limits.get(driver) === undefined)) return undefined;
             const used = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
-            const attached = new Map<string, Set<string>>();
-            for (const { driver, id } of [...volumesOf(used), ...attachedTo(node.name)])
-              attached.set(driver, (attached.get(driver) ?? new Set()).add(id));
+            const volumeIdsByDriver = new Map<string, Set<string>>();
+            for (const { driver, id } of [...volumesOf(used), ...volumesAttachedTo(node.name)])
+              volumeIdsByDriver.set(driver, (volumeIdsByDriver.get(driver) ?? new Set()).add(id));
             for (const { driver, id } of podVolumes) {
-              const ids = attached.get(driver) ?? new Set();
-              attached.set(driver, ids);
+              const ids = volumeIdsByDriver.get(driver) ?? new Set();
+              volumeIdsByDriver.set(driver, ids);
               if (ids.has(id)) continue;
               ids.add(id);
               if (ids.size > (limits.get(driver) ?? Number.POSITIVE_INFINITY)) return exceeded;

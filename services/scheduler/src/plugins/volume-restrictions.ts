@@ -60,11 +60,11 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
       return {
         filter: {
           filter: (node) => {
-            const conflict = (other: PodInfo) =>
+            const hasDiskConflict = (other: PodInfo) =>
               disksOf(other).some((theirs) =>
                 disks.some((mine) => mine.id === theirs.id && !(mine.readOnly && theirs.readOnly)),
               );
-            if (disks.length > 0 && node.pods.some(conflict)) return diskTaken;
+            if (disks.length > 0 && node.pods.some(hasDiskConflict)) return diskTaken;
             return userCount > 0 ? pvcConflict : undefined;
           },
           addPod: (added) => {

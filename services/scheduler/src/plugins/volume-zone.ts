@@ -4,7 +4,7 @@ import { unresolvable } from '../framework/status.js';
 import { claimsOf, isBound, podPvcChangedHint } from './volume-claims.js';
 
 const name = 'VolumeZone';
-const conflict = unresolvable(name, 'node(s) had no available volume zone');
+const zoneConflict = unresolvable(name, 'node(s) had no available volume zone');
 const zoneLabels = [
   'topology.kubernetes.io/zone',
   'topology.kubernetes.io/region',
@@ -51,7 +51,7 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
               values.has(labels[key] ?? labels[toStableLabel(key)] ?? ''),
             )
               ? undefined
-              : conflict;
+              : zoneConflict;
           },
         },
       };

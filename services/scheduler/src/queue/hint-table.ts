@@ -19,10 +19,10 @@ export class HintTable {
         this.#withoutHints.add(name);
         continue;
       }
-      const byKind = new Map<EventKind, QueueingHint[]>();
+      const hintsByKind = new Map<EventKind, QueueingHint[]>();
       for (const hint of hints)
-        for (const kind of hint.on) byKind.set(kind, [...(byKind.get(kind) ?? []), hint]);
-      this.#hints.set(name, byKind);
+        for (const kind of hint.on) hintsByKind.set(kind, [...(hintsByKind.get(kind) ?? []), hint]);
+      this.#hints.set(name, hintsByKind);
     }
   }
 

@@ -69,11 +69,11 @@ interface InFlight {
 export class SchedulingQueue {
   readonly #options: QueueOptions;
   readonly #activeQueue: KeyedHeap<WaitingPod>;
-  readonly #backoff = new KeyedHeap<WaitingPod>((a, b) => this.#backoffEndMs(a) - this.#backoffEndMs(b));
-  /** The pods of `#backoff` that may be tried early. */
+  readonly #backoffQueue = new KeyedHeap<WaitingPod>((a, b) => this.#backoffEndMs(a) - this.#backoffEndMs(b));
+  /** The pods of `#backoffQueue` that may be tried early. */
   readonly #early: KeyedHeap<WaitingPod>;
   readonly #unschedulable = new Map<string, WaitingPod>();
-  readonly #byPlugin = new Map<string, Set<string>>();
+  readonly #podKeysByPlugin = new Map<string, Set<string>>();
   readonly #inFlight = new Map<string, InFlight>();
   #events: ClusterEvent[] = [];
   #firstEventIndex = 0;
@@ -99,7 +99,7 @@ export class SchedulingQueue {
     const gated = [...this.#unschedulable.values()].filter(({ isGated }) => isGated).length;
     return {
       active: this.#activeQueue.size,
-      backoff: this.#backoff.size,
+      backoff: this.#backoffQueue.size,
       unschedulable: this.#unschedulable.size - gated,
       gated,
     };
@@ -110,14 +110,14 @@ export class SchedulingQueue {
     return (
       this.#inFlight.has(key) ||
       this.#activeQueue.get(key) !== undefined ||
-      this.#backoff.get(key) !== undefined ||
+      this.#backoffQueue.get(key) !== undefined ||
       this.#unschedulable.has(key)
     );
   }
 
   add(info: PodInfo): void {
-    const addedMs = this.#nowMs;
-    this.#enqueue({ info, addedMs, triedMs: addedMs, attempts: 0, plugins: new Set() });
+    const addedAtMs = this.#nowMs;
+    this.#enqueue({ info, addedAtMs, triedMs: addedAtMs, attempts: 0, plugins: new Set() });
   }
 
   /** Updates a waiting pod. `events` are the changes that may matter to the plugins that rejected it. */
@@ -125,16 +125,16 @@ export class SchedulingQueue {
     const { key } = info;
     const activePod = this.#activeQueue.get(key);
     if (activePod !== undefined) this.#activeQueue.put(key, { ...activePod, info });
-    const backoff = this.#backoff.get(key);
-    if (backoff !== undefined) this.#backOff({ ...backoff, info });
+    const backoffPod = this.#backoffQueue.get(key);
+    if (backoffPod !== undefined) this.#startBackoff({ ...backoffPod, info });
     const inFlight = this.#inFlight.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
     if (inFlight !== undefined && events.length > 0) this.#inFlight.set(key, { ...inFlight, firstEventIndex: -1 });
     const waitingPod = this.#unschedulable.get(key);
     if (waitingPod === undefined) return;
-    const changed = { ...waitingPod, info };
-    this.#unschedulable.set(key, changed);
-    if (events.some((event) => this.#helps(changed, event))) this.#requeue(changed);
+    const updatedPod = { ...waitingPod, info };
+    this.#unschedulable.set(key, updatedPod);
+    if (events.some((event) => this.#helps(updatedPod, event))) this.#requeue(updatedPod);
   }
 
   remove(key: string): void {
@@ -148,7 +148,7 @@ export class SchedulingQueue {
   event(event: ClusterEvent): void {
     if (this.#inFlight.size > 0) this.#recordEvent(event);
     const keysToRequeue = new Set<string>();
-    for (const [plugin, rejectedKeys] of this.#byPlugin) {
+    for (const [plugin, rejectedKeys] of this.#podKeysByPlugin) {
       for (const key of rejectedKeys) {
         const waitingPod = this.#unschedulable.get(key);
         if (waitingPod === undefined || keysToRequeue.has(key)) continue;
@@ -165,7 +165,7 @@ export class SchedulingQueue {
 
   /** Requeues the pod immediately, without backoff, because the event that it waits for will not happen. */
   activate(key: string): void {
-    const waitingPod = this.#unschedulable.get(key) ?? this.#backoff.get(key);
+    const waitingPod = this.#unschedulable.get(key) ?? this.#backoffQueue.get(key);
     if (waitingPod === undefined) return;
     this.#removeUnschedulable(key);
     this.#endBackoff(key);
@@ -187,7 +187,7 @@ export class SchedulingQueue {
     }
     const nextPod = this.#closed ? undefined : this.#activeQueue.take();
     if (nextPod === undefined) return undefined;
-    const queued = { info: nextPod.info, addedMs: nextPod.addedMs, attempts: nextPod.attempts + 1 };
+    const queued = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
     this.#inFlight.set(nextPod.info.key, { queued, firstEventIndex: this.#firstEventIndex + this.#events.length });
     return queued;
   }
@@ -257,20 +257,20 @@ export class SchedulingQueue {
   /** Moves a pod from unschedulable to backoff or, if its backoff is over, to active. */
   #requeue(waitingPod: WaitingPod): void {
     this.#removeUnschedulable(waitingPod.info.key);
-    if (this.#backoffEndMs(waitingPod) > this.#nowMs) this.#backOff(waitingPod);
+    if (this.#backoffEndMs(waitingPod) > this.#nowMs) this.#startBackoff(waitingPod);
     else this.#enqueue(waitingPod);
   }
 
-  #backOff(waitingPod: WaitingPod): void {
-    this.#backoff.put(waitingPod.info.key, waitingPod);
-    if (this.#backoff.peek() === waitingPod) this.#setBackoffTimer();
+  #startBackoff(waitingPod: WaitingPod): void {
+    this.#backoffQueue.put(waitingPod.info.key, waitingPod);
+    if (this.#backoffQueue.peek() === waitingPod) this.#setBackoffTimer();
     if (waitingPod.plugins.size === 0) return;
     this.#early.put(waitingPod.info.key, waitingPod);
     this.#wake?.();
   }
 
   #endBackoff(key: string): void {
-    this.#backoff.remove(key);
+    this.#backoffQueue.remove(key);
     this.#early.remove(key);
   }
 
@@ -291,8 +291,8 @@ export class SchedulingQueue {
     const { key } = waitingPod.info;
     this.#unschedulable.set(key, waitingPod);
     for (const plugin of waitingPod.plugins) {
-      const keys = this.#byPlugin.get(plugin) ?? new Set();
-      this.#byPlugin.set(plugin, keys.add(key));
+      const keys = this.#podKeysByPlugin.get(plugin) ?? new Set();
+      this.#podKeysByPlugin.set(plugin, keys.add(key));
     }
   }
 
@@ -301,22 +301,22 @@ export class SchedulingQueue {
     if (waitingPod === undefined) return;
     this.#unschedulable.delete(key);
     for (const plugin of waitingPod.plugins) {
-      const keys = this.#byPlugin.get(plugin);
+      const keys = this.#podKeysByPlugin.get(plugin);
       keys?.delete(key);
-      if (keys?.size === 0) this.#byPlugin.delete(plugin);
+      if (keys?.size === 0) this.#podKeysByPlugin.delete(plugin);
     }
   }
 
   #setBackoffTimer(): void {
     this.#backoffTimer?.cancel();
-    const nextPod = this.#backoff.peek();
+    const nextPod = this.#backoffQueue.peek();
     if (nextPod === undefined || this.#closed) return;
     const delayMs = Math.max(0, this.#backoffEndMs(nextPod) - this.#nowMs);
     this.#backoffTimer = this.#options.world.timers.setTimeout(() => this.#flushBackoff(), delayMs);
   }
 
   #flushBackoff(): void {
-    for (let nextPod = this.#backoff.peek(); nextPod !== undefined; nextPod = this.#backoff.peek()) {
+    for (let nextPod = this.#backoffQueue.peek(); nextPod !== undefined; nextPod = this.#backoffQueue.peek()) {
       if (this.#backoffEndMs(nextPod) > this.#nowMs) break;
       this.#endBackoff(nextPod.info.key);
       this.#enqueue(nextPod);

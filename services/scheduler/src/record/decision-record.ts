@@ -157,16 +157,16 @@ function bestScores(nodes: readonly NodeInfo[], scored: NodeScores | undefined):
   if (scored === undefined) return [];
   const { totals, plugins } = scored;
   const limit = nodes.length <= scoredMax ? scoredMax : scoredSampleSize;
-  const best: number[] = [];
+  const bestIndexes: number[] = [];
   for (let index = 0; index < nodes.length; index += 1) {
     const total = totals[index] ?? 0;
-    if (best.length === limit && total <= (totals[best[limit - 1] ?? 0] ?? 0)) continue;
-    let rank = best.length;
-    while (rank > 0 && (totals[best[rank - 1] ?? 0] ?? 0) < total) rank -= 1;
-    best.splice(rank, 0, index);
-    if (best.length > limit) best.pop();
+    if (bestIndexes.length === limit && total <= (totals[bestIndexes[limit - 1] ?? 0] ?? 0)) continue;
+    let rank = bestIndexes.length;
+    while (rank > 0 && (totals[bestIndexes[rank - 1] ?? 0] ?? 0) < total) rank -= 1;
+    bestIndexes.splice(rank, 0, index);
+    if (bestIndexes.length > limit) bestIndexes.pop();
   }
-  return best.map((index) => ({
+  return bestIndexes.map((index) => ({
     node: nodes[index]?.name ?? '',
     total: totals[index] ?? 0,
     plugins: plugins.map(({ name, weight, scores }) => ({ name, score: scores[index] ?? 0, weight })),

@@ -12,7 +12,7 @@ import { nginx } from './nginx.js';
 import { nginxFiles } from './nginx-config.js';
 import {
   agnhost,
-  bootcamp,
+  bootcampServer,
   busyServer,
   failingServer,
   helloApp,
@@ -64,7 +64,7 @@ const nginxOn = (port: number): Entry => ({
 });
 const bootcampImage: Entry = {
   cmd: ['node', 'server.js'],
-  programs: { node: nodeWith({ 'server.js': bootcamp }) },
+  programs: { node: nodeWith({ 'server.js': bootcampServer }) },
   files: {
     '/server.js':
       '// An emulated server: it responds on port 8080 with the name of its pod and its version.\n',
@@ -77,7 +77,7 @@ const bootcampImage: Entry = {
  * The entrypoint runs its arguments as a command, or passes them to curl if the first argument is not a
  * program.
  */
-const curl: Entry = {
+const curlImage: Entry = {
   entrypoint: ['entrypoint.sh'],
   programs: {
     'entrypoint.sh': (task, args) =>
@@ -153,9 +153,9 @@ const entries: ReadonlyMap<string, Entry> = new Map(
     bash: shellImage,
     centos: shellImage,
     'radial/busyboxplus': { ...shellImage, tags: /^(curl|latest)$/ },
-    'alpine/curl': curl,
+    'alpine/curl': curlImage,
     'nicolaka/netshoot': shellImage,
-    'curlimages/curl': { ...curl, user: '100' },
+    'curlimages/curl': { ...curlImage, user: '100' },
     'hashicorp/http-echo': { entrypoint: ['http-echo'], programs: { 'http-echo': httpEcho }, user: '65532' },
     'polinux/stress': { ...shellImage, programs: { stress } },
     pause,

@@ -1,6 +1,6 @@
 // Minimal imitations of Redis, MySQL, PostgreSQL and their client tools, for simulated pods.
 
-import { asFailure, ConnectError, type Server } from '../network/contract.js';
+import { returnConnectError, ConnectError, type Server } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError, textLengthMax } from '../system/errors.js';
 import { Options } from '../system/options.js';
@@ -50,9 +50,9 @@ function redisReply(
 export const redisServer: Program = (task, args) => {
   const port = args.includes('--port') ? Number(args[args.indexOf('--port') + 1]) : redisPort;
   const values = new Map<string, string>();
-  const config = `maxmemory 0\nmaxmemory-policy noeviction\n${task.system.files.read(pathOf(task, args[0] ?? '')) ?? ''}`;
+  const configText = `maxmemory 0\nmaxmemory-policy noeviction\n${task.system.files.read(pathOf(task, args[0] ?? '')) ?? ''}`;
   const setting = (name = '') =>
-    config
+    configText
       .split('\n')
       .findLast((line) => line.startsWith(`${name} `))
       ?.replace(' ', '\n') ?? '';
@@ -75,7 +75,7 @@ async function connect(
   const target = { host: options.text('h') ?? '127.0.0.1', port: options.number('p', portDefault) };
   const server = await task.system.client
     .connect(target, { timeoutMs: connectTimeoutMs, signal: task.signal })
-    .catch(asFailure);
+    .catch(returnConnectError);
   return {
     address: `${target.host}:${target.port}`,
     server: server instanceof ConnectError ? undefined : server,

@@ -4,7 +4,7 @@ import { ConnectError, type HttpRequest, type HttpResponse } from '../network/co
 import { fetchUrl, parseUrl } from '../programs/http-clients.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
-import { containerOf, pathOf, sleep } from '../system/task.js';
+import { requireContainer, pathOf, sleep } from '../system/task.js';
 import { listen, mebibyte, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 
 /** The servers still respond for this time after SIGTERM. */
@@ -50,7 +50,7 @@ export const echoServer: Program = (task) => {
 };
 
 export const echoGet: Program = async (task, [url]) => {
-  const response = await fetchUrl(task, { url, timeoutMs: getTimeoutMs, agent: 'node' });
+  const response = await fetchUrl(task, { url, timeoutMs: getTimeoutMs, userAgent: 'node' });
   if (response instanceof ConnectError) {
     task.stderr(`${nodeErrorText(response, 'The operation was aborted due to timeout')}\n`);
     return 1;
@@ -80,7 +80,7 @@ export const appServer: Program = (task) => {
   }
   const envNumber = (name: string) => Math.max(0, Number(task.env.get(name)) || 0);
   task.stdout('starting\n');
-  containerOf(task).allocate(envNumber('MEMORY_MB') * mebibyte);
+  requireContainer(task).allocate(envNumber('MEMORY_MB') * mebibyte);
   const terminated = waitForSigterm(task, drainMs);
   const served = sleep(task, envNumber('STARTUP_SECONDS') * 1000).then(() => {
     listen(task, portOf(task), { http: (request) => handleAppRequest(task, request) });
@@ -109,7 +109,7 @@ async function handleAppRequest(task: Task, request: HttpRequest): Promise<HttpR
   if (path !== '/' && path !== '/ready') return textResponse(404, 'not found');
   const page = textResponse(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');
   const url = task.env.get('UPSTREAM');
-  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamTimeoutMs, agent: 'node' }) : page;
+  const response = url ? await fetchUrl(task, { url, timeoutMs: upstreamTimeoutMs, userAgent: 'node' }) : page;
   if (!(response instanceof ConnectError) && response.status === 200) return page;
   const failure =
     response instanceof ConnectError

@@ -60,11 +60,11 @@ export function readConfig(task: Task, path: string, loadedPaths: string[]): Dir
     if (delimiter === '}' || name === undefined || openBlocks.length > depthMax)
       throw invalid(`unexpected "${delimiter}"`);
     const directive: Directive = { name, args, block: [] };
-    const added =
+    const newDirectives =
       name === 'include'
         ? resolveInclude(task, args[0]).flatMap((file) => readConfig(task, file, loadedPaths))
         : [directive];
-    for (const item of added) openBlocks.at(-1)?.push(item);
+    for (const item of newDirectives) openBlocks.at(-1)?.push(item);
     if (delimiter === '{') openBlocks.push(directive.block);
   };
   for (const token of readFile(task, path).match(

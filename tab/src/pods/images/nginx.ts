@@ -5,7 +5,7 @@ import { ProgramError } from '../system/errors.js';
 import { controlCharacters } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { compileRe2 } from '../system/regex.js';
-import { containerOf, printLines, readFile } from '../system/task.js';
+import { requireContainer, printLines, readFile } from '../system/task.js';
 import { type Directive, mainConfigPath, directivesNamed, readConfig } from './nginx-config.js';
 import { listen, requestedFile, waitForSigterm, withoutQuery } from './serve.js';
 import { errorPage, logged } from './web-servers.js';
@@ -19,7 +19,7 @@ const accessLogLengthMax = 65_536;
  */
 export const nginx: Program = (task, args) => {
   const options = new Options(args, 'v|V t T g= c= s=');
-  const container = containerOf(task);
+  const container = requireContainer(task);
   const name = `nginx/${task.env.get('NGINX_VERSION')}`;
   const printToStderr = (text: string) => printLines({ ...task, stdout: task.stderr }, [text]);
   if (options.has('v')) return printToStderr(`nginx version: ${name}`);
@@ -40,12 +40,12 @@ export const nginx: Program = (task, args) => {
     dump.join().match(/(?<=^[ \t]*)(rewrite|if|deny|auth_basic|fastcgi_pass|stream)\b/gm),
   ))
     printToStderr(`the simulated nginx ignores "${directive}"`);
-  const closers: (() => void)[] = [];
+  const listenerClosers: (() => void)[] = [];
   const load = () => {
     const http = directivesNamed(readConfig(task, path, []), 'http').flatMap(({ block }) => block);
-    for (const close of closers.splice(0)) close();
+    for (const close of listenerClosers.splice(0)) close();
     for (const port of new Set(directivesNamed(http, 'server').flatMap(portsOf))) {
-      closers.push(listen(task, port, { http: (request) => respond(task, { http, port, name }, request) }));
+      listenerClosers.push(listen(task, port, { http: (request) => respond(task, { http, port, name }, request) }));
       printToStderr(`${name} (simulated) listens on port ${port}`);
     }
   };
@@ -110,9 +110,9 @@ async function respond(
     args: entry.args.map(expand),
   }));
   const page = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
-  const added = Object.fromEntries(directivesNamed(scope, 'add_header').map(({ args }) => args));
-  const headers = { 'Content-Type': 'text/html', ...page.headers, Server: name, ...added };
-  return logged({ ...task, stdout: accessLog(task, directivesNamed(scope, 'access_log')[0]?.args[0]) }, request, {
+  const extraHeaders = Object.fromEntries(directivesNamed(scope, 'add_header').map(({ args }) => args));
+  const headers = { 'Content-Type': 'text/html', ...page.headers, Server: name, ...extraHeaders };
+  return logged({ ...task, stdout: createAccessLogWriter(task, directivesNamed(scope, 'access_log')[0]?.args[0]) }, request, {
     ...page,
     headers,
   });
@@ -122,7 +122,7 @@ async function respond(
  * Returns the access log writer. The real image symlinks the log file to stdout, so a file is written only if
  * a volume is mounted over the log directory.
  */
-function accessLog({ system: { files }, stdout }: Task, path = '/var/log/nginx/access.log'): Task['stdout'] {
+function createAccessLogWriter({ system: { files }, stdout }: Task, path = '/var/log/nginx/access.log'): Task['stdout'] {
   if (path === 'off') return () => {};
   if (!files.mounts.some((mount) => !mount.isReadOnly && path.startsWith(`${mount.path}/`))) return stdout;
   return (line) => {
@@ -152,7 +152,7 @@ async function buildResponse(
       method,
       body,
       timeoutMs: upstreamTimeoutMs,
-      agent: headers['user-agent'] ?? '',
+      userAgent: headers['user-agent'] ?? '',
     });
     return response instanceof ConnectError
       ? errorPage(response.failure === 'timeout' ? 504 : 502)

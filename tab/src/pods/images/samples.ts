@@ -4,7 +4,7 @@ import type { HttpRequest } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { containerOf, printLines } from '../system/task.js';
+import { requireContainer, printLines } from '../system/task.js';
 import { listen, waitForSigterm, withoutQuery } from './serve.js';
 import { logged } from './web-servers.js';
 
@@ -26,7 +26,7 @@ const httpProgram =
     return waitForSigterm(task);
   };
 
-export const bootcamp = httpProgram(
+export const bootcampServer = httpProgram(
   8080,
   (task) => `Hello Kubernetes bootcamp! | Running on: ${hostOf(task)} | v=${task.env.get('APP_VERSION')}\n`,
 );
@@ -49,7 +49,7 @@ export const createEchoServer = (port: number): Program =>
 
 /** Imitates registry.k8s.io/hpa-example, which uses CPU time for each request. */
 export const busyServer = httpProgram(80, (task) => {
-  containerOf(task).work(calculationCpuMs);
+  requireContainer(task).work(calculationCpuMs);
   return 'OK!';
 });
 

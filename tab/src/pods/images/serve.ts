@@ -4,7 +4,7 @@ import type { HttpRequest, Server } from '../network/contract.js';
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { diskPath } from '../system/files.js';
-import { containerOf, onAbort, pathOf } from '../system/task.js';
+import { requireContainer, onAbort, pathOf } from '../system/task.js';
 
 export const mebibyte = 2 ** 20;
 
@@ -16,7 +16,7 @@ export function listen(task: Task, port: number, server: Server): () => void {
   task.signal.throwIfAborted();
   if (!Number.isInteger(port) || port < 1 || port > 65_535)
     throw new ProgramError('the port must be a number from 1 to 65535');
-  const close = containerOf(task).listen(port, server);
+  const close = requireContainer(task).listen(port, server);
   if (close === undefined)
     throw new ProgramError(`bind() to 0.0.0.0:${port} failed (98: Address already in use)`);
   const removeAbortListener = onAbort(task.signal, close);
@@ -29,7 +29,7 @@ export function listen(task: Task, port: number, server: Server): () => void {
 /** Resolves with the exit code 0, `drainMs` after SIGTERM. */
 export function waitForSigterm(task: Task, drainMs = 0): Promise<number> {
   return new Promise((resolve) =>
-    containerOf(task).onTerminate(() => task.system.world.timers.setTimeout(() => resolve(0), drainMs)),
+    requireContainer(task).onTerminate(() => task.system.world.timers.setTimeout(() => resolve(0), drainMs)),
   );
 }
 

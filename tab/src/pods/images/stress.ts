@@ -1,13 +1,13 @@
 import type { Program } from '../system/contract.js';
 import { Options, parseNumber } from '../system/options.js';
-import { containerOf, sleep } from '../system/task.js';
+import { requireContainer, sleep } from '../system/task.js';
 
 const secondMs = 1_000;
 
 /** Imitates stress(1) by raising the simulated container's CPU and memory usage. */
 export const stress: Program = async (task, args) => {
   const options = new Options(args, 'c|cpu= m|vm= vm-bytes= vm-hang= vm-keep t|timeout=');
-  const container = containerOf(task);
+  const container = requireContainer(task);
   const workerCount = (name: string) => Math.max(0, options.number(name, 0));
   const [, amount, unit = 'B'] =
     /^(\d+)([BKMG])?$/.exec(options.text('vm-bytes')?.toUpperCase() ?? '256M') ?? [];

@@ -3,7 +3,7 @@ import type { DnsConfig } from '@kubelab/kubelet/machine';
 import type { Address, World } from '@kubelab/world';
 import { type Answer, decode, encode, RECURSION_DESIRED, type RecordType } from 'dns-packet';
 import {
-  asFailure,
+  returnConnectError,
   ConnectError,
   dropped,
   type HttpRequest,
@@ -102,7 +102,7 @@ export class NetworkClient {
       const pending = network
         .connect(world, this.#options, target)
         .then(async (server) => (await server.dns?.(query)) ?? dropped());
-      const reply = await this.#withTimeout({ timeoutMs }, target, pending).catch(asFailure);
+      const reply = await this.#withTimeout({ timeoutMs }, target, pending).catch(returnConnectError);
       if (!(reply instanceof ConnectError)) return reply;
     }
     return undefined;

@@ -67,7 +67,7 @@ export class ConnectError extends Error {
 }
 
 /** A handler for `catch` that returns a ConnectError instead of throwing it. */
-export function asFailure(error: unknown): ConnectError {
+export function returnConnectError(error: unknown): ConnectError {
   if (error instanceof ConnectError) return error;
   throw error;
 }

@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { ConnectError, dropped, keyOf, type Server, type Source, type Target } from './contract.js';
 import type { SimulatedDataPlane } from './service-plane.js';
 
-const connectMs = 1;
+const connectLatencyMs = 1;
 
 interface Socket {
   readonly server: Server;
@@ -55,7 +55,7 @@ export class PodNetwork {
 
   /** Rejects with ConnectError. Never resolves if a policy or a fault drops the connection. */
   async connect(world: World, source: Source, requested: Target): Promise<Server> {
-    await world.timers.sleep(connectMs);
+    await world.timers.sleep(connectLatencyMs);
     const target = requested.host.startsWith('127.')
       ? { ...requested, host: this.#localhostOf(source) }
       : requested;

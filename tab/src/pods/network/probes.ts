@@ -1,6 +1,6 @@
 import type { ProbeClient } from '@kubelab/kubelet/machine';
 import type { NetworkClient } from './client.js';
-import { asFailure, ConnectError } from './contract.js';
+import { returnConnectError, ConnectError } from './contract.js';
 
 /** Sends a kubelet's probes into the simulated network. No simulated server speaks TLS or gRPC. */
 export function probeClientOver(client: NetworkClient): ProbeClient {
@@ -11,19 +11,19 @@ export function probeClientOver(client: NetworkClient): ProbeClient {
       );
       const response = await client
         .request({ host, port }, { method: 'GET', path, headers }, { timeoutMs })
-        .catch(asFailure);
+        .catch(returnConnectError);
       const prefix = `Get "${isSecure ? 'https' : 'http'}://${host}:${port}${path}": `;
       if (response instanceof ConnectError) return probeFailure(response, prefix);
       if (isSecure) return { ok: false, output: `${prefix}http: server gave HTTP response to HTTPS client` };
       const ok = response.status < 400;
       return {
         ok,
-        answered: true,
+        hasResponse: true,
         output: ok ? '' : `HTTP probe failed with statuscode: ${response.status}`,
       };
     },
     tcp: async (target, timeoutMs) => {
-      const server = await client.connect(target, { timeoutMs }).catch(asFailure);
+      const server = await client.connect(target, { timeoutMs }).catch(returnConnectError);
       return server instanceof ConnectError ? probeFailure(server, '') : { ok: true, output: '' };
     },
     grpc: async ({ host, port }) => ({

@@ -34,7 +34,7 @@ export class SimulatedDataPlane implements ServicePlane {
   readonly #counter: ConnectionCounter;
   readonly #nodeIp: string;
   #listeners = new Map<string, Listener>();
-  #connections = 0;
+  #connectionCount = 0;
 
   constructor(options: DataPlaneOptions, nodeIp: string) {
     this.#options = options;
@@ -90,8 +90,8 @@ export class SimulatedDataPlane implements ServicePlane {
     const refusedBackends: Backend[] = [];
     const openedMs = this.#options.telemetry.tracer.nowMs();
     const counter = rule.isHostPort ? undefined : this.#counter;
-    this.#connections += 1;
-    const port = clientPorts.first + (this.#connections % clientPorts.count);
+    this.#connectionCount += 1;
+    const port = clientPorts.first + (this.#connectionCount % clientPorts.count);
     const trace = this.#options.hops.start(rule.service, openedMs, () => ({
       protocol: target.protocol ?? 'TCP',
       isHostPort: rule.isHostPort,
@@ -106,15 +106,15 @@ export class SimulatedDataPlane implements ServicePlane {
         throw new ConnectError(refusedBackends.length === 0 ? 'refused' : 'reset', target);
       }
       const endpoint = { ...target, host: backend.host, port: backend.port };
-      const connection = () => connectionOf(client, rule, endpoint);
-      if (!permits(connection, trace)) {
+      const getConnection = () => connectionOf(client, rule, endpoint);
+      if (!permits(getConnection, trace)) {
         trace?.tried(backend, 'denied');
         trace?.giveUp();
         counter?.add(rule.service, 'denied', openedMs);
         if (target.protocol === 'UDP') return dropped();
         throw new ConnectError('reset', target);
       }
-      await awaitLinkDelay(openLink(connection), target, () => {
+      await awaitLinkDelay(openLink(getConnection), target, () => {
         trace?.tried(backend, 'partitioned');
         trace?.giveUp();
       });
@@ -122,8 +122,8 @@ export class SimulatedDataPlane implements ServicePlane {
       trace?.tried(backend, server === undefined ? 'refused' : 'connected');
       if (server !== undefined) {
         counter?.add(rule.service, 'succeeded', openedMs);
-        balancer.connected(rule, client, backend, nowMs);
-        spans.connection(rule.service)?.(backend.name);
+        balancer.markConnected(rule, client, backend, nowMs);
+        spans.traceConnection(rule.service)?.(backend.name);
         if (trace === undefined) return server;
         trace.dialed(`${this.#nodeIp}:${port}`);
         return tracedServer(server, trace, world.timers);

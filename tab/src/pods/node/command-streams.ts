@@ -3,7 +3,7 @@ import { Pipe } from '../system/pipe.js';
 
 const encoder = new TextEncoder();
 
-async function* bytesOf(pipe: Pipe): AsyncGenerator<Uint8Array> {
+async function* encodeChunks(pipe: Pipe): AsyncGenerator<Uint8Array> {
   for await (const text of pipe) yield encoder.encode(text);
 }
 
@@ -13,7 +13,7 @@ export type OutputPipes = Readonly<Record<'stdout' | 'stderr', Pipe>>;
  * Exposes a running command as the streams of `exec` or `attach`. `killer` aborts when the client
  * disconnects.
  */
-export function commandStreams(
+export function createCommandStreams(
   stdin: Pick<Pipe, 'write' | 'end'>,
   run: (output: OutputPipes, killer: AbortController) => Promise<number>,
 ): CommandStreams {
@@ -21,8 +21,8 @@ export function commandStreams(
   const killer = new AbortController();
   const decoder = new TextDecoder();
   return {
-    stdout: bytesOf(stdout),
-    stderr: bytesOf(stderr),
+    stdout: encodeChunks(stdout),
+    stderr: encodeChunks(stderr),
     exited: run({ stdout, stderr }, killer).finally(() => {
       stdout.end();
       stderr.end();

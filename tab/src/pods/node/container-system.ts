@@ -24,7 +24,7 @@ const hostnameOf = ({ linux, name }: PodSandbox) => linux?.hostname ?? name;
  * Builds the environment in which a simulated container's programs run: the file system, network client, user
  * and available executables.
  */
-export function containerSystem(
+export function createContainerSystem(
   { node, sandbox, config, image }: ContainerDependencies,
   container: ContainerControl,
 ): System {
@@ -65,7 +65,7 @@ export function containerSystem(
     user: { uid: runAsUser, gid: runAsGroup, groups: supplementalGroups },
     programs: image.programs,
     tasks: new Set(),
-    adviceIfMissing: ' in the simulated image',
+    notFoundHint: ' in the simulated image',
   };
 }
 

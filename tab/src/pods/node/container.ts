@@ -7,16 +7,16 @@ import {
   RuntimeError,
   terminationPathAnnotation,
 } from '@kubelab/kubelet/machine';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import { ConnectError, type HttpRequest, type Server } from '../network/contract.js';
 import { type ContainerControl, nodeSize, type Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
 import { interruptible, killable, findProgram, runProgram } from '../system/task.js';
 import { Tty } from '../system/tty.js';
-import { commandStreams, type OutputPipes } from './command-streams.js';
+import { createCommandStreams, type OutputPipes } from './command-streams.js';
 import { ContainerLog } from './container-log.js';
-import { type ContainerDependencies, containerEnv, containerSystem } from './container-system.js';
+import { type ContainerDependencies, containerEnv, createContainerSystem } from './container-system.js';
 import { CpuMeter } from './cpu-meter.js';
 import { Freezer } from './freezer.js';
 
@@ -46,14 +46,14 @@ export class Container implements ContainerControl {
   readonly #dependencies: ContainerDependencies;
   readonly #lifetime = new AbortController();
   readonly #stdin: Pipe | Tty;
-  readonly #attached = new Set<OutputPipes>();
+  readonly #attachedOutputs = new Set<OutputPipes>();
   readonly #task: Task;
-  readonly #cpu: CpuMeter;
+  readonly #cpuMeter: CpuMeter;
   #memoryBytes = 0;
   #lastSample: { readonly atMs: number; readonly cpuNanoSeconds: number } | undefined;
   #openRequests = 0;
   #onTerminate: (() => void) | undefined;
-  readonly ended = aborted(this.#lifetime.signal);
+  readonly ended = waitForAbort(this.#lifetime.signal);
 
   constructor(dependencies: ContainerDependencies) {
     const { node, sandbox, config } = dependencies;
@@ -61,7 +61,7 @@ export class Container implements ContainerControl {
     const { clock } = node.world;
     this.#dependencies = dependencies;
     this.freezer = new Freezer(node.world);
-    this.#cpu = new CpuMeter(clock);
+    this.#cpuMeter = new CpuMeter(clock);
     this.log = new ContainerLog(clock);
     this.resources = config.linux?.resources;
     this.status = {
@@ -83,7 +83,7 @@ export class Container implements ContainerControl {
     this.#stdin = config.tty ? new Tty() : new Pipe();
     if (!config.stdin && !config.tty) this.#stdin.end();
     this.#task = {
-      system: containerSystem({ ...dependencies, node: { ...node, world: this.freezer.world } }, this),
+      system: createContainerSystem({ ...dependencies, node: { ...node, world: this.freezer.world } }, this),
       env: containerEnv(dependencies),
       stdin: this.#stdin,
       stdout: (text) => this.#write('stdout', text),
@@ -159,12 +159,12 @@ export class Container implements ContainerControl {
   }
 
   work(cpuMs: number): void {
-    this.#cpu.add(cpuMs);
+    this.#cpuMeter.add(cpuMs);
   }
 
   usage() {
     const { cpuQuota = 0, cpuPeriod = 1 } = this.resources ?? {};
-    const cores = Math.min(idleCores + this.#cpu.cores, cpuQuota / cpuPeriod || nodeSize.cores);
+    const cores = Math.min(idleCores + this.#cpuMeter.cores, cpuQuota / cpuPeriod || nodeSize.cores);
     return {
       name: this.status.name,
       cpuNanoCores: Math.round(cores * 1e9),
@@ -221,7 +221,7 @@ export class Container implements ContainerControl {
   exec(command: readonly string[], { tty }: { readonly tty: boolean }): CommandStreams {
     this.#assertCanExec(command);
     const stdin = tty ? new Tty() : new Pipe();
-    return commandStreams(stdin, ({ stdout, stderr }, killer) =>
+    return createCommandStreams(stdin, ({ stdout, stderr }, killer) =>
       this.#run(command, { stdin, stdout: stdout.write, stderr: (tty ? stdout : stderr).write }, killer),
     );
   }
@@ -229,7 +229,7 @@ export class Container implements ContainerControl {
   async execSync(command: readonly string[], timeoutMs: number): Promise<ExecResult> {
     this.#assertCanExec(command);
     const result = { output: '', timedOut: false };
-    const collect = (text: string) => {
+    const collectOutput = (text: string) => {
       result.output = (result.output + text).slice(0, messageLengthMax);
     };
     const killer = new AbortController();
@@ -239,7 +239,7 @@ export class Container implements ContainerControl {
     }, timeoutMs);
     const exitCode = await this.#run(
       command,
-      { stdin: Pipe.of(''), stdout: collect, stderr: collect },
+      { stdin: Pipe.of(''), stdout: collectOutput, stderr: collectOutput },
       killer,
     );
     timer.cancel();
@@ -251,14 +251,14 @@ export class Container implements ContainerControl {
     // A terminal stays open for the next client.
     const input =
       stdin instanceof Tty ? { write: (text: string) => stdin.write(text), end: () => {} } : stdin;
-    return commandStreams(input, async (output, killer) => {
+    return createCommandStreams(input, async (output, killer) => {
       // Replays recent output, because a simulated program prints before `kubectl run -i` has attached.
       for (const { stream, text } of this.log.lines.slice(-replayedLinesMax))
         output[stream].write(`${text}\n`);
       output.stdout.write(this.log.unfinished);
-      this.#attached.add(output);
-      await Promise.race([this.ended, aborted(killer.signal)]);
-      this.#attached.delete(output);
+      this.#attachedOutputs.add(output);
+      await Promise.race([this.ended, waitForAbort(killer.signal)]);
+      this.#attachedOutputs.delete(output);
       return this.status.exitCode;
     });
   }
@@ -272,7 +272,7 @@ export class Container implements ContainerControl {
   #write(stream: 'stdout' | 'stderr', text: string): void {
     if (!this.isRunning) return;
     this.log.write(stream, text);
-    for (const output of this.#attached) output[stream].write(text);
+    for (const output of this.#attachedOutputs) output[stream].write(text);
   }
 
   #notFoundMessage([name = '']: readonly string[]): string | undefined {

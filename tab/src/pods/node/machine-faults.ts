@@ -22,7 +22,7 @@ export class MachineFaults implements FaultableNode {
     machine.network.addFilter((source, target) => this.#drops(source, target));
   }
 
-  boot(): void {
+  powerOn(): void {
     this.set(this.#faults.filter(({ fault }) => fault.action !== 'powerOff'));
   }
 
@@ -84,15 +84,15 @@ export class MachineFaults implements FaultableNode {
       if (fault.action === 'freeze') return false;
       const { pods, peers } = fault.action === 'cut' ? fault : {};
       const isPeer = (host: string, peerPort?: number) =>
-        peers?.some(({ range, port = peerPort }) => port === peerPort && contains(range, host)) ?? true;
-      const crosses = (ranges: readonly string[]) => {
+        peers?.some(({ range, port = peerPort }) => port === peerPort && rangeContains(range, host)) ?? true;
+      const crossesBoundary = (ranges: readonly string[]) => {
         const [leaves, enters] = [source, target.host].map((host) =>
-          ranges.some((range) => contains(range, host)),
+          ranges.some((range) => rangeContains(range, host)),
         );
         return leaves !== enters && (leaves ? isPeer(target.host, target.port) : isPeer(source));
       };
       return (
-        pods?.some((uid) => crosses([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crosses(this.#ranges)
+        pods?.some((uid) => crossesBoundary([this.#machine.sandboxes.get(uid)?.ip ?? ''])) ?? crossesBoundary(this.#ranges)
       );
     });
     if (hit !== undefined) hit.hits += 1;
@@ -100,7 +100,7 @@ export class MachineFaults implements FaultableNode {
   }
 }
 
-function contains(range: string, host: string): boolean {
+function rangeContains(range: string, host: string): boolean {
   const cidr = parseCidr(range);
   const address = parseIp(host);
   return range === host || (cidr !== undefined && address !== undefined && containsIp(cidr, address));

@@ -4,13 +4,13 @@ import { calculate } from '../sh/arithmetic.js';
 import { testHolds } from '../sh/conditions.js';
 import { interact } from '../sh/interactive.js';
 import { Interpreter } from '../sh/interpreter.js';
-import { assign, type ShellOption, takeOptions } from '../sh/state.js';
+import { assignVariable, type ShellOption, takeOptions } from '../sh/state.js';
 import type { Program } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
 import {
-  containerOf,
+  requireContainer,
   forever,
   killable,
   printLines,
@@ -58,7 +58,7 @@ const sh: Program = async (task, args) => {
 
 const test: Program = (task, args) => (testHolds(task, args) ? 0 : 1);
 
-const bracket: Program = (task, args) => {
+const bracketTest: Program = (task, args) => {
   if (args.at(-1) !== ']') throw new ProgramError('missing ]', 2);
   return test(task, args.slice(0, -1));
 };
@@ -76,7 +76,7 @@ const expr: Program = (task, args) => {
 
 const env: Program = (task, args) => {
   const command = [...args];
-  while (command[0]?.includes('=')) assign(task, command.shift() ?? '');
+  while (command[0]?.includes('=')) assignVariable(task, command.shift() ?? '');
   if (command.length > 0) return runProgram(task, command);
   return printLines(
     task,
@@ -150,7 +150,7 @@ const hostname: Program = async (task, args) => {
 
 export const kill: Program = (task, args) => {
   if (!/^(-(15|TERM) )?1$/.test(args.join(' '))) throw new ProgramError("only 'kill 1' is simulated");
-  containerOf(task).terminate();
+  requireContainer(task).terminate();
   return 0;
 };
 
@@ -173,6 +173,6 @@ export const basicPrograms: Readonly<Record<string, Program>> = {
   hostname,
   expr,
   test,
-  '[': bracket,
+  '[': bracketTest,
   yes: (task, [text = 'y']) => sh(task, ['-c', 'while :; do echo "$0"; done', text]),
 };

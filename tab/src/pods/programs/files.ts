@@ -80,7 +80,7 @@ const find: Program = (task, args) => {
  * Implements chmod and chown. Simulated files have neither modes nor owners, so only their existence is
  * checked.
  */
-const changeMode: Program = (task, args) => {
+const ignoreModeChange: Program = (task, args) => {
   for (const name of args.filter((word) => word !== '-R').slice(1)) requirePath(task, name);
   return 0;
 };
@@ -120,7 +120,7 @@ const rm: Program = (task, args) => {
   return 0;
 };
 
-function copy(
+function copyOrMove(
   task: Task,
   args: readonly string[],
   { removesSource }: { readonly removesSource: boolean },
@@ -176,15 +176,15 @@ export const filePrograms: Readonly<Record<string, Program>> = {
   find,
   rmdir,
   du,
-  chmod: changeMode,
-  chown: changeMode,
+  chmod: ignoreModeChange,
+  chown: ignoreModeChange,
   basename: (task, [path = '', suffix]) =>
     printLines(task, [baseName(suffix && path.endsWith(suffix) ? path.slice(0, -suffix.length) : path)]),
   dirname: (task, [path = '']) =>
     printLines(task, [path.includes('/') ? path.slice(0, path.lastIndexOf('/')) || '/' : '.']),
   rm,
-  cp: (task, args) => copy(task, args, { removesSource: false }),
-  mv: (task, args) => copy(task, args, { removesSource: true }),
+  cp: (task, args) => copyOrMove(task, args, { removesSource: false }),
+  mv: (task, args) => copyOrMove(task, args, { removesSource: true }),
   touch,
   mkdir,
   tee,

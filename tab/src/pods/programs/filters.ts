@@ -9,9 +9,9 @@ import { unescaped } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
 import { inputOf, printLines } from '../system/task.js';
-import { allLines } from './text.js';
+import { readAllLines } from './text.js';
 
-const classes = new Map(
+const characterClasses = new Map(
   Object.entries({
     lower: 'a-z',
     upper: 'A-Z',
@@ -30,7 +30,7 @@ function expandCharacterSet(set = ''): string[] {
     ).join('');
   return [
     ...unescaped(set)
-      .replace(/\[:(\w+):\]/g, (className, name: string) => classes.get(name) ?? className)
+      .replace(/\[:(\w+):\]/g, (className, name: string) => characterClasses.get(name) ?? className)
       .replace(/([\t-~])-([\t-~])/g, range),
   ];
 }
@@ -79,7 +79,7 @@ export function formatTable(rows: readonly (readonly string[])[]): string[] {
 const column: Program = async (task, args) => {
   const options = new Options(args, 't s=');
   if (!options.has('t')) throw new ProgramError("only 'column -t' is simulated");
-  const lines = (await allLines(task, options.positionals)).filter((line) => line.trim() !== '');
+  const lines = (await readAllLines(task, options.positionals)).filter((line) => line.trim() !== '');
   return printLines(task, formatTable(lines.map((line) => line.trim().split(options.text('s') ?? /\s+/))));
 };
 
@@ -87,7 +87,7 @@ const paste: Program = async (task, args) => {
   const options = new Options(args, 's d=');
   if (!options.has('s')) throw new ProgramError("only 'paste -s' is simulated");
   return printLines(task, [
-    (await allLines(task, options.positionals)).join(unescaped(options.text('d') ?? '\t').charAt(0)),
+    (await readAllLines(task, options.positionals)).join(unescaped(options.text('d') ?? '\t').charAt(0)),
   ]);
 };
 
@@ -116,9 +116,9 @@ const envsubst: Program = async (task, [shellFormat]) => {
 const lineFilter =
   (transform: (lines: string[]) => string[]): Program =>
   async (task, args) =>
-    printLines(task, transform(await allLines(task, new Options(args, '').positionals)));
+    printLines(task, transform(await readAllLines(task, new Options(args, '').positionals)));
 
-const checksum =
+const createChecksumProgram =
   (hash: (bytes: Uint8Array) => Uint8Array): Program =>
   async (task, args) => {
     for (const name of args.length > 0 ? args : ['-']) {
@@ -136,6 +136,6 @@ export const filters: Readonly<Record<string, Program>> = {
   envsubst,
   tac: lineFilter((lines) => lines.reverse()),
   rev: lineFilter((lines) => lines.map((line) => [...line].reverse().join(''))),
-  md5sum: checksum(md5),
-  sha256sum: checksum(sha256),
+  md5sum: createChecksumProgram(md5),
+  sha256sum: createChecksumProgram(sha256),
 };

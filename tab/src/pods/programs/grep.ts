@@ -29,7 +29,7 @@ function patternOf(options: Options) {
  * how many lines of trailing context remain to be printed.
  */
 function createPrinter(task: Task, options: Options, label: readonly string[]) {
-  const context = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
+  const contextSize = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
   const leadingContext: string[] = [];
   let lineNumber = 0;
   let lastPrintedLine = 0;
@@ -43,13 +43,13 @@ function createPrinter(task: Task, options: Options, label: readonly string[]) {
       if (
         lastPrintedLine > 0 &&
         lineNumber - leadingContext.length > lastPrintedLine + 1 &&
-        context('A') + context('B') > 0
+        contextSize('A') + contextSize('B') > 0
       )
         task.stdout('--\n');
       printLines(task, [...leadingContext.splice(0), ...outputLines]);
       lastPrintedLine = lineNumber;
-    } else if (leadingContext.push(...outputLines) > context('B')) leadingContext.shift();
-    afterContextLeft = isMatch ? context('A') : afterContextLeft - 1;
+    } else if (leadingContext.push(...outputLines) > contextSize('B')) leadingContext.shift();
+    afterContextLeft = isMatch ? contextSize('A') : afterContextLeft - 1;
     return afterContextLeft;
   };
 }
@@ -84,12 +84,12 @@ export const grep: Program = async (task, args) => {
     }
     return matches;
   };
-  let code = 1;
+  let exitCode = 1;
   for (const name of fileNames) {
     const label = showsNames ? [name] : [];
     const matches = await search(name, label);
     if (options.has('c')) printLines(task, [[...label, matches].join(':')]);
-    if (matches > 0) code = printLines(task, options.has('l') ? [name] : []);
+    if (matches > 0) exitCode = printLines(task, options.has('l') ? [name] : []);
   }
-  return code;
+  return exitCode;
 };

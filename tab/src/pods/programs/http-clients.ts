@@ -1,6 +1,6 @@
 // The `curl` and `wget` commands of the simulated shell. They send requests over the simulated pod network.
 
-import { asFailure, ConnectError, type Failure, type HttpResponse } from '../network/contract.js';
+import { returnConnectError, ConnectError, type Failure, type HttpResponse } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
@@ -29,7 +29,7 @@ export const statusText = (status: number): string => `${status} ${reasons.get(s
 interface FetchOptions {
   readonly url: string | undefined;
   readonly timeoutMs: number;
-  readonly agent: string;
+  readonly userAgent: string;
   readonly method?: string;
   readonly body?: string | undefined;
   /** `Name: value` */
@@ -47,7 +47,7 @@ export function parseUrl(url: string) {
 
 export function fetchUrl(
   task: Task,
-  { url = '', timeoutMs, agent, method = 'GET', headers = [], body }: FetchOptions,
+  { url = '', timeoutMs, userAgent, method = 'GET', headers = [], body }: FetchOptions,
 ): Promise<HttpResponse | ConnectError> {
   if (url.startsWith('https:'))
     throw new ProgramError('the simulated network has no HTTPS and no internet access');
@@ -56,7 +56,7 @@ export function fetchUrl(
   const { host, port, path } = target;
   const headerLines = [
     `host: ${port === 80 ? host : `${host}:${port}`}`,
-    `user-agent: ${agent}`,
+    `user-agent: ${userAgent}`,
     'accept: */*',
     ...headers,
   ];
@@ -64,7 +64,7 @@ export function fetchUrl(
     .map((line) => line.split(':'))
     .map(([name = '', ...value]) => [name.toLowerCase(), value.join(':').trim()]);
   const request = { method, path, body, headers: Object.fromEntries(entries) };
-  return task.system.client.request(target, request, { timeoutMs, signal: task.signal }).catch(asFailure);
+  return task.system.client.request(target, request, { timeoutMs, signal: task.signal }).catch(returnConnectError);
 }
 
 /** Returns the last redirect response if the redirect limit is reached. */
@@ -96,7 +96,7 @@ function save(task: Task, name: string, text: string): void {
   else task.system.files.write(pathOf(task, name), text);
 }
 
-function curlFailure(
+function describeCurlFailure(
   { failure, target: { host, port } }: ConnectError,
   timeoutMs: number,
 ): readonly [code: number, text: string] {
@@ -126,7 +126,7 @@ const curl: Program = async (task, args) => {
     url: options.positionals[0],
     body: data?.startsWith('@') ? await readAllText(inputOf(task, [data.slice(1)])) : data,
     timeoutMs,
-    agent: options.text('A') ?? 'curl/8',
+    userAgent: options.text('A') ?? 'curl/8',
     method,
     headers: options.all('H'),
   });
@@ -138,7 +138,7 @@ const curl: Program = async (task, args) => {
     task.stdout(summary.replaceAll('\\n', '\n'));
     return code;
   };
-  if (response instanceof ConnectError) return finish(0, ...curlFailure(response, timeoutMs));
+  if (response instanceof ConnectError) return finish(0, ...describeCurlFailure(response, timeoutMs));
   const { status, body } = response;
   if (options.has('v')) task.stderr(formatResponseHead(response).replace(/^(?=.)/gm, '< '));
   if (options.has('f') && status >= 400)
@@ -158,7 +158,7 @@ const wget: Program = async (task, args) => {
   const response = await fetchWithRedirects(task, {
     url,
     timeoutMs,
-    agent: 'Wget',
+    userAgent: 'Wget',
     headers: options.all('header'),
   });
   if (response instanceof ConnectError) {

@@ -21,14 +21,14 @@ const passedSwitches = ['c', 's', 'n', 'e', 'S', 'R'];
 const jqOptions =
   'r|raw-output j|join-output c|compact-output s|slurp n|null-input e|exit-status S|sort-keys R|raw-input M|C';
 /** The cached WebAssembly module. Each invocation creates a new instance, so no state is shared. */
-let compiled: object | undefined;
+let compiledModule: object | undefined;
 
 /** Runs the real jq. It is compiled synchronously, so that no virtual time passes. */
 async function evaluate(task: Task, filter: string, { input, flags }: { input: string; flags: string[] }) {
   const program = await loadJq({
     instantiateWasm: (imports, done) => {
-      compiled ??= new WebAssembly.Module(jqBinary());
-      done(new WebAssembly.Instance(compiled, imports), compiled);
+      compiledModule ??= new WebAssembly.Module(jqBinary());
+      done(new WebAssembly.Instance(compiledModule, imports), compiledModule);
     },
   });
   // The clock, the time zone and the environment must come from the simulation, not from the browser, to keep
@@ -85,19 +85,19 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
     .split(/^---\s*$/m)
     .filter((text) => text.trim() !== '');
   const isJson = options.text('o')?.includes('j') === true;
-  const input = documents.map(asJson).join('\n');
+  const input = documents.map(yamlToJson).join('\n');
   const { lines, exitCode } = await evaluate(task, filter, { input, flags: isJson ? [] : ['-c'] });
-  const asYaml = (line: string, at: number) =>
+  const jsonToYaml = (line: string, at: number) =>
     line.startsWith('"')
       ? JSON.parse(line)
       : `${at > 0 && line.startsWith('{') ? '---\n' : ''}${yamlOutput(parseExact(line))}`;
-  const text = (isJson ? lines : lines.map(asYaml)).map((piece) => `${piece}\n`).join('');
+  const text = (isJson ? lines : lines.map(jsonToYaml)).map((piece) => `${piece}\n`).join('');
   if (!options.has('i')) task.stdout(text);
   else if (exitCode === 0) files.write(pathOf(task, fileNames[0] ?? ''), text);
   return exitCode;
 }
 
-function asJson(document: string): string {
+function yamlToJson(document: string): string {
   try {
     return jsonText(parseYaml(document) ?? null);
   } catch (error) {

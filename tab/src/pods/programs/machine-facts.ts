@@ -4,7 +4,7 @@ import type { Program, Task } from '../system/contract.js';
 import { nodeSize } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
-import { containerOf, pathOf, printLines, findProgram } from '../system/task.js';
+import { requireContainer, pathOf, printLines, findProgram } from '../system/task.js';
 import { formatTable } from './filters.js';
 
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
@@ -43,7 +43,7 @@ const ps: Program = (task) => {
 
 /** Prints once, as `top -bn1` does. */
 const top: Program = (task) => {
-  const { cpuNanoCores, memoryBytes } = containerOf(task).usage();
+  const { cpuNanoCores, memoryBytes } = requireContainer(task).usage();
   task.stdout(`Mem: ${Math.round(memoryBytes / 1_024)}K used\nCPU: ${Math.round(cpuNanoCores / 1e7)}%\n`);
   return ps(task, []);
 };
@@ -51,7 +51,7 @@ const top: Program = (task) => {
 /** Reports the node's memory as the total, and this container's memory as used. */
 const free: Program = (task, args) => {
   const options = new Options(args, 'm h');
-  const [total, used] = [nodeSize.memoryBytes, containerOf(task).usage().memoryBytes];
+  const [total, used] = [nodeSize.memoryBytes, requireContainer(task).usage().memoryBytes];
   const formatBytes = (bytes: number) =>
     `${Math.round(bytes / 2 ** (args.length > 0 ? 20 : 10))}${options.has('h') ? 'Mi' : ''}`;
   return printLines(
@@ -102,7 +102,7 @@ const ip: Program = (task, args) => {
 
 const netstat: Program = (task, args) => {
   const options = new Options(args, 'a l n p t u');
-  const ports = options.has('u') && !options.has('t') ? [] : [...containerOf(task).ports];
+  const ports = options.has('u') && !options.has('t') ? [] : [...requireContainer(task).ports];
   return printLines(
     task,
     formatTable([

@@ -2,7 +2,7 @@
 
 import { isIP } from '@kubelab/api';
 import type { Answer } from 'dns-packet';
-import { asFailure, ConnectError } from '../network/contract.js';
+import { returnConnectError, ConnectError } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';
@@ -96,7 +96,7 @@ const dig: Program = async (task, args) => {
   );
 };
 
-async function addressesOf(task: Task, name = ''): Promise<{ name: string; data: string }[]> {
+async function resolveAddresses(task: Task, name = ''): Promise<{ name: string; data: string }[]> {
   if (isIP(name) !== 0 || name === 'localhost')
     return [{ name, data: name.replace('localhost', '127.0.0.1') }];
   const lookup = await task.system.client.lookup(name, 'A');
@@ -114,7 +114,7 @@ async function addressesOf(task: Task, name = ''): Promise<{ name: string; data:
 const ping: Program = async (task, args) => {
   const options = new Options(args, 'c= W=');
   const { client, world } = task.system;
-  const host = (await addressesOf(task, options.positionals[0]))[0]?.data ?? '';
+  const host = (await resolveAddresses(task, options.positionals[0]))[0]?.data ?? '';
   // As in BusyBox, a count of 0 means no limit.
   const count = options.number('c', 0) || Number.POSITIVE_INFINITY;
   task.stdout(`PING ${options.positionals[0]} (${host}): 56 data bytes\n`);
@@ -123,7 +123,7 @@ const ping: Program = async (task, args) => {
     if (sent > 0) await sleep(task, 1_000);
     const sentMs = world.clock.monotonicMs();
     const connectOptions = { timeoutMs: options.number('W', 1) * 1000, signal: task.signal };
-    const result = await client.connect({ host, port: 0 }, connectOptions).catch(asFailure);
+    const result = await client.connect({ host, port: 0 }, connectOptions).catch(returnConnectError);
     if (!pingableAddress.test(host) || (result instanceof ConnectError && result.failure !== 'refused'))
       continue;
     received += 1;
@@ -146,7 +146,7 @@ const nc: Program = async (task, args) => {
   const connectOptions = { timeoutMs: options.number('w', 10) * 1000, signal: task.signal };
   const server = await task.system.client
     .connect({ host, port: parseNumber(port) }, connectOptions)
-    .catch(asFailure);
+    .catch(returnConnectError);
   const failure = server instanceof ConnectError ? server.failure : undefined;
   if (failure === 'noName' || failure === 'noDns') throw new ProgramError(`bad address '${host}'`);
   const failureMessages = {
@@ -169,13 +169,13 @@ export const networkTools: Readonly<Record<string, Program>> = {
   host: async (task, [hostname]) =>
     printLines(
       task,
-      (await addressesOf(task, hostname)).map(({ name, data }) => `${name} has address ${data}`),
+      (await resolveAddresses(task, hostname)).map(({ name, data }) => `${name} has address ${data}`),
     ),
   getent: async (task, [table = '', hostname]) => {
     if (!table.includes('hosts')) throw new ProgramError("only 'getent hosts NAME' is simulated");
     return printLines(
       task,
-      (await addressesOf(task, hostname)).map(({ name, data }) => `${data.padEnd(15)} ${name}`),
+      (await resolveAddresses(task, hostname)).map(({ name, data }) => `${data.padEnd(15)} ${name}`),
     );
   },
 };

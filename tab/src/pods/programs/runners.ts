@@ -17,10 +17,10 @@ const watch: Program = async (task, args) => {
   const intervalSeconds = Math.max(watchSecondsMin, options.number('n', 2));
   for (;;) {
     let text = options.has('t') ? '' : `Every ${intervalSeconds.toFixed(1)}s: ${command}\n\n`;
-    const collect = (piece: string) => {
+    const collectOutput = (piece: string) => {
       text = checkLength(text + piece);
     };
-    await runProgram({ ...task, stdin: Pipe.of(''), stdout: collect, stderr: collect }, [
+    await runProgram({ ...task, stdin: Pipe.of(''), stdout: collectOutput, stderr: collectOutput }, [
       'sh',
       '-c',
       command,
@@ -37,7 +37,7 @@ const clear: Program = ({ stdin }) => {
 };
 
 /** Splits the input of xargs into one argument list per invocation. */
-function batchesOf(input: string, options: Options): string[][] {
+function splitIntoBatches(input: string, options: Options): string[][] {
   const wordsOf = (text: string) =>
     (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
       word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'),
@@ -56,23 +56,23 @@ const xargs: Program = async (task, args) => {
   const options = new Options(args, 'r|no-run-if-empty t i 0 n= L= I= d= P=', { endAtWord: true });
   const words = options.positionals.length > 0 ? options.positionals : ['echo'];
   const marker = options.has('i') ? '{}' : options.text('I');
-  let code = 0;
-  for (const batch of batchesOf(await readAllText(task.stdin), options)) {
+  let exitCode = 0;
+  for (const batch of splitIntoBatches(await readAllText(task.stdin), options)) {
     const command = marker
       ? words.map((word) => word.split(marker).join(batch.join(' ')))
       : [...words, ...batch];
     if (options.has('t')) task.stderr(`${command.join(' ')}\n`);
-    if ((await runProgram({ ...task, stdin: Pipe.of('') }, command)) !== 0) code = failedCommandCode;
+    if ((await runProgram({ ...task, stdin: Pipe.of('') }, command)) !== 0) exitCode = failedCommandCode;
   }
-  return code;
+  return exitCode;
 };
 
 const time: Program = async (task, command) => {
   const { clock } = task.system.world;
   const startedMs = clock.monotonicMs();
-  const code = await runProgram(task, command);
+  const exitCode = await runProgram(task, command);
   task.stderr(`real\t${((clock.monotonicMs() - startedMs) / 1000).toFixed(3)}s\n`);
-  return code;
+  return exitCode;
 };
 
 const which: Program = (task, names) => {

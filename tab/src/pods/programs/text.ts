@@ -9,7 +9,7 @@ import { grep } from './grep.js';
 
 const followMs = 1_000;
 
-export async function allLines(task: Task, names: readonly string[]): Promise<string[]> {
+export async function readAllLines(task: Task, names: readonly string[]): Promise<string[]> {
   const text = await readAllText(inputOf(task, names));
   return text === '' ? [] : text.replace(/\n$/, '').split('\n');
 }
@@ -25,7 +25,7 @@ const head: Program = async (task, args) => {
     return 0;
   }
   let remainingLines = options.number('n', 10);
-  if (remainingLines < 0) return printLines(task, (await allLines(task, options.positionals)).slice(0, remainingLines));
+  if (remainingLines < 0) return printLines(task, (await readAllLines(task, options.positionals)).slice(0, remainingLines));
   for await (const line of linesOf(inputOf(task, options.positionals))) {
     if (remainingLines > 0) printLines(task, [line]);
     remainingLines -= 1;
@@ -38,7 +38,7 @@ const tail: Program = async (task, args) => {
   const options = new Options(withCount(args), 'n= f F');
   const [name] = options.positionals;
   const readContent = () => task.system.files.read(pathOf(task, name ?? ''));
-  const lines = options.has('F') && readContent() === undefined ? [] : await allLines(task, options.positionals);
+  const lines = options.has('F') && readContent() === undefined ? [] : await readAllLines(task, options.positionals);
   const count = options.number('n', 10);
   printLines(
     task,
@@ -70,22 +70,22 @@ const sort: Program = async (task, args) => {
   const options = new Options(args, 'n|numeric|numeric-sort h V f r|reverse u k|key= t=');
   const flags = ['n', 'h', 'V', 'f', 'r'].filter((name) => options.has(name)).join('');
   const comparators = (options.has('k') ? options.all('k') : ['']).map((key) =>
-    comparatorFor(key, flags, options.text('t')),
+    createComparator(key, flags, options.text('t')),
   );
-  const byKeys = (a: string, b: string) =>
+  const compareByKeys = (a: string, b: string) =>
     comparators.reduce((result, compare) => result || compare(a, b), 0);
-  const tieBreaker = comparatorFor('', options.has('r') ? 'r' : '', undefined);
-  const lines = (await allLines(task, options.positionals)).sort(
-    (a, b) => byKeys(a, b) || (options.has('u') ? 0 : tieBreaker(a, b)),
+  const tieBreaker = createComparator('', options.has('r') ? 'r' : '', undefined);
+  const lines = (await readAllLines(task, options.positionals)).sort(
+    (a, b) => compareByKeys(a, b) || (options.has('u') ? 0 : tieBreaker(a, b)),
   );
   return printLines(
     task,
-    lines.filter((line, at) => !options.has('u') || at === 0 || byKeys(line, lines[at - 1] ?? '') !== 0),
+    lines.filter((line, at) => !options.has('u') || at === 0 || compareByKeys(line, lines[at - 1] ?? '') !== 0),
   );
 };
 
 /** `key` is like `2,3nr`, or empty for the whole line. */
-function comparatorFor(key: string, commonFlags: string, separator: string | undefined) {
+function createComparator(key: string, commonFlags: string, separator: string | undefined) {
   const [first, last] = key.match(/\d+/g)?.map(Number) ?? [];
   const flags = key.replace(/[\d,]/g, '') || commonFlags;
   const sortKey = (line: string) => {
@@ -103,7 +103,7 @@ function comparatorFor(key: string, commonFlags: string, separator: string | und
 const uniq: Program = async (task, args) => {
   const options = new Options(args, 'c d u');
   const groups: { readonly line: string; count: number }[] = [];
-  for (const line of await allLines(task, options.positionals)) {
+  for (const line of await readAllLines(task, options.positionals)) {
     const last = groups.at(-1);
     if (last?.line === line) last.count += 1;
     else groups.push({ line, count: 1 });

@@ -64,16 +64,16 @@ function divisor(value: bigint): bigint {
   return value;
 }
 
-function apply(operator: string, left: bigint, right: bigint): bigint {
+function applyOperator(operator: string, left: bigint, right: bigint): bigint {
   const operation = operations.get(operator);
   if (operation === undefined) throw new Error(`expected a binary operator, got ${operator}`);
   return BigInt.asIntN(64, BigInt(operation(left, right)));
 }
 
-function combine(operator: string, left: Expression, right: Expression): Expression {
+function binaryExpression(operator: string, left: Expression, right: Expression): Expression {
   if (operator === '&&') return () => BigInt(left() !== 0n && right() !== 0n);
   if (operator === '||') return () => BigInt(left() !== 0n || right() !== 0n);
-  return () => apply(operator, left(), right());
+  return () => applyOperator(operator, left(), right());
 }
 
 class Parser {
@@ -86,35 +86,35 @@ class Parser {
   }
 
   whole(): Expression {
-    const expression = this.#assignment();
+    const expression = this.#parseAssignment();
     if (this.#tokens.length > 0) throw this.#unexpected();
     return expression;
   }
 
-  #assignment(): Expression {
+  #parseAssignment(): Expression {
     const [name = '', operator = ''] = this.#tokens;
-    if (!variableName.test(name) || !/^[-+*/%]?=$/.test(operator)) return this.#conditional();
+    if (!variableName.test(name) || !/^[-+*/%]?=$/.test(operator)) return this.#parseConditional();
     this.#tokens.splice(0, 2);
-    const right = this.#assignment();
-    const value = operator === '=' ? right : combine(operator.charAt(0), () => this.#readVariable(name), right);
+    const right = this.#parseAssignment();
+    const value = operator === '=' ? right : binaryExpression(operator.charAt(0), () => this.#readVariable(name), right);
     return () => this.#writeVariable(name, value());
   }
 
-  #conditional(): Expression {
-    const condition = this.#binary(0);
+  #parseConditional(): Expression {
+    const condition = this.#parseBinary(0);
     if (this.#take(['?']) === undefined) return condition;
-    const ifTrue = this.#assignment();
+    const ifTrue = this.#parseAssignment();
     this.#expect(':');
-    const ifFalse = this.#conditional();
+    const ifFalse = this.#parseConditional();
     return () => (condition() !== 0n ? ifTrue() : ifFalse());
   }
 
-  #binary(level: number): Expression {
+  #parseBinary(level: number): Expression {
     const operators = precedence[level];
     if (operators === undefined) return this.#unary();
-    let left = this.#binary(level + 1);
+    let left = this.#parseBinary(level + 1);
     for (let operator = this.#take(operators); operator !== undefined; operator = this.#take(operators)) {
-      left = combine(operator, left, this.#binary(level + 1));
+      left = binaryExpression(operator, left, this.#parseBinary(level + 1));
     }
     return left;
   }
@@ -122,9 +122,9 @@ class Parser {
   #unary(): Expression {
     const operator = this.#take(['-', '+', '!']);
     // Evaluates `-x` as `0 - x`, and `!x` as `0 == x`.
-    if (operator !== undefined) return combine(operator === '!' ? '==' : operator, () => 0n, this.#unary());
+    if (operator !== undefined) return binaryExpression(operator === '!' ? '==' : operator, () => 0n, this.#unary());
     if (this.#take(['(']) !== undefined) {
-      const inner = this.#assignment();
+      const inner = this.#parseAssignment();
       this.#expect(')');
       return inner;
     }
@@ -140,7 +140,7 @@ class Parser {
     return () => {
       const oldValue = this.#readVariable(token);
       if (stepOperator === undefined) return oldValue;
-      const newValue = this.#writeVariable(token, apply(stepOperator.charAt(0), oldValue, 1n));
+      const newValue = this.#writeVariable(token, applyOperator(stepOperator.charAt(0), oldValue, 1n));
       return prefix === undefined ? oldValue : newValue;
     };
   }

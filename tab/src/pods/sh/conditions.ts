@@ -25,11 +25,11 @@ const binaryOperator = /^([=!]?=|[<>]|-([ao]|eq|ne|l[te]|g[te]|[no]t|ef))$/;
 export function testHolds(task: Task, args: readonly string[]): boolean {
   const [first = '', second = '', third = ''] = args;
   if (args.length < 2) return first !== '';
-  if (args.length === 3 && binaryOperator.test(second)) return binaryTestHolds(first, second, third);
+  if (args.length === 3 && binaryOperator.test(second)) return evaluateBinaryTest(first, second, third);
   if (first === '!' && args.length <= 4) return !testHolds(task, args.slice(1));
   if (args.length === 2 && /^-[A-Za-z]$/.test(first)) return unaryHolds(task, first, second);
-  const combining = args.find((word) => ['-a', '-o', '(', '!'].includes(word));
-  if (combining !== undefined) throw new UnsupportedError(`combining tests with ${combining}; use && or ||`);
+  const logicalOperator = args.find((word) => ['-a', '-o', '(', '!'].includes(word));
+  if (logicalOperator !== undefined) throw new UnsupportedError(`combining tests with ${logicalOperator}; use && or ||`);
   if (args.length > 3) throw new ProgramError('too many arguments', 2);
   throw new ProgramError(
     args.length === 2 ? `${first}: unary operator expected` : `${second}: binary operator expected`,
@@ -37,7 +37,7 @@ export function testHolds(task: Task, args: readonly string[]): boolean {
   );
 }
 
-function binaryTestHolds(left: string, operator: string, right: string): boolean {
+function evaluateBinaryTest(left: string, operator: string, right: string): boolean {
   if (operator.endsWith('=')) return (left === right) !== (operator === '!=');
   return integerComparison(operator)(decimalInteger(left), decimalInteger(right));
 }
@@ -78,26 +78,26 @@ function unaryHolds(task: Task, operator: string, operand: string): boolean {
 }
 
 /** Evaluates `[[ ... ]]`. */
-export async function conditionHolds(task: Task, condition: Condition, shell: Expansions): Promise<boolean> {
+export async function evaluateCondition(task: Task, condition: Condition, shell: Expansions): Promise<boolean> {
   switch (condition.kind) {
     case '&&':
     case '||': {
       const decisive = condition.kind === '||';
       for (const operand of condition.operands) {
-        if ((await conditionHolds(task, operand, shell)) === decisive) return decisive;
+        if ((await evaluateCondition(task, operand, shell)) === decisive) return decisive;
       }
       return !decisive;
     }
     case 'not':
-      return !(await conditionHolds(task, condition.operand, shell));
+      return !(await evaluateCondition(task, condition.operand, shell));
     case 'unary':
       return unaryHolds(task, condition.operator, await expandText(condition.word, shell));
     case 'binary':
-      return comparisonHolds(condition, shell);
+      return evaluateComparison(condition, shell);
   }
 }
 
-async function comparisonHolds(
+async function evaluateComparison(
   { left, operator, right }: Extract<Condition, { kind: 'binary' }>,
   shell: Expansions,
 ): Promise<boolean> {

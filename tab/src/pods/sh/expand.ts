@@ -88,9 +88,9 @@ export async function expandPieces(word: Word, shell: Expansions): Promise<Piece
   const pieces: Piece[] = [];
   let text = '';
   for (const part of expandTilde(word, homeFolder(shell))) {
-    const added = await expandPart(part, shell);
-    text = checkLength(text + joinPieces(added));
-    pieces.push(...added);
+    const newPieces = await expandPart(part, shell);
+    text = checkLength(text + joinPieces(newPieces));
+    pieces.push(...newPieces);
   }
   return pieces;
 }

@@ -1,12 +1,12 @@
 import type { Task } from '../system/contract.js';
 import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
 import { Pipe } from '../system/pipe.js';
-import { containerOf, exitCodeIfKilled, fork, killable, runProgram, sleep } from '../system/task.js';
+import { requireContainer, exitCodeIfKilled, fork, killable, runProgram, sleep } from '../system/task.js';
 import { matchesWildcards, matchingPaths } from '../system/wildcards.js';
 import { expandBraces } from './braces.js';
 import type { RunningShell } from './builtins/contract.js';
 import { builtins, unsupportedBuiltins } from './builtins/index.js';
-import { conditionHolds } from './conditions.js';
+import { evaluateCondition } from './conditions.js';
 import {
   type Expansions,
   expandArithmetic,
@@ -18,7 +18,7 @@ import {
 import { parseScript } from './parse.js';
 import { expandTarget, redirected } from './redirect.js';
 import {
-  assign,
+  assignVariable,
   define,
   initialState,
   Jump,
@@ -47,7 +47,7 @@ const callDepthMax = 64;
 /** The number of temporary files for `<(...)`. They are reused round-robin. */
 const outputFilesMax = 8;
 /** The commands whose failure `set -e` acts on. A compound command fails only through one of these. */
-const checkedKinds: readonly Command['kind'][] = ['simple', 'pipeline', 'subshell', 'test', 'calculation'];
+const errexitKinds: readonly Command['kind'][] = ['simple', 'pipeline', 'subshell', 'test', 'calculation'];
 
 /**
  * Executes scripts in the simulated shell, a subset of bash. Shell variables are stored in the environment of
@@ -79,7 +79,7 @@ export class Interpreter implements RunningShell {
   runTrap(task: Task, script: string): void {
     void this.#runReporting(task, script)
       .catch(exitCodeIfKilled(task.signal, 0))
-      .catch((error: unknown) => containerOf(task).exit(exitCodeOfError(error)));
+      .catch((error: unknown) => requireContainer(task).exit(exitCodeOfError(error)));
   }
 
   evaluate(task: Task, script: string, { canReturn } = { canReturn: false }): Promise<number> {
@@ -136,7 +136,7 @@ export class Interpreter implements RunningShell {
     task.signal.throwIfAborted();
     const code = await this.#dispatch(task, command);
     this.state.lastCode = code;
-    return checkedKinds.includes(command.kind) ? this.#exitIfFailed(code) : code;
+    return errexitKinds.includes(command.kind) ? this.#exitIfFailed(code) : code;
   }
 
   async #dispatch(task: Task, command: Command): Promise<number> {
@@ -155,7 +155,7 @@ export class Interpreter implements RunningShell {
       case 'pipeline':
         return this.#pipeline(task, command.commands);
       case 'chain':
-        return this.#chain(task, command.first, command.rest);
+        return this.#runChain(task, command.first, command.rest);
       case 'not':
         return (await this.#runCondition(task, command.command)) ? 1 : 0;
       case 'subshell':
@@ -170,9 +170,9 @@ export class Interpreter implements RunningShell {
         define(this.state.functions, command.name, command.body);
         return 0;
       case 'case':
-        return this.#case(task, command.word, command.branches);
+        return this.#runCase(task, command.word, command.branches);
       case 'test':
-        return (await conditionHolds(task, command.condition, this.#expansions(task))) ? 0 : 1;
+        return (await evaluateCondition(task, command.condition, this.#expansions(task))) ? 0 : 1;
       case 'calculation':
         return expandArithmetic(command.expression, this.#expansions(task)).then(
           (value) => (value === 0n ? 1 : 0),
@@ -191,7 +191,7 @@ export class Interpreter implements RunningShell {
           async () => (await this.#runCondition(task, command.condition)) === (command.kind === 'while'),
         );
       case 'countingLoop':
-        return this.#countingLoop(task, command);
+        return this.#runCountingLoop(task, command);
       case 'for': {
         const values = await expandFields(command.words, this.#expansions(task));
         return this.#loop(task, command.body, async () => {
@@ -212,7 +212,7 @@ export class Interpreter implements RunningShell {
     }
   }
 
-  async #case(task: Task, word: Word, branches: readonly Branch[]): Promise<number> {
+  async #runCase(task: Task, word: Word, branches: readonly Branch[]): Promise<number> {
     const expansions = this.#expansions(task);
     const text = await expandText(word, expansions);
     for (const { patterns, body } of branches) {
@@ -240,7 +240,7 @@ export class Interpreter implements RunningShell {
       const assignment = await expandAssignment(word, expansions);
       const [variable = ''] = assignment.split('=');
       if (!shadowed.has(variable)) shadowed.set(variable, task.env.get(variable));
-      assign(task, assignment);
+      assignVariable(task, assignment);
       traced.push(assignment);
     }
     if (this.state.options.has('xtrace'))
@@ -301,7 +301,7 @@ export class Interpreter implements RunningShell {
     return code;
   }
 
-  async #chain(task: Task, first: Command, rest: readonly ChainLink[]): Promise<number> {
+  async #runChain(task: Task, first: Command, rest: readonly ChainLink[]): Promise<number> {
     let hasSucceeded = await this.#runCondition(task, first);
     for (const link of rest) {
       if (hasSucceeded !== (link.operator === '&&')) continue;
@@ -346,7 +346,7 @@ export class Interpreter implements RunningShell {
     );
   }
 
-  async #countingLoop(task: Task, { start, condition, step, body }: CountingLoop): Promise<number> {
+  async #runCountingLoop(task: Task, { start, condition, step, body }: CountingLoop): Promise<number> {
     let update = start;
     return this.#loop(task, body, async () => {
       await expandArithmetic(update, this.#expansions(task));
@@ -355,14 +355,14 @@ export class Interpreter implements RunningShell {
     });
   }
 
-  async #loop(task: Task, body: Command, continues: () => Promise<boolean>): Promise<number> {
+  async #loop(task: Task, body: Command, shouldContinue: () => Promise<boolean>): Promise<number> {
     const { world, container } = task.system;
     let code = 0;
     for (;;) {
       const startedMs = world.clock.monotonicMs();
       this.state.loopDepth += 1;
       try {
-        if (!(await continues())) return code;
+        if (!(await shouldContinue())) return code;
         code = await this.#run(task, body);
       } catch (error) {
         if (!(error instanceof Jump) || error.kind === 'exit' || error.kind === 'return') throw error;
@@ -390,13 +390,13 @@ export class Interpreter implements RunningShell {
       set: (name, value) => define(task.env, name, value),
       matchPaths: (pattern) => matchingPaths(task, pattern),
       output: async (command) => {
-        const { text, code } = await this.#capture(task, command);
+        const { text, code } = await this.#captureOutput(task, command);
         this.#substitutions += 1;
         state.lastCode = code;
         return text;
       },
       outputFile: async (command) => {
-        const { text } = await this.#capture(task, command);
+        const { text } = await this.#captureOutput(task, command);
         const path = `/dev/fd/${63 - (this.#outputFiles++ % outputFilesMax)}`;
         task.system.files.write(path, text);
         return path;
@@ -404,7 +404,7 @@ export class Interpreter implements RunningShell {
     };
   }
 
-  async #capture(task: Task, command: Command): Promise<{ text: string; code: number }> {
+  async #captureOutput(task: Task, command: Command): Promise<{ text: string; code: number }> {
     let text = '';
     const stdout = (piece: string) => {
       text = checkLength(text + piece);

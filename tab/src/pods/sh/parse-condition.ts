@@ -10,7 +10,7 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
     while (source.hasToken(kind === '&&' ? /&&\s*/y : /\|\|\s*/y)) operands.push(operand());
     return { kind, operands };
   };
-  const alternatives = (): Condition => joined('||', () => joined('&&', primary));
+  const parseOr = (): Condition => joined('||', () => joined('&&', primary));
   const operand = (): Word => {
     if (source.hasToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
     return wordParser.parseWord();
@@ -18,7 +18,7 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
   const primary = (): Condition => {
     if (source.hasToken(/!(?=\s)/y)) return { kind: 'not', operand: source.nested(primary) };
     if (source.hasToken(/\(/y)) {
-      const inner = source.nested(alternatives);
+      const inner = source.nested(parseOr);
       source.expect(')');
       return inner;
     }
@@ -32,7 +32,7 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
     if (source.sees(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
     return { kind: 'binary', operator, left, right };
   };
-  const condition = alternatives();
+  const condition = parseOr();
   source.expect(']]');
   if (!source.sees(endOfWord)) throw source.unexpected();
   return condition;

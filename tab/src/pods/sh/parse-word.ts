@@ -40,11 +40,11 @@ export interface CommandParsers {
 /** Parses the words of a shell script, including their quotes and expansions. */
 export class WordParser {
   readonly #source: Source;
-  readonly #commands: CommandParsers;
+  readonly #commandParsers: CommandParsers;
 
-  constructor(source: Source, commands: CommandParsers) {
+  constructor(source: Source, commandParsers: CommandParsers) {
     this.#source = source;
-    this.#commands = commands;
+    this.#commandParsers = commandParsers;
   }
 
   parseWord(): Word {
@@ -67,7 +67,7 @@ export class WordParser {
   }
 
   /** Reads up to and including the `))` that closes an arithmetic expression, and returns its text. */
-  arithmeticText(): string {
+  readArithmeticText(): string {
     const source = this.#source;
     const start = source.position;
     for (let openParentheses = 2; openParentheses > 1; ) {
@@ -80,8 +80,8 @@ export class WordParser {
     return source.text.slice(start, source.position - 2);
   }
 
-  arithmetic(text: string): Word {
-    return this.#commands.document(this.#source.nestedSource(text));
+  parseArithmetic(text: string): Word {
+    return this.#commandParsers.document(this.#source.nestedSource(text));
   }
 
   #unquotedParts(): Part[] {
@@ -132,34 +132,34 @@ export class WordParser {
       case '`': {
         const escapes = isQuoted ? /\\([$`\\"])/g : /\\([$`\\])/g;
         const script = this.#readQuotedText(/(\\.|[^`\\])*`/sy).replace(escapes, '$1');
-        return { kind: 'output', isQuoted, command: this.#commands.parseScript(source.nestedSource(script)) };
+        return { kind: 'output', isQuoted, command: this.#commandParsers.parseScript(source.nestedSource(script)) };
       }
       case '$(':
         return { kind: 'output', isQuoted, command: this.#substitution() };
       case '$((':
-        return { kind: 'arithmetic', isQuoted, expression: this.arithmetic(this.arithmeticText()) };
+        return { kind: 'arithmetic', isQuoted, expression: this.parseArithmetic(this.readArithmeticText()) };
       case '${':
-        return source.nested(() => this.#bracedVariable(isQuoted));
+        return source.nested(() => this.#parseBracedVariable(isQuoted));
       default:
         return { kind: 'variable', isQuoted, name: opening.slice(1), hasBraces: false };
     }
   }
 
   #substitution(): Command {
-    return this.#source.nested(this.#commands.substitution);
+    return this.#source.nested(this.#commandParsers.substitution);
   }
 
-  #bracedVariable(isQuoted: boolean): Part {
+  #parseBracedVariable(isQuoted: boolean): Part {
     const source = this.#source;
     const isLength = source.accept(/#(?=\w)/y);
     const name = source.take(/[A-Za-z_]\w*|\d+|[?#@*$!-]/y);
-    if (name === undefined) throw this.#badSubstitution();
+    if (name === undefined) throw this.#badSubstitutionError();
     const modifier: Modifier | undefined = isLength ? { kind: 'length' } : this.#modifier(isQuoted);
-    if (!source.accept(/\}/y)) throw this.#badSubstitution();
+    if (!source.accept(/\}/y)) throw this.#badSubstitutionError();
     return { kind: 'variable', isQuoted, name, hasBraces: true, ...(modifier && { modifier }) };
   }
 
-  #badSubstitution(): Error {
+  #badSubstitutionError(): Error {
     const rest = this.#source.peek(/.{1,20}/sy);
     return rest === undefined ? this.#source.unexpected('}') : new UnsupportedError(`'${rest}' in \${...}`);
   }

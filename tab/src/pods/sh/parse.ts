@@ -92,7 +92,7 @@ class Parser {
     const commands: Command[] = [];
     for (this.#skipNewlines(); !source.sees(endOfList); this.#skipNewlines()) {
       const start = source.position;
-      const command = this.#chain();
+      const command = this.#parseChain();
       const text = source.text.slice(start, source.position).trim();
       const separator = source.token(/;(?![;&])|&|(?=\n)/y);
       commands.push(separator === '&' ? { kind: 'background', command, text } : command);
@@ -101,20 +101,20 @@ class Parser {
     return { kind: 'list', commands };
   }
 
-  #body(): Command {
+  #parseBody(): Command {
     const list = this.#parseList();
     if (list.commands.length === 0) throw this.#source.unexpected();
     return list;
   }
 
-  #bodyUntil(closing: string): Command {
-    const body = this.#body();
-    if (!this.#source.sees(endOfList)) throw this.#source.unexpected(closing);
-    this.#source.expect(closing);
+  #parseBodyUntil(terminator: string): Command {
+    const body = this.#parseBody();
+    if (!this.#source.sees(endOfList)) throw this.#source.unexpected(terminator);
+    this.#source.expect(terminator);
     return body;
   }
 
-  #chain(): Command {
+  #parseChain(): Command {
     const first = this.#pipeline();
     const rest: ChainLink[] = [];
     for (;;) {
@@ -128,17 +128,17 @@ class Parser {
   #pipeline(): Command {
     const source = this.#source;
     if (source.hasToken(keyword('!'))) return { kind: 'not', command: source.nested(() => this.#pipeline()) };
-    const first = this.#command();
+    const first = this.#parseCommand();
     const commands = [first];
     while (source.hasToken(/\|(?!\|)/y)) {
       source.refuse([[/&/y, 'the pipe |&; use 2>&1 |']]);
       this.#skipNewlines();
-      commands.push(this.#command());
+      commands.push(this.#parseCommand());
     }
     return commands.length === 1 ? first : { kind: 'pipeline', commands };
   }
 
-  #command(): Command {
+  #parseCommand(): Command {
     const source = this.#source;
     source.skipBlanks();
     source.refuse(unsupportedCommands);
@@ -173,39 +173,39 @@ class Parser {
   }
 
   #redirectedCompound(): Command | undefined {
-    const command = this.#source.nested(() => this.#compound());
+    const command = this.#source.nested(() => this.#parseCompound());
     if (command === undefined) return undefined;
     const redirects = this.#redirects();
     return redirects.length === 0 ? command : { kind: 'redirected', command, redirects };
   }
 
-  #compound(): Command | undefined {
+  #parseCompound(): Command | undefined {
     const source = this.#source;
     const opening = source.token(/\(\(?/y) ?? source.token(compoundKeyword);
     switch (opening) {
       case '((':
-        return { kind: 'calculation', expression: this.#wordParser.arithmetic(this.#wordParser.arithmeticText()) };
+        return { kind: 'calculation', expression: this.#wordParser.parseArithmetic(this.#wordParser.readArithmeticText()) };
       case '[[':
         return { kind: 'test', condition: parseCondition(source, this.#wordParser) };
       case 'case':
-        return this.#case();
+        return this.#parseCase();
       case '(':
-        return { kind: 'subshell', command: this.#bodyUntil(')') };
+        return { kind: 'subshell', command: this.#parseBodyUntil(')') };
       case '{':
-        return this.#bodyUntil('}');
+        return this.#parseBodyUntil('}');
       case 'if':
         return this.#if();
       case 'while':
       case 'until':
-        return { kind: opening, condition: this.#bodyUntil('do'), body: this.#bodyUntil('done') };
+        return { kind: opening, condition: this.#parseBodyUntil('do'), body: this.#parseBodyUntil('done') };
       case 'for':
-        return source.hasToken(/\(\(/y) ? this.#countingLoop() : this.#forLoop();
+        return source.hasToken(/\(\(/y) ? this.#parseCountingLoop() : this.#forLoop();
       default:
         return undefined;
     }
   }
 
-  #case(): Command {
+  #parseCase(): Command {
     const source = this.#source;
     const word = this.#wordParser.parseWord();
     this.#expectKeyword('in');
@@ -224,25 +224,25 @@ class Parser {
 
   #if(): Command {
     const source = this.#source;
-    const condition = this.#bodyUntil('then');
-    const body = this.#body();
+    const condition = this.#parseBodyUntil('then');
+    const body = this.#parseBody();
     const nextKeyword = source.token(keyword('elif|else|fi'));
     if (nextKeyword === undefined) throw source.unexpected('fi');
     if (nextKeyword === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
-    const otherwise = nextKeyword === 'elif' ? source.nested(() => this.#if()) : this.#bodyUntil('fi');
+    const otherwise = nextKeyword === 'elif' ? source.nested(() => this.#if()) : this.#parseBodyUntil('fi');
     return { kind: 'if', condition, body, otherwise };
   }
 
-  #countingLoop(): Command {
-    const [start, condition, step, ...extraClauses] = this.#wordParser.arithmeticText().split(';');
+  #parseCountingLoop(): Command {
+    const [start, condition, step, ...extraClauses] = this.#wordParser.readArithmeticText().split(';');
     if (start === undefined || condition === undefined || step === undefined || extraClauses.length > 0) {
       throw new ProgramError('syntax error: for ((...)) needs three expressions', 2);
     }
     return {
       kind: 'countingLoop',
-      start: this.#wordParser.arithmetic(start),
-      condition: this.#wordParser.arithmetic(condition.trim() || '1'),
-      step: this.#wordParser.arithmetic(step),
+      start: this.#wordParser.parseArithmetic(start),
+      condition: this.#wordParser.parseArithmetic(condition.trim() || '1'),
+      step: this.#wordParser.parseArithmetic(step),
       body: this.#loopBody(),
     };
   }
@@ -264,7 +264,7 @@ class Parser {
     this.#skipNewlines();
     this.#source.refuse([[keyword('\\{'), 'a loop body in braces']]);
     this.#expectKeyword('do');
-    return this.#bodyUntil('done');
+    return this.#parseBodyUntil('done');
   }
 
   #expectKeyword(word: string): void {

@@ -92,7 +92,7 @@ export function readVariable({ env, system }: Task, state: ShellState, name: str
 }
 
 /** Sets a variable from `NAME=VALUE`. */
-export function assign({ env }: Task, assignment: string): void {
+export function assignVariable({ env }: Task, assignment: string): void {
   const equals = assignment.indexOf('=');
   if (equals > 0) define(env, assignment.slice(0, equals), assignment.slice(equals + 1));
 }

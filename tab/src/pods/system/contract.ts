@@ -37,7 +37,7 @@ export interface System {
   /** The running processes. fork() limits their number. */
   readonly tasks: Set<Task>;
   /** A hint that is printed after `NAME: not found`. */
-  readonly adviceIfMissing: string;
+  readonly notFoundHint: string;
   /** Undefined on the user's machine. */
   readonly container?: ContainerControl;
 }

@@ -80,8 +80,8 @@ export class Files {
 
   /** Lists a folder recursively, as suffixes of its path: '' (the folder itself), '/a', '/a/b'. */
   walk(tree: string): string[] {
-    const below = (name: string) => this.walk(`${tree}/${name}`).map((subpath) => `/${name}${subpath}`);
-    return ['', ...(this.list(tree) ?? []).flatMap(below)];
+    const walkChild = (name: string) => this.walk(`${tree}/${name}`).map((subpath) => `/${name}${subpath}`);
+    return ['', ...(this.list(tree) ?? []).flatMap(walkChild)];
   }
 
   /** Lists the root file system, followed by the mounts, longest path first. Sizes are in characters. */
@@ -122,8 +122,8 @@ export class Files {
     return location;
   }
 
-  #locate(absolute: string): DiskLocation {
-    const path = diskPath(absolute);
+  #locate(absolutePath: string): DiskLocation {
+    const path = diskPath(absolutePath);
     if (path.startsWith('dev/fd/')) return { disk: this.#descriptors, path, isReadOnly: false };
     const [top, location] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
     return { ...location, path: diskPath(`${location.path}/${path.slice(top.length)}`) };

@@ -22,7 +22,7 @@ export class Options {
       else if (word === '-' || !word.startsWith('-'))
         this.positionals.push(word, ...remainingArgs.splice(endAtWord ? 0 : remainingArgs.length));
       else {
-        const [, name = '', attached] =
+        const [, name = '', attachedValue] =
           /^--([^=]*)(?:=(.*))?$/s.exec(word) ?? /^-(.)(.+)?$/s.exec(word) ?? [];
         const option = options.find(({ names }) => names.includes(name));
         if (option === undefined) {
@@ -30,8 +30,8 @@ export class Options {
           throw new UnsupportedError(`the option ${dashed(name)} (supported: ${supportedOptions || 'none'})`);
         }
         // Splits combined flags: after `-a` in `-ab`, parsing continues with `-b`.
-        if (!option.hasValue && attached !== undefined) remainingArgs.unshift(`-${attached}`);
-        const value = option.hasValue ? (attached ?? remainingArgs.shift()) : '';
+        if (!option.hasValue && attachedValue !== undefined) remainingArgs.unshift(`-${attachedValue}`);
+        const value = option.hasValue ? (attachedValue ?? remainingArgs.shift()) : '';
         if (value === undefined) throw new ProgramError(`${dashed(name)} requires an argument`, 2);
         const [key = ''] = option.names;
         this.#values.set(key, [...this.all(key), value]);

@@ -142,16 +142,16 @@ class Translator {
     }
     if (character === '^' || character === '$') {
       const isAtEdge = character === '^' ? isAtStart : scanner.sees(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
-      if (isAtEdge) return this.#anchor(character);
+      if (isAtEdge) return this.#recordAnchor(character);
       if (isExtended) throw unsupportedError(`an unescaped ${character} in the middle`);
     }
     this.#previous = 'character';
     if (character === '\\') return this.#escape();
-    if (character === '[') return this.#bracket();
+    if (character === '[') return this.#translateBracket();
     return character === '.' ? '.' : literalPattern(character);
   }
 
-  #anchor(source: string): string {
+  #recordAnchor(source: string): string {
     this.#previous = 'anchor';
     this.#hasAnchorInGroup ||= this.#openGroups > 0;
     return source;
@@ -169,13 +169,13 @@ class Translator {
       if (gnuClass !== undefined) return gnuClass;
       // RE2 has only \b, which means the same as \< before a word character and as \> after one.
       const startsWord = character === '<' && this.#scanner.sees(/\w(?![*?{]|\\[?{])/y);
-      if (character === 'b' || startsWord || (character === '>' && followsWord)) return this.#anchor('\\b');
+      if (character === 'b' || startsWord || (character === '>' && followsWord)) return this.#recordAnchor('\\b');
     }
     if (/[\dA-Za-z<>`']/.test(character)) throw unsupportedError(`the escape \\${character}`);
     return literalPattern(character);
   }
 
-  #bracket(): string {
+  #translateBracket(): string {
     const { program } = this.#syntax;
     if (this.#scanner.sees(/\^?:[^\]]*:\]/y)) throw unsupportedError('[:class:] outside of a bracket expression');
     const takeEscape = (scanner: Scanner) => {

@@ -32,7 +32,7 @@ export async function runProgram(parent: Task, [name = '', ...args]: readonly st
   const program = findProgram(parent, name);
   const title = [name, ...args].join(' ');
   if (program !== undefined) return fork({ ...parent, title }, name, (task) => program(task, args));
-  parent.stderr(`sh: ${name}: not found${parent.system.adviceIfMissing}\n`);
+  parent.stderr(`sh: ${name}: not found${parent.system.notFoundHint}\n`);
   return notFoundCode;
 }
 
@@ -141,7 +141,7 @@ export async function* inputOf(task: Task, names: readonly string[]): AsyncGener
     yield* name === '-' ? task.stdin : Pipe.of(readFile(task, name));
 }
 
-export function containerOf({ system }: Task): ContainerControl {
+export function requireContainer({ system }: Task): ContainerControl {
   if (system.container === undefined) throw new ProgramError('this command works only in a pod');
   return system.container;
 }

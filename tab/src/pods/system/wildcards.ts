@@ -21,14 +21,14 @@ export function wildcardSource(pattern: string, star = '.*'): string {
   while (!scanner.isAtEnd) {
     if (scanner.accept(/\*+/y)) source += star;
     else if (scanner.accept(/\?/y)) source += '.';
-    else if (scanner.accept(/\[/y)) source += bracketSource(scanner);
+    else if (scanner.accept(/\[/y)) source += bracketToRegex(scanner);
     else if (scanner.sees(/\\$/y)) throw new UnsupportedError('a pattern that ends with a backslash');
     else source += literalPattern(takeEscape(scanner) ?? scanner.next() ?? '');
   }
   return source;
 }
 
-function bracketSource(scanner: Scanner): string {
+function bracketToRegex(scanner: Scanner): string {
   const source = translateBracket(scanner, { negation: /[!^]/y, takeEscape });
   if (source === undefined) throw new UnsupportedError('an unmatched [ in a pattern');
   return source;

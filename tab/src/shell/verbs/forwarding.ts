@@ -106,14 +106,14 @@ export const portForward: TabVerb = {
           } catch (error) {
             if (!isFailure(error)) throw error;
             fail(new KubectlError(`lost connection to pod: ${error.message}`));
-            throw new ConnectError('reset', { host: 'localhost', port: bound });
+            throw new ConnectError('reset', { host: 'localhost', port: boundPort });
           }
         };
-        const bound: number = session.ports.listen(task, /\D/.test(local) ? port : Number(local), {
+        const boundPort: number = session.ports.listen(task, /\D/.test(local) ? port : Number(local), {
           http,
           stop,
         });
-        kubectl.print(`Forwarding from ${kubectl.args.text('address') ?? '127.0.0.1'}:${bound} -> ${port}`);
+        kubectl.print(`Forwarding from ${kubectl.args.text('address') ?? '127.0.0.1'}:${boundPort} -> ${port}`);
       }
     });
   },

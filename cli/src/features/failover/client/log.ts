@@ -26,7 +26,7 @@ export class ClientLog {
   readonly lines: string[] = [];
   readonly operations: Operation[] = [];
   /** The values of the writes that the client reported as ok. */
-  readonly acknowledged = new Set<string>();
+  readonly acknowledgedValues = new Set<string>();
   /** The values of failed and indeterminate writes, by their outcome. */
   readonly unacknowledged = { fail: new Set<string>(), unknown: new Set<string>() };
   /** Operations with an unknown outcome and without `write=`. Each may have written any value. */
@@ -95,7 +95,7 @@ export class ClientLog {
   #addRead(timeMs: number, values: readonly string[]): void {
     this.firstReadMs ??= timeMs;
     if (this.readBack === undefined || this.readBack.isSupersededBy(timeMs, values))
-      this.readBack = new ReadBack(timeMs, this.acknowledged);
+      this.readBack = new ReadBack(timeMs, this.acknowledgedValues);
     this.readBack.add(timeMs, values);
   }
 
@@ -116,8 +116,8 @@ export class ClientLog {
     if (message !== '') this.#reject("'kubelab ok' takes only write=VALUE and ms=NUMBER");
     if (latency !== undefined && latencyMs === undefined) this.#reject('ms= must be a number');
     if (writtenValue === undefined) return;
-    if (writtenValue === '' || this.acknowledged.has(writtenValue)) this.#reject('each write needs a unique value');
-    this.acknowledged.add(writtenValue);
+    if (writtenValue === '' || this.acknowledgedValues.has(writtenValue)) this.#reject('each write needs a unique value');
+    this.acknowledgedValues.add(writtenValue);
     this.readBack = undefined;
     this.firstReadMs = undefined;
   }

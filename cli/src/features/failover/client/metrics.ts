@@ -26,7 +26,7 @@ export function gapsOf(operations: readonly Operation[], endMs: number): Gap[] {
   const gaps: Gap[] = [];
   let fromMs: number | undefined;
   let firstErrorMs: number | undefined;
-  const close = (toMs: number, isOpen: boolean) => {
+  const addGap = (toMs: number, isOpen: boolean) => {
     if (fromMs !== undefined)
       gaps.push({
         fromMs,
@@ -38,12 +38,12 @@ export function gapsOf(operations: readonly Operation[], endMs: number): Gap[] {
   };
   for (const { outcome, timeMs } of operations) {
     if (outcome === 'ok') {
-      close(timeMs, false);
+      addGap(timeMs, false);
       fromMs = timeMs;
     }
     firstErrorMs = outcome === 'ok' ? undefined : (firstErrorMs ?? timeMs);
   }
-  close(Math.max(endMs, fromMs ?? endMs), true);
+  addGap(Math.max(endMs, fromMs ?? endMs), true);
   return gaps;
 }
 
@@ -80,9 +80,9 @@ export function metricsOf(log: ClientLog, faults: readonly Period[], endMs: numb
     outageMs: Math.round(gaps.reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0)),
     latencyP99Ms: latencies[Math.ceil(latencies.length * 0.99) - 1] ?? null,
     recoveryMs: recoveryMs(gaps, faults),
-    acknowledgedWrites: log.acknowledged.size,
+    acknowledgedWrites: log.acknowledgedValues.size,
     ...readMetrics(log, Math.max(...faults.map(({ toMs }) => toMs))),
-    errors: commonMessages(errors),
+    errors: mostCommonErrors(errors),
   };
 }
 
@@ -111,8 +111,8 @@ type ReadMetrics = Pick<
  * because it may come from a primary whose data is discarded later.
  */
 function readMetrics(log: ClientLog, healedMs: number): ReadMetrics {
-  const { acknowledged, unacknowledged, unnamedWrites, readBack } = log;
-  if (acknowledged.size === 0 || readBack === undefined || readBack.startedAtMs < healedMs)
+  const { acknowledgedValues, unacknowledged, unnamedWrites, readBack } = log;
+  if (acknowledgedValues.size === 0 || readBack === undefined || readBack.startedAtMs < healedMs)
     return {
       lostWrites: null,
       lostValues: [],
@@ -120,9 +120,9 @@ function readMetrics(log: ClientLog, healedMs: number): ReadMetrics {
       refusedValues: null,
       unwrittenValues: null,
     };
-  const lost = [...acknowledged].filter((value) => !readBack.values.has(value));
+  const lost = [...acknowledgedValues].filter((value) => !readBack.values.has(value));
   const unexpected = [...readBack.values].filter(
-    (value) => !acknowledged.has(value) && !unacknowledged.unknown.has(value),
+    (value) => !acknowledgedValues.has(value) && !unacknowledged.unknown.has(value),
   );
   const refusedValues = unexpected.filter((value) => unacknowledged.fail.has(value)).length;
   return {
@@ -140,7 +140,7 @@ function latenciesOf(operations: readonly Operation[]): number[] {
     .sort((a, b) => a - b);
 }
 
-function commonMessages(errors: readonly Operation[]): ClientMetrics['errors'] {
+function mostCommonErrors(errors: readonly Operation[]): ClientMetrics['errors'] {
   const counts = new Map<string, number>();
   for (const error of errors) {
     const message = error.message || error.outcome;

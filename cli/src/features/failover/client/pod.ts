@@ -36,7 +36,7 @@ const restricted: Container['securityContext'] = {
  * Builds the pod that generates traffic during a failover test. The pod never restarts, and no taint evicts
  * it. Its files are in a ConfigMap of the same name.
  */
-export function clientPod(
+export function buildClientPod(
   { template, files }: ClientSpec,
   { namespace, node, runId }: Readonly<Record<'namespace' | 'node' | 'runId', string>>,
 ): Pod {

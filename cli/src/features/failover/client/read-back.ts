@@ -10,15 +10,15 @@ export class ReadBack {
   readonly startedAtMs: number;
   readonly values = new Set<string>();
   duplicates = 0;
-  readonly #acknowledged: ReadonlySet<string>;
-  #acknowledgedCount = 0;
+  readonly #acknowledgedValues: ReadonlySet<string>;
+  #acknowledgedReadCount = 0;
   #lineCount = 0;
   #lastLineMs: number;
 
-  constructor(timeMs: number, acknowledged: ReadonlySet<string>) {
+  constructor(timeMs: number, acknowledgedValues: ReadonlySet<string>) {
     this.startedAtMs = timeMs;
     this.#lastLineMs = timeMs;
-    this.#acknowledged = acknowledged;
+    this.#acknowledgedValues = acknowledgedValues;
   }
 
   add(timeMs: number, values: readonly string[]): void {
@@ -26,7 +26,7 @@ export class ReadBack {
     this.#lastLineMs = timeMs;
     for (const value of values) {
       if (this.values.has(value)) this.duplicates += 1;
-      else if (this.#acknowledged.has(value)) this.#acknowledgedCount += 1;
+      else if (this.#acknowledgedValues.has(value)) this.#acknowledgedReadCount += 1;
       this.values.add(value);
     }
   }
@@ -40,7 +40,7 @@ export class ReadBack {
   isSupersededBy(timeMs: number, [value]: readonly string[]): boolean {
     if (value !== undefined && !this.values.has(value)) return false;
     const [firstValue] = this.values;
-    const isComplete = this.#acknowledgedCount === this.#acknowledged.size;
+    const isComplete = this.#acknowledgedReadCount === this.#acknowledgedValues.size;
     const isSeparate = this.#lineCount === 1 || timeMs - this.#lastLineMs >= pauseMs;
     return [isComplete, isSeparate, value === firstValue].filter(Boolean).length >= 2;
   }

@@ -14,7 +14,7 @@ import {
 } from '../session.js';
 import { ClientLog } from './log.js';
 import { healthyMs, isHealthy } from './metrics.js';
-import { clientPod, createClientPod } from './pod.js';
+import { buildClientPod, createClientPod } from './pod.js';
 
 /** The exit codes after SIGKILL, and after a SIGTERM without a handler. */
 const killedCode = 137;
@@ -39,7 +39,7 @@ export class RunningClient {
     const runId = session.host.world.clock.nowMs().toFixed(0);
     this.#session = session;
     this.#spec = spec;
-    this.pod = clientPod(spec, { namespace: session.test.namespace, node, runId });
+    this.pod = buildClientPod(spec, { namespace: session.test.namespace, node, runId });
   }
 
   get #pods() {
@@ -118,15 +118,15 @@ export class RunningClient {
       const exitedMs = Date.parse(this.#containerState?.terminated?.finishedAt ?? '') || clock.nowMs();
       this.endMs = Math.max(this.endMs, this.log.firstReadMs ?? exitedMs);
     }
-    const code = this.#containerState?.terminated?.exitCode;
+    const exitCode = this.#containerState?.terminated?.exitCode;
     // The client may have been killed during its read, and the unread values would count as lost.
-    if (code === killedCode) this.log.readBack = undefined;
+    if (exitCode === killedCode) this.log.readBack = undefined;
     if (isOverdue) throw new TestFailure('the client hung: it did not exit after runsFor');
-    if (isSignalled && code === killedCode)
+    if (isSignalled && exitCode === killedCode)
       throw new TestFailure('the client hung or ignored SIGTERM, and was killed');
-    if (isSignalled && code === terminatedCode)
+    if (isSignalled && exitCode === terminatedCode)
       throw new TestFailure('the client exited with code 143; it must handle SIGTERM and exit with 0');
-    if (wasRunning && code !== 0) throw new TestFailure(`the client exited with code ${code}`);
+    if (wasRunning && exitCode !== 0) throw new TestFailure(`the client exited with code ${exitCode}`);
     if (this.log.defect !== undefined) throw new TestFailure(this.log.defect);
     if (this.log.lines.length === 0) throw new TestFailure('the client printed nothing');
   }

@@ -29,7 +29,7 @@ export async function hideFromTopology(session: Session): Promise<void> {
  * Adds a node affinity that excludes the client node, if the workload tolerates every taint, as many
  * DaemonSets do.
  */
-export function avoidingClientNode(object: KubeObject): KubeObject {
+export function excludeClientNode(object: KubeObject): KubeObject {
   const copy = normalizedCopy(object);
   const spec = podTemplateOf(copy)?.spec;
   if (!spec?.tolerations?.some((toleration) => !toleration.key && tolerates(toleration, taint)))

@@ -9,10 +9,10 @@ import { clientNode } from './client-node.js';
 import { type Machine, planNodes } from './node-plan.js';
 import { podGroupsOf } from './placement.js';
 
-type Config = FailoverTest['cluster'];
+type ClusterConfig = FailoverTest['cluster'];
 
 /** Applies command-line flags to the test's `cluster`. Throws UsageError if they contradict strict mode. */
-export function withOverrides(test: FailoverTest, overrides: Config): FailoverTest {
+export function withOverrides(test: FailoverTest, overrides: ClusterConfig): FailoverTest {
   const { cluster, isStrict } = test;
   if ((isStrict || cluster.strict === 'true') && overrides.timings === 'kubelab')
     throw new UsageError(
@@ -26,7 +26,7 @@ export function withOverrides(test: FailoverTest, overrides: Config): FailoverTe
  * Turns on strict mode, plans worker nodes that fit the application, and adds a dedicated node for the test's
  * client pod.
  */
-export function strictConfig(test: FailoverTest, machine: Machine): Config {
+export function strictConfig(test: FailoverTest, machine: Machine): ClusterConfig {
   const config = test.cluster;
   const requestedNodes = config.nodes ?? planNodes(podGroupsOf(test.objects), machine, workersMin(test));
   const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);

@@ -24,7 +24,7 @@ export interface Machine {
 
 interface PlannedNode {
   readonly name: string;
-  readonly builtIn: Readonly<Labels>;
+  readonly builtInLabels: Readonly<Labels>;
   labels: Labels;
   /** The node has to stay eligible for these groups. */
   readonly groups: PodGroup[];
@@ -42,9 +42,9 @@ export function planNodes(
 ): NodeSettingsInput[] {
   const candidates = Array.from({ length: workersMax }, (_, index): PlannedNode => {
     const name = `node-${index + 1}`;
-    return { name, builtIn: { ...machine.labels, [hostnameLabel]: name }, labels: {}, groups: [] };
+    return { name, builtInLabels: { ...machine.labels, [hostnameLabel]: name }, labels: {}, groups: [] };
   });
-  for (const group of groups) assign(group, nodesNeeded(group, groups), candidates);
+  for (const group of groups) assignGroup(group, nodesNeeded(group, groups), candidates);
   const nodeCount = Math.max(nodesMin, candidates.findLastIndex((node) => node.groups.length > 0) + 1);
   const capacity = capacityFor(groups, machine);
   return candidates.slice(0, nodeCount).map((node, index) => {
@@ -53,7 +53,7 @@ export function planNodes(
   });
 }
 
-function assign(group: PodGroup, needed: number, nodes: readonly PlannedNode[]): void {
+function assignGroup(group: PodGroup, needed: number, nodes: readonly PlannedNode[]): void {
   const { spec } = group;
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   const terms = (required?.nodeSelectorTerms ?? [{}]).map(({ matchExpressions }) => matchExpressions ?? []);
@@ -85,9 +85,9 @@ function labelFor({ key, operator, values }: NodeSelectorRequirement, index: num
 
 /** Adds the labels that the node does not have yet, if the node is then eligible for all groups. */
 function tryLabels(node: PlannedNode, wantedLabels: Labels, groups: readonly PodGroup[]): boolean {
-  const added = Object.entries(wantedLabels).filter(([key]) => !Object.hasOwn(node.builtIn, key));
-  const labels = { ...Object.fromEntries(added), ...node.labels };
-  const metadata = { name: node.name, labels: { ...labels, ...node.builtIn } };
+  const addedLabels = Object.entries(wantedLabels).filter(([key]) => !Object.hasOwn(node.builtInLabels, key));
+  const labels = { ...Object.fromEntries(addedLabels), ...node.labels };
+  const metadata = { name: node.name, labels: { ...labels, ...node.builtInLabels } };
   const fits = groups.every(({ spec }) => isEligible({ apiVersion: 'v1', kind: 'Node', metadata }, spec));
   if (fits) node.labels = labels;
   return fits;

@@ -66,15 +66,15 @@ function replicasOf({ kind, metadata, spec }: KubeObject, objects: readonly Kube
 /** Returns the number of eligible nodes that the group needs, with a spare for surge and evicted pods. */
 export function nodesNeeded(group: PodGroup, allGroups: readonly PodGroup[]): number {
   const { kind, replicas, spec } = group;
-  const isExclusive = kind === 'StatefulSet' || conflicts(group, group);
+  const isExclusive = kind === 'StatefulSet' || cannotShareNode(group, group);
   // A cordoned node still counts as an empty domain, so each other domain can hold only maxSkew pods.
   const spread = requiredSpread(spec).map(({ maxSkew, minDomains }) =>
     Math.max(Math.ceil(replicas / (maxSkew || 1)), (minDomains ?? 1) - 1),
   );
-  const blocked = allGroups
-    .filter((other) => other !== group && conflicts(group, other))
+  const blockedNodeCount = allGroups
+    .filter((other) => other !== group && cannotShareNode(group, other))
     .reduce((sum, other) => sum + other.replicas, 0);
-  return Math.max(isExclusive ? replicas : Math.min(replicas, 2), ...spread) + blocked + 1;
+  return Math.max(isExclusive ? replicas : Math.min(replicas, 2), ...spread) + blockedNodeCount + 1;
 }
 
 /** Returns the topology keys by which the pods must be apart, must be together, or have a preference. */
@@ -92,7 +92,7 @@ export function topologyKeysOf(spec: PodSpec): Record<'apart' | 'together' | 'pr
   };
 }
 
-function conflicts(a: PodGroup, b: PodGroup): boolean {
+function cannotShareNode(a: PodGroup, b: PodGroup): boolean {
   const hasAntiAffinityTo = ({ spec }: PodGroup, { labels }: PodGroup) =>
     requiredAntiAffinity(spec).some(({ labelSelector }) => matchesSelector(labelSelector, labels));
   return (

@@ -123,9 +123,9 @@ function kernelRequirementsOf(testCase: TestCase): KernelRequirement[] {
 function featuresOf(fault: Fault): Feature[] {
   const has = (field: string) => Boolean(valueAt(fault, field));
   const isBetweenPods = podNetworkFaults.includes(fault.kind);
-  const cutsNodes =
+  const isolatesNodes =
     ['powerOff', 'isolate'].includes(fault.kind) || (fault.kind === 'partition' && has('wholeNode'));
-  if (!isBetweenPods) return cutsNodes ? ['CONFIG_NF_TABLES_INET'] : [];
+  if (!isBetweenPods) return isolatesNodes ? ['CONFIG_NF_TABLES_INET'] : [];
   const lossRate = Number(valueAt(fault, 'lossRate') ?? 0);
   const uses: [Feature, boolean][] = [
     ['CONFIG_NF_TABLES_INET', true],

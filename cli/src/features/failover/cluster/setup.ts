@@ -13,13 +13,13 @@ import {
   type Session,
   uninterruptible,
 } from '../session.js';
-import { avoidingClientNode, hideFromTopology } from './client-node.js';
+import { excludeClientNode, hideFromTopology } from './client-node.js';
 import { differencesNote, hasShortTolerations, requireStrict } from './fidelity.js';
 import { isStorageClass, planStorage } from './storage-plan.js';
 
-const classKind = knownKind('storage.k8s.io', 'v1', 'StorageClass');
+const storageClassKind = knownKind('storage.k8s.io', 'v1', 'StorageClass');
 const storageKinds = [
-  classKind,
+  storageClassKind,
   knownKind('storage.k8s.io', 'v1', 'CSIDriver'),
   knownKind('', 'v1', 'PersistentVolume'),
 ];
@@ -91,7 +91,7 @@ export class ClusterSetup {
     );
     if (!test.isStrict || !this.#options.isTemporary) return objects;
     await hideFromTopology(this.#session);
-    return objects.map(avoidingClientNode);
+    return objects.map(excludeClientNode);
   }
 
   /**
@@ -159,7 +159,7 @@ export class ClusterSetup {
    * affect its volumes.
    */
   async #replaceClass(name: string, newClass: StorageClass | undefined): Promise<void> {
-    const classes = this.#session.api.for<StorageClass>(classKind);
+    const classes = this.#session.api.for<StorageClass>(storageClassKind);
     await classes.delete({ name }).catch(ignoreNotFound);
     if (newClass === undefined) return;
     const { labels, annotations } = newClass.metadata;

@@ -1,19 +1,19 @@
 import { humanDuration } from '@kubelab/chaos';
-import { counted } from '@kubelab/history-service/diagnosis';
+import { pluralize } from '@kubelab/history-service/diagnosis';
 import { shorten } from '../client/output.js';
 import type { CaseResult } from '../contract.js';
 import type { Evidence, WorkloadRecord } from '../evidence/contract.js';
 import { isFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
 import { type Attempt, type Finding, type Row, rowOf } from './row.js';
-import { blockedDrain, blockedReplacement, blockedRollout } from './rules/blocked.js';
-import { apiDependency, hungClient, persistentErrors } from './rules/callers.js';
+import { detectBlockedDrain, detectBlockedReplacement, detectBlockedRollout } from './rules/blocked.js';
+import { detectApiDependency, hungClient, persistentErrors } from './rules/callers.js';
 import { exitingContainer, killingProbe, stuckContainer } from './rules/containers.js';
-import { appliedFailedWrites, lostWrites } from './rules/data.js';
+import { detectAppliedFailedWrites, lostWrites } from './rules/data.js';
 import { partialOutage, totalOutage, unreadyBystanders } from './rules/outages.js';
 import { downgradeTimeoutFindings, overloadedMachine, unlessOverloaded } from './rules/overload.js';
 import { frozenEndpoint, prematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
-import { abruptShutdown, earlySidecar, lingeringConnections } from './rules/shutdown.js';
+import { detectAbruptShutdown, earlySidecar, lingeringConnections } from './rules/shutdown.js';
 import { dependenciesOf } from './timeline.js';
 
 type Rule = (row: Row) => Finding[];
@@ -28,21 +28,21 @@ function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[
  */
 const causeRules: readonly Rule[] = [
   lostWrites,
-  appliedFailedWrites,
-  perWorkload(blockedDrain, blockedRollout, blockedReplacement),
+  detectAppliedFailedWrites,
+  perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement),
   perWorkload(killingProbe, exitingContainer, stuckContainer),
   perWorkload(unreadyBystanders),
   perWorkload(totalOutage),
   perWorkload(unreadyEndpoint),
   hungClient,
   perWorkload(frozenEndpoint),
-  unlessOverloaded(perWorkload(abruptShutdown, prematureEndpoint)),
+  unlessOverloaded(perWorkload(detectAbruptShutdown, prematureEndpoint)),
   unlessOverloaded(perWorkload(partialOutage)),
   overloadedMachine,
   perWorkload(earlySidecar),
   perWorkload(persistentErrors),
   perWorkload(lingeringConnections),
-  apiDependency,
+  detectApiDependency,
 ];
 
 /**
@@ -86,9 +86,9 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
   const merged = new Map<string, Finding>();
   for (const finding of findings) {
     const earlierFinding = merged.get(causeKey(finding)) ?? finding;
-    const best = earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
+    const bestFinding = earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
     const explains = [...new Set([...(earlierFinding.explains ?? []), ...(finding.explains ?? [])])];
-    merged.set(causeKey(finding), { ...best, explains });
+    merged.set(causeKey(finding), { ...bestFinding, explains });
   }
   return [...merged.values()];
 }
@@ -105,7 +105,7 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
     );
   return findings.flatMap((finding): Finding[] => {
     const { explains = [], certainty, workload } = finding;
-    const competing = findings.filter((other) =>
+    const competingFindings = findings.filter((other) =>
       other.certainty === 'observed'
         ? certainty === 'likely' || other.workload !== workload
         : certainty === 'likely' &&
@@ -113,7 +113,7 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
           dependsOn(finding, other) &&
           !dependsOn(other, finding),
     );
-    const shared = new Set(competing.flatMap((other) => other.explains ?? []));
+    const shared = new Set(competingFindings.flatMap((other) => other.explains ?? []));
     // A finding stays unchanged unless competing findings explain more than 80% of its errors.
     if (explains.filter((symptom) => shared.has(symptom)).length <= 0.8 * explains.length) return [finding];
     return certainty === 'observed' ? [{ ...finding, certainty: 'likely' }] : [];
@@ -124,7 +124,7 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
   const undecidedTexts = result.violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   const isUndecided = result.failures.every((text) => undecidedTexts.includes(text));
   const impact = result.incidents.flatMap(({ effect }) => effect?.impact ?? []);
-  const context = [
+  const contextSentences = [
     ...(why[0]?.sentences ??
       impact
         .filter((line) => services.some(({ key }) => line.includes(` ${key.replace(/^default\//, '')} `)))
@@ -139,7 +139,7 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
     id: isUndecided ? 'undecided' : 'unknown',
     certainty: 'unknown',
     explains: symptoms,
-    evidence: [opening, ...context].join(' '),
+    evidence: [opening, ...contextSentences].join(' '),
     advice: isUndecided
       ? 'Remove that obstacle, and rerun the row.'
       : "Compare the client's log with the pod logs and the Events, which --report saves.",
@@ -171,7 +171,7 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
   const lastMs = (reportedErrors.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
   const lastErrorText =
     isLasting && lastMs > 0 ? `, the last one ${humanDuration(lastMs)} after the fault began` : '';
-  return `${counted(reportedErrors.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
+  return `${pluralize(reportedErrors.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
 }
 
 function sentence(text: string): string {

@@ -85,7 +85,7 @@ export function setReadinessProbe(row: Row, workload: WorkloadRecord, handler: P
  * Suggests probing with a real request. A workload with dependencies gets a startup probe, because such a
  * readiness probe would make all replicas unready whenever a dependency fails.
  */
-export function awaitStartup(row: Row, workload: WorkloadRecord): Remedy {
+export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
   const handler = knownRequest(row, workload, 'caller');
   const advice = 'Use a startup or readiness probe that succeeds only when the server can handle requests.';
   if (handler === undefined || dependenciesOf(row, workload).length === 0)

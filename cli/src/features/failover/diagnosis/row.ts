@@ -85,9 +85,9 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(whole.toMs, endMs);
     const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - persistentMs), toMs };
-    const afterwards = { ...whole, fromMs: fault.toMs + healthyMs };
+    const laterPeriod = { ...whole, fromMs: fault.toMs + healthyMs };
     const failsLater = violates(result, 'stays-up') || result.figures?.recoveryMs === null;
-    return [...(violates(result, 'recovers') ? [finalPeriod] : []), ...(failsLater ? [afterwards] : [])];
+    return [...(violates(result, 'recovers') ? [finalPeriod] : []), ...(failsLater ? [laterPeriod] : [])];
   });
 }
 

@@ -50,10 +50,10 @@ export function statefulReason(row: Row, workload: WorkloadRecord): string | und
   if (!servesHttpOrGrpc(row, workload)) return 'it is not known to be an HTTP or gRPC server';
   const podKeys = podsOf(row, workload).map(({ key }) => key);
   const workloadServices = servicesOf(row, workload);
-  const callsOthers = row.services.some(
+  const callsOtherServices = row.services.some(
     (service) => !workloadServices.includes(service) && service.callers.some((key) => podKeys.includes(key)),
   );
-  return row.log.acknowledged.size > 0 && (!callsOthers || row.result.figures?.lostWrites)
+  return row.log.acknowledgedValues.size > 0 && (!callsOtherServices || row.result.figures?.lostWrites)
     ? "it may store the client's writes"
     : undefined;
 }

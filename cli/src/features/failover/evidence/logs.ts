@@ -80,12 +80,12 @@ async function readFromHistory(
   const query = { namespace, pod: name, container, limit: linesMax, ...period };
   const { lines } = await history.query<LogResponse>('logs', query, deadlineMs);
   const partialLines = new Map<string | undefined, string>();
-  const complete: string[] = [];
+  const completeLines: string[] = [];
   for (const { timeMs, stream, text, partial } of lines) {
     const line = `${partialLines.get(stream) ?? `${new Date(timeMs).toISOString()} `}${text}`;
     partialLines.delete(stream);
     if (partial) partialLines.set(stream, line);
-    else complete.push(line);
+    else completeLines.push(line);
   }
-  return [...complete, ...partialLines.values()];
+  return [...completeLines, ...partialLines.values()];
 }

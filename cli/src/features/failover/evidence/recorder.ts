@@ -82,7 +82,7 @@ export class Recorder {
         // Skips the informer's initial list, which contains the Events of earlier test cases.
         if (!events.synced) return;
         const pod = this.pods.get(event.involvedObject.uid)?.pod;
-        this.#append(this.events, eventRecord(event, pod, this.#nowMs()), undefined);
+        this.#appendIfChanged(this.events, eventRecord(event, pod, this.#nowMs()), undefined);
       },
     });
   }
@@ -105,19 +105,19 @@ export class Recorder {
     const podIP = pod.status?.podIP ?? recordedPod?.pod.status?.podIP;
     const latest = { ...pod, status: { ...pod.status, podIP } };
     this.pods.set(pod.metadata.uid, { pod: latest, changes, sockets, removedMs });
-    this.#append(changes, podChange(pod, this.#nowMs()), changes.at(-1), changesPerPodMax);
+    this.#appendIfChanged(changes, podChange(pod, this.#nowMs()), changes.at(-1), changesPerPodMax);
   }
 
-  #addEndpoints(changed: EndpointSlice, slices: readonly EndpointSlice[]): void {
+  #addEndpoints(changedSlice: EndpointSlice, slices: readonly EndpointSlice[]): void {
     const serviceOf = ({ metadata }: EndpointSlice): string =>
       `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name']}`;
-    const service = serviceOf(changed);
+    const service = serviceOf(changedSlice);
     const ready = slices
       .flatMap((slice) => (serviceOf(slice) === service ? (slice.endpoints ?? []) : []))
       .flatMap(({ conditions, targetRef }) => (conditions?.ready === false ? [] : (targetRef?.uid ?? [])))
       .sort();
     const previous = this.endpoints.findLast((change) => change.service === service);
-    this.#append(this.endpoints, { timeMs: this.#nowMs(), service, ready }, previous);
+    this.#appendIfChanged(this.endpoints, { timeMs: this.#nowMs(), service, ready }, previous);
   }
 
   #addNode(node: Node): void {
@@ -129,7 +129,7 @@ export class Recorder {
       isCordoned: node.spec?.unschedulable === true,
     };
     const previous = this.nodes.findLast((other) => other.node === change.node);
-    this.#append(this.nodes, change, previous);
+    this.#appendIfChanged(this.nodes, change, previous);
   }
 
   /** Polls the pods' open sockets, because the history service stores only the latest sample of each pod. */
@@ -141,7 +141,7 @@ export class Recorder {
         const { pods } = await history.query<SocketsResponse>('sockets', {}, 2 * historyTimeoutMs);
         for (const pod of pods.filter(({ isTruncated }) => !isTruncated)) {
           const sockets = this.pods.get(pod.uid)?.sockets;
-          if (sockets) this.#append(sockets, socketChange(pod), sockets.at(-1), changesPerPodMax);
+          if (sockets) this.#appendIfChanged(sockets, socketChange(pod), sockets.at(-1), changesPerPodMax);
         }
         await host.world.timers.sleep(socketSampleMs / 2, signal);
       }
@@ -157,7 +157,7 @@ export class Recorder {
     }
   }
 
-  #append<T extends Timed>(list: T[], change: T, previous: T | undefined, limit = changesMax): void {
+  #appendIfChanged<T extends Timed>(list: T[], change: T, previous: T | undefined, limit = changesMax): void {
     if (JSON.stringify({ ...previous, timeMs: 0 }) === JSON.stringify({ ...change, timeMs: 0 })) return;
     if (list.length < limit) list.push(change);
     else this.gaps.add('There were too many changes, so the last ones were not recorded.');

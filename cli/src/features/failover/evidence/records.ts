@@ -44,7 +44,7 @@ export function workloadRecord(workload: Deployment): WorkloadRecord {
     labels: workload.spec?.template.metadata?.labels ?? {},
     strategy: spec?.strategy,
     spec: {
-      containers: podSpec.containers.map(containerSettings),
+      containers: podSpec.containers.map(pickContainerSettings),
       terminationGracePeriodSeconds: podSpec.terminationGracePeriodSeconds,
       nodeName: podSpec.nodeName,
       nodeSelector: podSpec.nodeSelector,
@@ -55,7 +55,7 @@ export function workloadRecord(workload: Deployment): WorkloadRecord {
   };
 }
 
-function containerSettings(container: Container): Container {
+function pickContainerSettings(container: Container): Container {
   const { name, image, ports, resources, lifecycle, readinessProbe, livenessProbe, startupProbe } = container;
   return { name, image, ports, resources, lifecycle, readinessProbe, livenessProbe, startupProbe };
 }

@@ -35,17 +35,17 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
   const { isStrict, client } = subject;
   const suite = testFormat.read(root, 'suite');
   const expect = testFormat.read(root, 'expect');
-  const common = commonLimits(root, expect, subject);
+  const sharedLimits = readCommonLimits(root, expect, subject);
   const allCases = suiteFaults.flatMap((name): SuiteCase[] => {
     const specific = limitsOf(faultLimits.read(expect, name));
     const isFailure = !plannedFaults.includes(name) && name !== 'api-outage';
-    const limits = { ...(client?.printsOperations && !isStrict && defaultLimits), ...common, ...specific };
+    const limits = { ...(client?.printsOperations && !isStrict && defaultLimits), ...sharedLimits, ...specific };
     const outlastingMs = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
     const observationMs = isFailure ? observationsMs.afterFailure : observationsMs.otherwise;
     const settings = {
       name,
       limits,
-      allowsErrors: common.errorRate !== undefined || allowsErrors(specific),
+      allowsErrors: sharedLimits.errorRate !== undefined || allowsErrors(specific),
       target: targetOf(suite),
       leader: suiteFormat.read(suite, 'leader'),
       replicasMax: suiteFormat.read(suite, 'replicas') ?? (isStrict ? strictReplicasMax : 1),
@@ -96,7 +96,7 @@ function allowsErrors({ errorRate, outage, recovery }: Limits): boolean {
 export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettings): StepsCase {
   const { client, isStrict } = subject;
   if (root.fields.has('suite')) throw fieldError(root, 'suite', 'a test has either steps or a suite');
-  const explicitLimits = commonLimits(root, mapOf(root, 'expect', limitsFormat.names), subject);
+  const explicitLimits = readCommonLimits(root, mapOf(root, 'expect', limitsFormat.names), subject);
   const { steps } = file.scenario;
   if (client !== undefined) {
     if (!steps.some(isDisruptive))
@@ -156,7 +156,7 @@ function isOpenEnded(step: Step): boolean {
   return step.do === 'fault' && lastsUntilHealed(step.fault) && step.fault.durationMs === undefined;
 }
 
-function commonLimits(root: YamlMap, expect: YamlMap, { client, isStrict }: TestSettings): Limits {
+function readCommonLimits(root: YamlMap, expect: YamlMap, { client, isStrict }: TestSettings): Limits {
   if (client?.printsOperations) return limitsOf(expect);
   if (isStrict) throw fieldError(root, 'client', 'the strict rules need a client that prints its operations');
   if (root.fields.has('expect'))

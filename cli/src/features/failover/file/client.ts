@@ -29,15 +29,15 @@ export async function readClient(
   if (kind === undefined || secondKind !== undefined)
     throw errorAt(map, `client needs exactly one of ${clientKinds.join(', ')}`);
   rejectUnknownFields(map, Object.keys(clientFields[kind]), `a client with '${kind}'`);
-  const common = {
+  const commonFields = {
     files: await readFiles(folder, map),
     printsOperations: clientFormat.read(map, 'operations'),
     runsForMs: clientFormat.read(map, 'runsFor'),
     node: clientFormat.read(map, 'node'),
     service: clientFormat.read(map, 'service'),
   };
-  if (kind === 'job') return { ...common, template: await jobTemplate(folder, map) };
-  if (kind === 'image') return { ...common, template: { spec: { containers: [imageContainer(map)] } } };
+  if (kind === 'job') return { ...commonFields, template: await jobTemplate(folder, map) };
+  if (kind === 'image') return { ...commonFields, template: { spec: { containers: [imageContainer(map)] } } };
   const url = probeUrl(map, kind);
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   const route = kind === 'http' ? routeFor(objects, url) : undefined;
@@ -46,9 +46,9 @@ export async function readClient(
   const backend =
     route && `${[route.service, route.ingress.metadata.namespace].filter(Boolean).join('.')}:${route.port}`;
   return {
-    ...common,
+    ...commonFields,
     probe: { url: `${url.protocol}//${url.host}${url.pathname}`, usesIngress },
-    service: common.service ?? (usesIngress ? backend : `${url.hostname}:${port}`),
+    service: commonFields.service ?? (usesIngress ? backend : `${url.hostname}:${port}`),
     warning:
       kind === 'tcp' && clientFormat.read(map, 'response') === undefined ? uncheckedResponse : undefined,
     template: { spec: { containers: [probeContainer(map, url, usesIngress)] } },

@@ -4,7 +4,7 @@
  */
 import type { YamlMap, YamlNode } from '@kubelab/api';
 import { parseDuration } from '@kubelab/chaos';
-import { choice, errorAt, fieldOf, plainValue, textOf } from '@kubelab/chaos-engine/scenario';
+import { readChoice, errorAt, fieldOf, plainValue, textOf } from '@kubelab/chaos-engine/scenario';
 import { mapOf, optionalItems, stringOf } from './values.js';
 
 const durationMsMax = 3_600_000;
@@ -85,11 +85,11 @@ export function exactText(description: string): Field<string | undefined> {
 }
 
 export function flag(description: string): Field<boolean | undefined> {
-  return optional({ type: 'boolean', description }, (_, name, map) => choice(map, name, [false, true]));
+  return optional({ type: 'boolean', description }, (_, name, map) => readChoice(map, name, [false, true]));
 }
 
 export function oneOf<T>(values: readonly [T, ...T[]], description?: string): Field<T | undefined> {
-  return optional({ enum: values, description }, (_, name, map) => choice(map, name, values));
+  return optional({ enum: values, description }, (_, name, map) => readChoice(map, name, values));
 }
 
 /** A duration such as `30s`, which is returned in milliseconds. */

@@ -48,7 +48,7 @@ export interface Chart {
  * with UserFileError.
  */
 export interface Renderer {
-  chart(chart: Chart): Promise<KubeObject[]>;
+  renderChart(chart: Chart): Promise<KubeObject[]>;
   kustomization(path: string): Promise<KubeObject[]>;
   standardInput(): Promise<KubeObject[]>;
 }
@@ -75,14 +75,14 @@ export async function readManifestItem(
 ): Promise<KubeObject[]> {
   if (node.is === 'scalar')
     return readObjects(folder, node.value === '-' ? '-' : await existingPath(folder, node));
-  if (node.is === 'map' && node.fields.has('chart')) return chartObjects(folder, node);
+  if (node.is === 'map' && node.fields.has('chart')) return readChartObjects(folder, node);
   const object = objectOf(node);
   if (!isKubeObject(object))
     throw errorAt(node, 'expected a path, a chart, or an object with apiVersion, kind and metadata');
   return installedObjects([object], undefined, () => node);
 }
 
-async function chartObjects(folder: TestFolder & ManifestContext, map: YamlMap): Promise<KubeObject[]> {
+async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlMap): Promise<KubeObject[]> {
   rejectUnknownFields(map, chartFields, 'a chart');
   const path = await existingPath(folder, fieldOf(map, 'chart') ?? map);
   if ((await detectSource(folder.disk, path)).type !== 'chart')
@@ -120,7 +120,7 @@ export async function readObjects(
   if (type === 'input') return renderer.standardInput();
   if (type === 'kustomization') return renderer.kustomization(path);
   const { release = await releaseName(disk, path), values = [], set = [] } = chart;
-  return renderer.chart({ path, release, namespace, values, set, kubernetesVersion });
+  return renderer.renderChart({ path, release, namespace, values, set, kubernetesVersion });
 }
 
 /** Uses the chart's name, from which most charts derive the shortest names for their objects. */

@@ -74,7 +74,7 @@ export function patchesOf(causes: readonly Cause[], manifests: Manifests): Patch
       apiVersion: original?.apiVersion ?? [info?.group, info?.version].filter(Boolean).join('/'),
       kind,
       metadata: { name, ...(patchNamespace && { namespace: patchNamespace }) },
-      spec: combine(patches.get(file)?.object.spec, spec, ''),
+      spec: mergePatches(patches.get(file)?.object.spec, spec, ''),
     };
     patches.set(file, { file, target, isNew, object: JSON.parse(JSON.stringify(object)) });
   }
@@ -83,15 +83,15 @@ export function patchesOf(causes: readonly Cause[], manifests: Manifests): Patch
 
 /** Whether the patch still contains `spec`. A later change to the same fields may have overwritten it. */
 export function includesChange({ object }: Patch, spec: Change['spec']): boolean {
-  return JSON.stringify(combine(object.spec, spec, '')) === JSON.stringify(object.spec);
+  return JSON.stringify(mergePatches(object.spec, spec, '')) === JSON.stringify(object.spec);
 }
 
 /** Merges two patches. Unlike applying a patch, merging keeps the nulls that delete fields. */
-function combine(first: unknown, second: unknown, field: string): unknown {
+function mergePatches(first: unknown, second: unknown, field: string): unknown {
   const key = mergeKeys[field];
   if (Array.isArray(first) && Array.isArray(second) && key !== undefined) {
     const items = new Map<unknown, unknown>();
-    for (const item of [...first, ...second]) items.set(item[key], combine(items.get(item[key]), item, ''));
+    for (const item of [...first, ...second]) items.set(item[key], mergePatches(items.get(item[key]), item, ''));
     return [...items.values()];
   }
   // Test cases can suggest different delays, because they measure different latencies. The longest delay
@@ -102,14 +102,14 @@ function combine(first: unknown, second: unknown, field: string): unknown {
   // A probe may have only one handler, so a new handler deletes the earlier one.
   const replacesHandler = handlerNames.some((name) => second[name]);
   const replaced = handlerNames.filter((name) => replacesHandler && first[name]).map((name) => [name, null]);
-  const fields = Object.entries(second).map(([name, value]) => [name, combine(first[name], value, name)]);
+  const fields = Object.entries(second).map(([name, value]) => [name, mergePatches(first[name], value, name)]);
   return { ...first, ...Object.fromEntries([...replaced, ...fields]) };
 }
 
 export function applyPatches(manifests: Manifests, patches: readonly Patch[]): KubeObject[] {
-  const byOriginal = new Map(patches.map(({ target, object }) => [findManifest(manifests, target), object]));
+  const patchByManifest = new Map(patches.map(({ target, object }) => [findManifest(manifests, target), object]));
   const patched = manifests.objects.map((object) => {
-    const patch = byOriginal.get(object);
+    const patch = patchByManifest.get(object);
     if (patch === undefined) return object;
     const [version, group = 'core'] = object.apiVersion.split('/').reverse();
     const result = strategicMergePatch(`io.k8s.api.${group}.${version}.${object.kind}`, object, patch);

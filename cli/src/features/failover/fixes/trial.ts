@@ -39,7 +39,7 @@ export async function tryFixes(
   const reruns: CaseResult[] = [];
   // The reruns that revealed a problem which an earlier problem had masked.
   const masked: CaseResult[] = [];
-  const attempt = async (isLast: boolean): Promise<readonly Patch[] | undefined> => {
+  const runAttempt = async (isLast: boolean): Promise<readonly Patch[] | undefined> => {
     reruns.length = 0;
     cluster.progress(`reinstalling with ${patches.map(({ file }) => file).join(', ')}`);
     await cluster.install(applyPatches(test, patches));
@@ -59,7 +59,7 @@ export async function tryFixes(
   };
   try {
     for (let attemptNumber = 1; patches.length > 0; attemptNumber += 1) {
-      const nextPatches = await attempt(attemptNumber === attemptsMax);
+      const nextPatches = await runAttempt(attemptNumber === attemptsMax);
       if (nextPatches === undefined) break;
       patches = nextPatches;
     }

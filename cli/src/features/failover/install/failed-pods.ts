@@ -12,16 +12,16 @@ const logDeadlineMs = 10_000;
 
 export function failureCount(pods: readonly Pod[]): number {
   const restarts = pods.flatMap(statusesOf).reduce((sum, { restartCount }) => sum + restartCount, 0);
-  const backingOff = pods
+  const crashLoopStatuses = pods
     .flatMap(statusesOf)
     .filter(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff');
-  return restarts + backingOff.length + pods.filter(({ status }) => status?.phase === 'Failed').length;
+  return restarts + crashLoopStatuses.length + pods.filter(({ status }) => status?.phase === 'Failed').length;
 }
 
 /** Returns the exit code and the last log lines of a failed container, to append to a message. */
 export async function exitDetails(session: Session, pods: readonly Pod[]): Promise<string> {
-  const createdMs = ({ metadata }: Pod): number => Date.parse(metadata.creationTimestamp ?? '');
-  for (const pod of pods.toSorted((a, b) => createdMs(b) - createdMs(a))) {
+  const createdAtMs = ({ metadata }: Pod): number => Date.parse(metadata.creationTimestamp ?? '');
+  for (const pod of pods.toSorted((a, b) => createdAtMs(b) - createdAtMs(a))) {
     const failedContainer = statusesOf(pod).find(exitCodeOf);
     if (failedContainer === undefined) continue;
     const redact = await redactorFor(session.api, pod);

@@ -28,14 +28,14 @@ export function repositoryOf(name: string): string {
 }
 
 /** Finds the available images whose names differ from `missingImage` only by registry, tag or a typo. */
-export function similarImages(missingImage: string, available: readonly string[]): string[] {
+export function similarImages(missingImage: string, availableImages: readonly string[]): string[] {
   // The last segment of the repository, and every form of that segment with one character removed.
   const variantsOf = (name: string): string[] => {
     const baseName = repositoryOf(name).replace(/.*\//, '');
     return [baseName, ...[...baseName].map((_, index) => baseName.slice(0, index) + baseName.slice(index + 1))];
   };
   const variants = new Set(variantsOf(missingImage));
-  return available
+  return availableImages
     .filter((name) => variantsOf(name).some((baseName) => variants.has(baseName)))
     .slice(0, suggestionsMax);
 }

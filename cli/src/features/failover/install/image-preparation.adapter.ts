@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { prepareImagesProgram } from '@kubelab/kubelet';
 import { imageStorePath } from '@kubelab/supervisor/cluster';
-import { availableIds, spawnInNamespaces } from '@kubelab/supervisor/rootless';
+import { findIdMappings, spawnInNamespaces } from '@kubelab/supervisor/rootless';
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import { withLocalImages } from '../../images/image-access.js';
@@ -53,10 +53,10 @@ export class ImagePreparation {
   async #neededImages(local: LocalImages): Promise<string[]> {
     const { host, test } = this.#session;
     const stored = await local.storedNames();
-    const awaited = test.objects.filter(
+    const workloadsAndJobs = test.objects.filter(
       (object) => (isWorkload(object) || object.kind === 'Job') && valueAt(object, 'spec', 'replicas') !== 0,
     );
-    const containers = [...awaited.map(podTemplateOf), test.client?.template ?? {}].flatMap(containersOf);
+    const containers = [...workloadsAndJobs.map(podTemplateOf), test.client?.template ?? {}].flatMap(containersOf);
     const imageNames: string[] = [];
     for (const { image = '', imagePullPolicy } of containers) {
       const name = imageName(image);
@@ -75,7 +75,7 @@ export class ImagePreparation {
     await host.world.disk.makeDirectory(store, { private: true });
     try {
       this.#unpacker = await spawnInNamespaces({
-        ids: host.uid === 0 ? undefined : await availableIds(),
+        ids: host.uid === 0 ? undefined : await findIdMappings(),
         command: [host.node, prepareImagesProgram(), store, `${host.root}/images`, ...imageNames],
         env: host.childEnv,
         workingDirectory: host.root,

@@ -117,14 +117,14 @@ export class TestImages {
       // This command runs in a container that lacks the user's registry login, so let the host's Docker pull
       // the image.
       await runTool(host, { tool: 'docker-pull', parameters: [name], signal });
-      if (!(await this.#local.copy(name))) throw error;
+      if (!(await this.#local.copyFromEngine(name))) throw error;
     }
   }
 
   async #unavailableError(name: string, cause: string): Promise<UsageError> {
-    const builtIn = await this.#session.host.world.disk.list(this.#local.builtInFolder('kubelab'));
+    const builtInFolders = await this.#session.host.world.disk.list(this.#local.builtInFolder('kubelab'));
     const stored = (await this.#store.exists()) ? await this.#local.storedNames() : [];
-    const similar = similarImages(name, [...stored, ...builtIn.map((folder) => `kubelab/${folder}`)]);
+    const similar = similarImages(name, [...stored, ...builtInFolders.map((folder) => `kubelab/${folder}`)]);
     const suggestion = similar.length > 0 ? ` Similar images: ${similar.join(', ')}.` : '';
     return new UsageError(
       `image ${name} is not available: ${cause}.${suggestion} Check the name, build the image with Docker or Podman, or run 'docker login'`,

@@ -45,7 +45,7 @@ export class LocalImages {
       const stored = await this.storedNames();
       for (const name of neededImages) {
         if (stored.includes(name)) progress(`the cluster already has image ${name}`);
-        else await this.copy(name);
+        else await this.copyFromEngine(name);
       }
     }
   }
@@ -62,7 +62,7 @@ export class LocalImages {
   }
 
   /** Returns false if neither Docker nor Podman provides the image. */
-  async copy(name: string): Promise<boolean> {
+  async copyFromEngine(name: string): Promise<boolean> {
     const { host, signal, progress } = this.#session;
     for (const engine of ['docker', 'podman'] as const) {
       const output = streamTool(host, { tool: `${engine}-save`, parameters: [name], signal });

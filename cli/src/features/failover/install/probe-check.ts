@@ -63,22 +63,22 @@ function waitMsForError({ objects, setupTimeoutMs }: FailoverTest, error: string
 function adviceFor({ isDerived, objects, workload, client }: FailoverTest, url: URL, error: string): string {
   const fieldAdvice = (name: string): string =>
     isDerived ? `save the plan with --plan FILE, and set ${name}` : `set ${name}`;
-  const address = (entry: string): string =>
+  const addressAdvice = (entry: string): string =>
     isDerived ? `with --entry ${entry}` : 'in client.http or client.tcp';
   const service = client?.service ?? url.host;
   if (/^status 40[13]/.test(error))
-    return `Choose a public path ${address(`${service}/PATH`)}, or ${fieldAdvice('client.headers')}`;
+    return `Choose a public path ${addressAdvice(`${service}/PATH`)}, or ${fieldAdvice('client.headers')}`;
   if (/^status [1-4]/.test(error)) {
     const [health] = objects
       .filter(({ metadata }) => metadata.name === workload?.name)
       .flatMap((object) => containersOf(podTemplateOf(object)))
       .flatMap((container) => valueAt(container, 'readinessProbe', 'httpGet', 'path') ?? []);
     const fallback = health === undefined ? '' : `. The readiness path ${health} tests less`;
-    return `Choose a path that does real work ${address(`${service}/PATH`)}${fallback}`;
+    return `Choose a path that does real work ${addressAdvice(`${service}/PATH`)}${fallback}`;
   }
   if (wrongRequest.test(error))
-    return `Choose the protocol of this port ${address(`tcp://${service} (or http://, https://)`)}`;
+    return `Choose the protocol of this port ${addressAdvice(`tcp://${service} (or http://, https://)`)}`;
   if (error.includes('response')) return `To change the expected response, ${fieldAdvice('client.response')}`;
   const slow = error === 'timeout' ? 'client.timeout' : 'setupTimeout';
-  return `Check the Service's targetPort and the NetworkPolicies, or choose another address ${address('[tcp://]SERVICE:PORT[/PATH]')}. If the application is slow, ${fieldAdvice(slow)}`;
+  return `Check the Service's targetPort and the NetworkPolicies, or choose another address ${addressAdvice('[tcp://]SERVICE:PORT[/PATH]')}. If the application is slow, ${fieldAdvice(slow)}`;
 }

@@ -21,15 +21,15 @@ export function probeResources(
   const rules = ranges.flatMap(({ spec }) => spec?.limits ?? []);
   const resources: ProbeResources = { requests: {}, limits: {} };
   for (const [name, needs] of Object.entries(probeNeeds)) {
-    const bounds = (field: 'min' | 'max' | 'maxLimitRequestRatio'): number[] =>
+    const boundsOf = (field: 'min' | 'max' | 'maxLimitRequestRatio'): number[] =>
       rules.flatMap((rule) => rule[field]?.[name] ?? []).map(amountOf);
     const remainingQuota = quotas.flatMap(({ status }) => {
       const [hard, used] = [status?.hard, status?.used].map((amounts) => amounts?.[`limits.${name}`]);
       return hard === undefined ? [] : [Math.max(needs.least, amountOf(hard) - amountOf(used))];
     });
-    const limit = Math.max(Math.min(needs.limit, ...remainingQuota, ...bounds('max')), ...bounds('min'));
-    const hasRatio = bounds('maxLimitRequestRatio').length > 0;
-    const request = hasRatio ? limit : Math.min(limit, Math.max(needs.request, ...bounds('min')));
+    const limit = Math.max(Math.min(needs.limit, ...remainingQuota, ...boundsOf('max')), ...boundsOf('min'));
+    const hasRatio = boundsOf('maxLimitRequestRatio').length > 0;
+    const request = hasRatio ? limit : Math.min(limit, Math.max(needs.request, ...boundsOf('min')));
     resources.requests[name] = quantityOf(request);
     resources.limits[name] = quantityOf(limit);
   }

@@ -20,7 +20,7 @@ export function createRenderer(host: CommandHost, versionFlag?: string): Rendere
     standardInput: () =>
       once('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
     kustomization: (path) => once(path, () => renderKustomization(host, path)),
-    chart: (chart) => {
+    renderChart: (chart) => {
       const toolCall = helmCall(chart, versionFlag ?? chart.kubernetesVersion ?? `1.${oldestVersion.minor}`);
       return once(JSON.stringify(toolCall), () => renderWith(host, toolCall, chart.path, 'cannot render the chart'));
     },

@@ -58,21 +58,21 @@ async function waitingContainers(
   { api, test }: Session,
   obstacle: string,
 ): Promise<(ContainerStateWaiting & { image: string })[]> {
-  const awaited = test.objects.filter(
+  const awaitedObjects = test.objects.filter(
     (object) => isWorkload(object) || object.kind === 'Job' || hooksOf(object).length > 0,
   );
   const appImages = new Set(
-    awaited
+    awaitedObjects
       .map(podTemplateOf)
       .flatMap(containersOf)
       .map(({ image }) => image),
   );
   // The pods of a workload in the manifests may still have the image of an earlier version.
-  const isListed = awaited.some((object) => obstacle.startsWith(`${titleOf(object)}:`));
+  const isListed = awaitedObjects.some((object) => obstacle.startsWith(`${titleOf(object)}:`));
   const pods: Pod[] = [];
   for (const namespace of new Set([
     test.namespace,
-    ...awaited.map(({ metadata }) => metadata.namespace || test.namespace),
+    ...awaitedObjects.map(({ metadata }) => metadata.namespace || test.namespace),
   ]))
     pods.push(...(await api.for<Pod>(podKind).list({ namespace })).items);
   return pods.flatMap((pod) => {

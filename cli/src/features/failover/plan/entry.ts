@@ -51,16 +51,16 @@ export function chooseEntry(
     ...(path === undefined ? [] : [servesPath(matching, path)]),
     ...entryPointPreferences(objects, backends),
   ]);
-  const [best] = narrow(candidates, addressPreferences);
-  if (best === undefined) throw choiceError(`--entry ${flag} matches nothing in the manifests`, entries);
-  if (!candidates.every((other) => sharesPods(best, other)))
+  const [bestEntry] = narrow(candidates, addressPreferences);
+  if (bestEntry === undefined) throw choiceError(`--entry ${flag} matches nothing in the manifests`, entries);
+  if (!candidates.every((other) => sharesPods(bestEntry, other)))
     throw choiceError('the application has several entry points', candidates);
-  const isInferred = scheme === undefined && (path === undefined || speaksHttp(best));
+  const isInferred = scheme === undefined && (path === undefined || speaksHttp(bestEntry));
   return {
-    ...best,
+    ...bestEntry,
     path,
     usesIngress,
-    protocol: isInferred && !usesIngress ? best.protocol : { scheme: scheme ?? 'http' },
+    protocol: isInferred && !usesIngress ? bestEntry.protocol : { scheme: scheme ?? 'http' },
   };
 }
 
@@ -100,12 +100,12 @@ function entryPointPreferences(objects: readonly KubeObject[], backends: readonl
     !webhooks.includes(service.metadata.name) && !service.spec?.ports?.every(isAuxiliary);
   // Calls from a load generator, an exporter or a webhook do not make a Service a dependency.
   const servers = backends.filter(servesUsers).flatMap(({ workloads }) => workloads);
-  const called = backends.filter(({ callers }) => callers.some((caller) => servers.includes(caller)));
+  const dependencies = backends.filter(({ callers }) => callers.some((caller) => servers.includes(caller)));
   return [
     ({ route, service }) => route !== undefined || gatewayBackends.includes(service.metadata.name),
     (entry) => servesUsers(entry) && !isAuxiliary(entry.port),
     (entry) => ['LoadBalancer', 'NodePort'].includes(entry.service.spec?.type ?? '') && speaksHttp(entry),
-    (entry) => !called.some((backend) => sharesPods(entry, backend)),
+    (entry) => !dependencies.some((backend) => sharesPods(entry, backend)),
     // A port with an unknown protocol is ignored if its Service has a port with a known protocol.
     (entry) =>
       entry.protocol !== undefined ||

@@ -15,7 +15,7 @@ import { objectsWithoutCrd } from '../install/unknown-kinds.js';
 import { chooseEntry } from './entry.js';
 import { policiesFor, probeFor } from './probe.js';
 import { findSources } from './sources.js';
-import { backendsOf, runningWorkloads, workloadsBehind } from './topology.js';
+import { findBackends, runningWorkloads, workloadsBehind } from './topology.js';
 
 /**
  * Twice the probe's default timeout, because pods that start on the same machine can delay a healthy response
@@ -52,9 +52,9 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   for (const path of request.manifests)
     manifestObjects.push(...(await readObjects({ ...context, namespace: request.namespace }, path)));
   const variants = sources.filter((source) => !layouts.includes(source)).map(({ path }) => path);
-  const namespace = request.namespace ?? commonNamespace(manifestObjects, layouts);
+  const namespace = request.namespace ?? chooseNamespace(manifestObjects, layouts);
   const objects = manifestObjects.map((object) => inNamespace(object, namespace));
-  const backends = backendsOf(objects);
+  const backends = findBackends(objects);
   const entry = chooseEntry(objects, backends, request.entry);
   const workloads = workloadsBehind(entry, backends);
   const unknown = objectsWithoutCrd(objects);
@@ -90,10 +90,10 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   const untested = runningWorkloads(objects).filter((workload) => !workloads.includes(workload));
   return [
     readableYaml(plan, { isOneLine: (key, value) => key !== '' && JSON.stringify(value).length < 90 }),
-    comment('Not targeted, because no Service selects them', untested.map(titleOf)),
-    comment('Skipped unless the cluster has their CRDs', unknown.map(titleOf)),
-    comment('Not installed, because they are patches or variants', [...patches, ...variants].map(pathOf)),
-    comment('Added so that the probe can connect', policies.map(titleOf)),
+    formatComment('Not targeted, because no Service selects them', untested.map(titleOf)),
+    formatComment('Skipped unless the cluster has their CRDs', unknown.map(titleOf)),
+    formatComment('Not installed, because they are patches or variants', [...patches, ...variants].map(pathOf)),
+    formatComment('Added so that the probe can connect', policies.map(titleOf)),
   ].join('');
 }
 
@@ -159,7 +159,7 @@ function unique(texts: readonly string[]): string[] {
  * Chooses the test's namespace: that of the first workload, or `default` if there is a chart or a namespaced
  * object without an explicit namespace.
  */
-function commonNamespace(objects: readonly KubeObject[], layouts: readonly ManifestSource[]): string {
+function chooseNamespace(objects: readonly KubeObject[], layouts: readonly ManifestSource[]): string {
   const dependsOnDefault =
     layouts.some(({ type }) => type === 'chart') ||
     objects.some((object) => builtInKind(object)?.namespaced && !object.metadata.namespace);
@@ -175,6 +175,6 @@ function ambiguousSourceError(
   return new UsageError([`${problem}; select one:`, ...unique(flags)].join('\n'), exitCodes.invalid);
 }
 
-function comment(label: string, items: readonly string[]): string {
+function formatComment(label: string, items: readonly string[]): string {
   return items.length === 0 ? '' : `# ${label}: ${items.join(', ').replace(/[\s\p{Cc}]/gu, ' ')}\n`;
 }

@@ -21,12 +21,12 @@ const protocols: readonly (readonly [RegExp, Protocol])[] = [
   [/^(postgres(ql)?|mysql|mongo(db)?|amqp|kafka|mqtt|cql|smtp|ssh|ldap|dns|sentinel)$/, { scheme: 'tcp' }],
   [/^(5432|3306|1433|26257|27017|5672|9092|1883|9042|25|22|389|53|26379)$/, { scheme: 'tcp' }],
 ];
-const auxiliaryName =
+const auxiliaryNamePattern =
   /metric|prom|exporter|monitor|health|admin|manage|debug|webhook|gossip|peer|cluster|internal/;
 
 /** Whether the port's name suggests that it serves metrics, administration or peers rather than users. */
 export function isAuxiliary({ name }: ServicePort): boolean {
-  return auxiliaryName.test(name ?? '');
+  return auxiliaryNamePattern.test(name ?? '');
 }
 
 /**

@@ -105,15 +105,15 @@ async function plainSources(
   patches: string[],
 ): Promise<ManifestSource[]> {
   const files = await manifestFiles(disk, folder.path);
-  const complete: ManifestSource[] = [];
+  const completeManifests: ManifestSource[] = [];
   for (const path of files) {
     const objects = parseUserFile(path, await readUserBytes(disk, path), (text) =>
       parseManifests(text, isKubeObject),
     );
     if (objects.some(isPatch)) patches.push(path);
-    else complete.push({ type: 'file', path });
+    else completeManifests.push({ type: 'file', path });
   }
-  return complete.length > 1 && complete.length === files.length ? [folder] : complete;
+  return completeManifests.length > 1 && completeManifests.length === files.length ? [folder] : completeManifests;
 }
 
 function isPatch(object: KubeObject): boolean {

@@ -28,7 +28,7 @@ export function labelsOf(workload: KubeObject): Record<string, string> {
   return podTemplateOf(workload).metadata?.labels ?? {};
 }
 
-export function backendsOf(objects: readonly KubeObject[]): Backend[] {
+export function findBackends(objects: readonly KubeObject[]): Backend[] {
   const allWorkloads = runningWorkloads(objects);
   const hosts = new Map(allWorkloads.map((workload) => [workload, mentionedHosts(workload, objects)]));
   return ofKind(objects, 'Service').flatMap((service) => {
@@ -52,8 +52,8 @@ export function backendsOf(objects: readonly KubeObject[]): Backend[] {
 export function workloadsBehind(entry: Backend, backends: readonly Backend[]): KubeObject[] {
   const reached = new Set(entry.workloads);
   for (const caller of reached) {
-    const called = backends.filter(({ callers }) => callers.includes(caller));
-    for (const workload of called.flatMap(({ workloads }) => workloads)) reached.add(workload);
+    const dependencies = backends.filter(({ callers }) => callers.includes(caller));
+    for (const workload of dependencies.flatMap(({ workloads }) => workloads)) reached.add(workload);
   }
   return [...new Set([...reached, ...backends.flatMap(({ workloads }) => workloads)])];
 }

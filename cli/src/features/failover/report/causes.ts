@@ -23,12 +23,12 @@ interface CauseOccurrence {
   readonly cause: Cause;
 }
 
-const certainties: readonly Cause['certainty'][] = ['observed', 'likely', 'unknown'];
+const certaintyOrder: readonly Cause['certainty'][] = ['observed', 'likely', 'unknown'];
 
 /** Groups the rows by cause. Observed causes come first. */
 export function explanationsOf(report: TestReport): Explanation[] {
   const { masked = [], reruns = [] } = report.fixes ?? {};
-  const rank = ({ cause }: CauseOccurrence): number => certainties.indexOf(cause.certainty);
+  const rank = ({ cause }: CauseOccurrence): number => certaintyOrder.indexOf(cause.certainty);
   const occurrences = [...report.cases, ...masked, ...reruns]
     .flatMap((row) => (row.causes ?? []).map((cause) => ({ row, cause })))
     .sort((a, b) => rank(a) - rank(b));

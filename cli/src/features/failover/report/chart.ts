@@ -23,7 +23,7 @@ export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefine
     'svg',
     { viewBox: '0 0 1100 246', role: 'img', 'aria-label': "The client's operations and latency over time" },
     ...faults.map((fault) =>
-      bar('fault', x, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
+      drawBar('fault', x, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
     ),
     ...operationBars(timeline, x, firstBucket.toMs - firstBucket.fromMs),
     ...latencyBars(timeline, x),
@@ -54,8 +54,8 @@ function operationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number):
   const bars = timeline.flatMap((bucket) => {
     const { succeeded, errors } = bucket;
     return [
-      bar('ok', x, bucket, { base, height: succeeded * unit, title: `${succeeded} succeeded` }),
-      bar('error', x, bucket, {
+      drawBar('ok', x, bucket, { base, height: succeeded * unit, title: `${succeeded} succeeded` }),
+      drawBar('error', x, bucket, {
         base: base - succeeded * unit,
         height: errors * unit,
         title: `${errors} failed or unknown`,
@@ -77,7 +77,7 @@ function latencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
   const slowestMs = Math.max(1, ...timeline.map(({ latencyMaxMs }) => latencyMaxMs ?? 0));
   const bars = timeline.map((bucket) => {
     const ms = bucket.latencyMaxMs ?? 0;
-    return bar('latency', x, bucket, {
+    return drawBar('latency', x, bucket, {
       base: latencyPanel.base,
       height: (latencyPanel.height * ms) / slowestMs,
       title: humanDuration(ms),
@@ -89,7 +89,7 @@ function latencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
   ];
 }
 
-function bar(
+function drawBar(
   name: string,
   x: Scale,
   { fromMs, toMs }: Period,

@@ -119,7 +119,7 @@ function fixesMarkup(report: TestReport): Markup | undefined {
     element('h2', {}, 'Patches'),
     rows.length === 0 ? undefined : element('table', {}, ...rows),
     ...paragraphs(trialSummary(report)),
-    ...patches.map((patch) => collapsible(patch.file, element('pre', {}, patchText(patch)))),
+    ...patches.map((patch) => renderCollapsible(patch.file, element('pre', {}, patchText(patch)))),
   );
 }
 
@@ -151,14 +151,14 @@ function caseMarkup(result: CaseResult): Markup {
     element('p', {}, 'Rerun: ', element('code', {}, rerun)),
     output.length === 0
       ? undefined
-      : collapsible("Last lines of the client's output", element('pre', {}, output.join('\n'))),
+      : renderCollapsible("Last lines of the client's output", element('pre', {}, output.join('\n'))),
     ...incidents.map((incident) => incidentMarkup(incident, `${id}-${incident.id}-`)),
   );
 }
 
 function incidentMarkup(incident: Incident, prefix: string): Markup {
   const report = element('div', { class: 'story' }, ...savedIncident(incident, { all: false }));
-  return collapsible(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(report, prefix));
+  return renderCollapsible(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(report, prefix));
 }
 
 /**
@@ -179,7 +179,7 @@ function withAnchorPrefix(markup: Markup, prefix: string): Markup {
   };
 }
 
-function collapsible(summary: string, content: Markup): Markup {
+function renderCollapsible(summary: string, content: Markup): Markup {
   return element('details', {}, element('summary', {}, summary), content);
 }
 

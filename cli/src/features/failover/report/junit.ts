@@ -1,7 +1,7 @@
 import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
 import { partsOf, strictWarnings, titleOf } from './causes.js';
-import { cellsOf, countOf, detailsOf, headings } from './summary.js';
+import { cellsOf, countVerdicts, detailsOf, headings } from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */
 const forbidden = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
@@ -18,9 +18,9 @@ export function junitReport(report: TestReport): string {
     {
       name: title,
       tests: cases.length + errors.length,
-      failures: countOf(report, 'failed'),
+      failures: countVerdicts(report, 'failed'),
       errors: errors.length,
-      skipped: countOf(report, 'skipped'),
+      skipped: countVerdicts(report, 'skipped'),
       time: secondsOf(cases),
     },
     ...errors,

@@ -21,8 +21,8 @@ export function markdownReport(report: TestReport): string {
     ]),
     ...trialSummary(report).map((text) => `### Patches\n\n${escapeMarkdown(text)}`),
     table(comparisonTable(report)),
-    collapsible('Patch files', (fixes?.patches ?? []).map(codeBlock).join('\n\n')),
-    collapsible(
+    renderCollapsible('Patch files', (fixes?.patches ?? []).map(renderPatch).join('\n\n')),
+    renderCollapsible(
       'Failures and notes',
       [...details, ...notes].map((text) => `- ${escapeMarkdown(text)}`).join('\n'),
     ),
@@ -42,12 +42,12 @@ function table([columnNames, ...rows]: readonly (readonly string[])[]): string {
     .join('\n');
 }
 
-function codeBlock(patch: Patch): string {
+function renderPatch(patch: Patch): string {
   const text = patchText(patch);
   const fence = '`'.repeat(Math.max(2, ...(text.match(/`+/g) ?? []).map(({ length }) => length)) + 1);
   return `${fence}yaml\n${text}${fence}`;
 }
 
-function collapsible(summary: string, content: string): string {
+function renderCollapsible(summary: string, content: string): string {
   return content && `<details><summary>${summary}</summary>\n\n${content}\n\n</details>`;
 }

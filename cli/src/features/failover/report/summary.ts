@@ -60,11 +60,11 @@ export function detailsOf({ figures, replicas }: CaseResult): string[] {
   ];
 }
 
-export function countOf({ cases }: TestReport, verdict: CaseResult['verdict']): number {
+export function countVerdicts({ cases }: TestReport, verdict: CaseResult['verdict']): number {
   return cases.filter((result) => result.verdict === verdict).length;
 }
 
 export function totalsOf(report: TestReport): string {
-  const skipped = countOf(report, 'skipped');
-  return `${countOf(report, 'passed')} passed, ${countOf(report, 'failed')} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
+  const skipped = countVerdicts(report, 'skipped');
+  return `${countVerdicts(report, 'passed')} passed, ${countVerdicts(report, 'failed')} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
 }

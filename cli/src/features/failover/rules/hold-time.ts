@@ -46,7 +46,7 @@ export function livenessRestartMs(pod: Pod): number {
  * Returns how long a node fault continues after its detection. The time covers the eviction of pods with a
  * short toleration.
  */
-export function afterDetectionMs(pods: readonly Pod[]): number {
+export function holdAfterDetectionMs(pods: readonly Pod[]): number {
   const evictionsMs = pods.map(tolerationMs).filter((ms) => ms <= recoveryWindowMs);
   return Math.max(0, ...evictionsMs.map((ms) => ms + marginMs)) + recoveredAfterMs;
 }

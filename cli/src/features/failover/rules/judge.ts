@@ -142,9 +142,9 @@ function noticedMs({ kind, fromMs, detectedMs }: FaultPeriod): number {
 
 export function judgeData(metrics: ClientMetrics, { limits }: Expectations): Violation[] {
   const { lostWrites, refusedValues, unwrittenValues } = metrics;
-  const allowed = limitsFor(metrics, limits).lostWrites;
+  const lostWritesMax = limitsFor(metrics, limits).lostWrites;
   const texts = [
-    ...(allowed === undefined ? [] : unmetLimits(metrics, { lostWrites: allowed })),
+    ...(lostWritesMax === undefined ? [] : unmetLimits(metrics, { lostWrites: lostWritesMax })),
     ...(refusedValues ? [`values that were read although their write had failed: ${refusedValues}`] : []),
     ...(unwrittenValues ? [`values that were read but never written: ${unwrittenValues}`] : []),
   ];

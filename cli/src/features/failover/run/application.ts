@@ -17,7 +17,7 @@ import { builtInKind } from '../file/manifests.js';
 import { hasFinished, isReady, jobObstacle, kindInfo, podState, rolloutObstacle } from '../readiness.js';
 import type { Session } from '../session.js';
 
-const awaitedKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
+const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
 
 /** StatefulSets and DaemonSets have their selector in the same place as Deployments. */
 export function readWorkload({ api }: Session, name: ObjectName): Promise<Deployment> {
@@ -54,19 +54,19 @@ export async function workloadPods(session: Session, name: ObjectName, target?: 
 }
 
 /** The pods of the workloads under test, and of all other workloads in the manifests. */
-export async function applicationPods(session: Session): Promise<Pod[]> {
-  const workloadNames = awaitedObjects(session).filter(({ kind }) => kind.kind !== 'Job');
+export async function listApplicationPods(session: Session): Promise<Pod[]> {
+  const workloadNames = requiredWorkloads(session).filter(({ kind }) => kind.kind !== 'Job');
   return (await Promise.all(workloadNames.map((name) => workloadPods(session, name)))).flat();
 }
 
-function awaitedObjects({ test }: Session): ObjectName[] {
+function requiredWorkloads({ test }: Session): ObjectName[] {
   const listed = test.objects.flatMap((object): ObjectName[] => {
     const kind = builtInKind(object);
     const { name, namespace = test.namespace } = object.metadata;
     const isWorkload = test.workloads.some(
       (workload) => workload.kind === kind && workload.name === name && workload.namespace === namespace,
     );
-    if (kind === undefined || !name || isWorkload || !awaitedKinds.includes(kind.kind)) return [];
+    if (kind === undefined || !name || isWorkload || !workloadKinds.includes(kind.kind)) return [];
     return [{ kind, namespace, name }];
   });
   return [...test.workloads, ...listed];
@@ -74,7 +74,7 @@ function awaitedObjects({ test }: Session): ObjectName[] {
 
 /** Says why a workload of the test, or another one in the manifests, is not ready. */
 export async function applicationObstacle(session: Session): Promise<string | undefined> {
-  for (const name of awaitedObjects(session)) {
+  for (const name of requiredWorkloads(session)) {
     const obstacle = await workloadObstacle(session, name);
     if (obstacle !== undefined) return `${name.kind.kind} ${name.name}: ${obstacle}`;
   }
@@ -116,22 +116,22 @@ export async function hasRestarted(session: Session, pod: Pod): Promise<boolean>
 }
 
 /**
- * Chooses the node for the test client. Avoids nodes that the fault may hit (`atRisk`), and prefers a node
+ * Chooses the node for the test client. Avoids nodes that the fault may hit (`isAtRisk`), and prefers a node
  * reserved for the client, then the node with the fewest pods.
  */
-export async function chooseClientNode(session: Session, atRisk: (node: string) => boolean): Promise<string> {
+export async function chooseClientNode(session: Session, isAtRisk: (node: string) => boolean): Promise<string> {
   const { client, namespace } = session.test;
   const { items: pods } = await session.api.for<Pod>(podKind).list({ namespace });
   const requestedNode = client?.node ?? client?.template.spec?.nodeName;
-  const cost = ({ metadata: { name, labels } }: Node) => {
-    if (atRisk(name)) return pods.length + 1;
+  const placementCost = ({ metadata: { name, labels } }: Node) => {
+    if (isAtRisk(name)) return pods.length + 1;
     return labels?.[clientKey] === undefined ? countPodsOnNode(pods, name) : -1;
   };
   const [node] = (await readyNodes(session))
     .filter(({ metadata: { name } }) =>
       requestedNode === undefined ? !name.startsWith('hollow-') : name === requestedNode,
     )
-    .sort((a, b) => cost(a) - cost(b));
+    .sort((a, b) => placementCost(a) - placementCost(b));
   if (node === undefined)
     throw new UsageError(`the client needs ${requestedNode ?? 'a node'}, which is missing or not Ready`);
   return node.metadata.name;

@@ -12,7 +12,7 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, TestFailure } from '../session.js';
 import { applicationObstacle, chooseClientNode, workloadPods } from './application.js';
 import { FaultPhase } from './exercise.js';
-import { attempt, emptyFindings, healingNotes, unexpectedValueNotes, unnoticedMisses } from './findings.js';
+import { recordFailures, emptyFindings, healingNotes, unexpectedValueNotes, unnoticedMisses } from './findings.js';
 import type { Installation } from './installation.js';
 import { restoreApplication } from './restore.js';
 import { runSteps } from './steps.js';
@@ -43,7 +43,7 @@ export class CaseRun {
   async run(): Promise<Omit<CaseResult, 'incidents' | 'rerun'>> {
     const { client, isStrict } = this.#session.test;
     const fromMs = this.#nowMs();
-    await attempt(this.#findings, () =>
+    await recordFailures(this.#findings, () =>
       client === undefined ? this.#runWithoutClient() : this.#runWithClient(client),
     );
     const { figures } = this.#measured;
@@ -100,16 +100,16 @@ export class CaseRun {
   async #runWithClient(spec: ClientSpec): Promise<void> {
     const testCase = this.#case;
     const victim = testCase.name === 'steps' ? undefined : await new Targets(this.#session, testCase).chooseNext();
-    const atRisk = (node: string) =>
+    const isAtRisk = (node: string) =>
       testCase.name === 'steps'
         ? testCase.scenario.steps.some((step) => step.do === 'fault' && step.text.includes(node))
         : node === victim?.spec?.nodeName;
-    const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, atRisk));
+    const client = new RunningClient(this.#session, spec, await chooseClientNode(this.#session, isAtRisk));
     try {
       const redact = await redactorFor(this.#session.api, client.pod);
       await client.start();
-      await attempt(this.#findings, () => this.#disrupt(client, victim));
-      await attempt(this.#findings, () => client.stop());
+      await recordFailures(this.#findings, () => this.#disrupt(client, victim));
+      await recordFailures(this.#findings, () => client.stop());
       this.log = redactLines(client.log.lines, redact);
       if (spec.printsOperations) this.#measure(client, redact);
     } finally {

@@ -7,8 +7,8 @@ import { rolloutCount } from '../rules/hold-time.js';
 import { disturbancesOf, isFailure, judgeOperations, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
-import { applicationObstacle, applicationPods, readyNodes } from './application.js';
-import { attempt, type Findings } from './findings.js';
+import { applicationObstacle, listApplicationPods, readyNodes } from './application.js';
+import { recordFailures, type Findings } from './findings.js';
 import { isCrashLooping, observePods, requireListening, type ServedPorts, servedPorts } from './recovery.js';
 import { runSteps } from './steps.js';
 import { faultKinds, runSuiteFault } from './suite.js';
@@ -44,7 +44,7 @@ export class FaultPhase {
     if (testCase.observationMs > 0) this.#servedPorts = await servedPorts(this.#session);
     if (testCase.name === 'steps') {
       this.#faultedNodes = (await readyNodes(this.#session)).map(({ metadata }) => metadata.name);
-      await attempt(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
+      await recordFailures(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
       await this.#awaitRecovery();
     } else await this.#runRounds(testCase);
     await this.#observe();
@@ -105,7 +105,7 @@ export class FaultPhase {
     let baselinePods: readonly Pod[] | undefined;
     let readySinceMs: number | undefined;
     const shouldGiveUp = async (): Promise<boolean> => {
-      baselinePods ??= await applicationPods(session);
+      baselinePods ??= await listApplicationPods(session);
       if (this.#nowMs() - startedMs < recoveryWindowMs) return false;
       return this.#hasFailed() || isCrashLooping(session, baselinePods);
     };
@@ -119,8 +119,8 @@ export class FaultPhase {
         throw this.#recoveryFailure(currentObstacle, startedMs);
       return currentObstacle;
     };
-    const allowedMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
-    const obstacle = await pollUntilClear(session, findObstacle, Math.max(session.test.timeoutMs, allowedMs));
+    const recoveryAllowanceMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
+    const obstacle = await pollUntilClear(session, findObstacle, Math.max(session.test.timeoutMs, recoveryAllowanceMs));
     if (obstacle !== undefined) throw this.#recoveryFailure(obstacle, startedMs);
     this.isIntact = true;
   }

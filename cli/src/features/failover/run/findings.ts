@@ -52,7 +52,7 @@ export function emptyFindings(): Findings {
 }
 
 /** Records a TestFailure instead of rejecting with it. */
-export async function attempt(findings: Findings, work: () => Promise<void>): Promise<void> {
+export async function recordFailures(findings: Findings, work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (error) {
@@ -75,15 +75,15 @@ export function faultDefect(
   if (error !== undefined) return `${text}: ${error}`;
   if (hits === 0) return `${text}: the fault hit nothing`;
   if (nodes.length === 0) return undefined;
-  const affected = pods.filter(({ spec }) => nodes.includes(spec?.nodeName ?? ''));
-  if (affected.some(isClient))
+  const affectedPods = pods.filter(({ spec }) => nodes.includes(spec?.nodeName ?? ''));
+  if (affectedPods.some(isClient))
     return `${text}: the fault hit the client's own node; add a node, or choose another with client.node`;
   // DaemonSet pods run on every node, so they count only if the DaemonSet is a workload under test.
   const isRelevant = (pod: Pod): boolean =>
     pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet')
       ? application.workload !== undefined && belongsTo({ ...application, objects: [] }, pod)
       : belongsTo(application, pod);
-  if (affected.some(isRelevant)) return undefined;
+  if (affectedPods.some(isRelevant)) return undefined;
   return `${text}: the fault hit nothing, because no pod of the application ran on ${nodes.join(', ')}`;
 }
 

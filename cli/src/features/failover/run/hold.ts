@@ -7,7 +7,7 @@ import { chaosMethods, type FaultRecord, type HealResponse, humanDuration } from
 import { UsageError } from '@kubelab/terminal';
 import { callChaos } from '../../faults/engine.js';
 import {
-  afterDetectionMs,
+  holdAfterDetectionMs,
   delayedEffectsMs,
   livenessRestartMs,
   recoveryState,
@@ -16,7 +16,7 @@ import {
 import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, uninterruptible } from '../session.js';
-import { applicationPods, hasRestarted, readyNodes } from './application.js';
+import { listApplicationPods, hasRestarted, readyNodes } from './application.js';
 import { faultDefect } from './findings.js';
 import type { Round } from './round.js';
 
@@ -62,7 +62,7 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
 
 async function strictHoldMs({ session, period }: Round): Promise<number> {
   const leases = await session.api.for<Lease>(leaseKind).list({ namespace: session.test.namespace });
-  return delayedEffectsMs(period.kind, await applicationPods(session), leases.items);
+  return delayedEffectsMs(period.kind, await listApplicationPods(session), leases.items);
 }
 
 async function waitForOutcome(
@@ -71,7 +71,7 @@ async function waitForOutcome(
 ): Promise<void> {
   const { session, period, victim, operations, findings } = round;
   const { clock } = session.host.world;
-  const onNode = (await applicationPods(session)).filter(({ spec }) => spec?.nodeName === period.node);
+  const onNode = (await listApplicationPods(session)).filter(({ spec }) => spec?.nodeName === period.node);
   const currentRecoveryState = () => recoveryState(operations, { ...period, toMs: clock.nowMs() }, round);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.nowMs() - period.fromMs;
@@ -82,7 +82,7 @@ async function waitForOutcome(
         throw new RuleFailure('decided', `the control plane did not mark ${period.node} NotReady`);
       if (isReady) return `Kubernetes has not noticed the failure of ${period.node} yet`;
       period.detectedMs ??= clock.nowMs();
-      if (clock.nowMs() < period.detectedMs + afterDetectionMs(onNode)) return `${period.node} is NotReady`;
+      if (clock.nowMs() < period.detectedMs + holdAfterDetectionMs(onNode)) return `${period.node} is NotReady`;
     }
     if (currentRecoveryState() === 'pending') return 'the client has not recovered yet';
     const awaitsRestart =

@@ -92,8 +92,8 @@ export class Installation {
             : 'Background';
           await session.api.for(target.kind).delete(target, { propagationPolicy }).catch(ignoreNotFound);
         }
-        const blocksOthers = target.kind.group !== '' || target.kind.kind === 'Namespace';
-        if (blocksOthers && (await this.#read(target)) !== undefined)
+        const mustAwaitDeletion = target.kind.group !== '' || target.kind.kind === 'Namespace';
+        if (mustAwaitDeletion && (await this.#read(target)) !== undefined)
           return `${target.kind.kind} ${target.name} is still being deleted`;
         this.#createdObjects.pop();
       }

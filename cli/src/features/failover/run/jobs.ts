@@ -16,7 +16,7 @@ const attemptsMax = 3;
 export class SetupJobs {
   readonly #session: Session;
   readonly #jobs: Job[] = [];
-  readonly #completed = new Set<Job>();
+  readonly #completedJobs = new Set<Job>();
   /**
    * How often each Job failed before the workloads were ready. These failures are tolerated, because the Job
    * may depend on the workloads.
@@ -41,11 +41,11 @@ export class SetupJobs {
   /** Names a Job that has not completed. Rejects with UsageError if a Job has failed or was deleted. */
   async obstacle({ areWorkloadsReady = false } = {}): Promise<string | undefined> {
     let firstObstacle: string | undefined;
-    for (const tracked of this.#jobs.filter((job) => !this.#completed.has(job))) {
+    for (const tracked of this.#jobs.filter((job) => !this.#completedJobs.has(job))) {
       const { namespace, name } = tracked.metadata;
       const job = await this.#session.api.for<Job>(jobKind).get(namespace, name).catch(ignoreNotFound);
       if (job === undefined) throw new UsageError(`Job ${name} was deleted, so its result is unknown`);
-      if (jobObstacle(job) === undefined) this.#completed.add(tracked);
+      if (jobObstacle(job) === undefined) this.#completedJobs.add(tracked);
       else {
         const obstacle = await this.#inspect(tracked, job, areWorkloadsReady);
         firstObstacle ??= obstacle;

@@ -29,7 +29,7 @@ export async function leaderCommandFailure(
   for (const word of command) query.append('command', word);
   const timeout = AbortSignal.timeout(commandTimeoutMs);
   try {
-    const { status, message, details } = await link.connect({
+    const { status, message, details } = await link.openStream({
       url: `${objectPath(podKind, metadata.namespace, metadata.name)}/exec?${query}`,
       headers: {},
       stdin: false,

@@ -9,7 +9,7 @@ import { isReady, podState } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
-import { applicationPods, restartsOf, workloadPods } from './application.js';
+import { listApplicationPods, restartsOf, workloadPods } from './application.js';
 
 /** Ephemeral ports are ignored, because the kernel assigns different ones after each restart. */
 const ephemeralPortMin = 32_768;
@@ -48,12 +48,12 @@ export async function requireListening(session: Session, served: ServedPorts): P
     const listening = await listeningPorts(session);
     for (const [workload, ports] of served) {
       for (const pod of await workloadPods(session, workload)) {
-        const closed = ports.find((port) => !listening(pod)?.includes(port));
-        if (closed === undefined) continue;
+        const closedPort = ports.find((port) => !listening(pod)?.includes(port));
+        if (closedPort === undefined) continue;
         isUnknown = listening(pod) === undefined;
         return isUnknown
           ? `the sockets of pod ${pod.metadata.name} could not be read`
-          : `pod ${pod.metadata.name} does not listen on port ${closed}, as all replicas did before the fault`;
+          : `pod ${pod.metadata.name} does not listen on port ${closedPort}, as all replicas did before the fault`;
       }
     }
     return undefined;
@@ -99,10 +99,10 @@ async function listeningPorts({ host, dataDirectory }: Session): Promise<(pod: P
 export async function observePods(session: Session, durationMs: number): Promise<void> {
   const { clock } = session.host.world;
   const startedMs = clock.monotonicMs();
-  const baselinePods = await applicationPods(session);
+  const baselinePods = await listApplicationPods(session);
   const findObstacle = async (): Promise<string | undefined> => {
     const elapsedMs = clock.monotonicMs() - startedMs;
-    const pods = await applicationPods(session);
+    const pods = await listApplicationPods(session);
     const [gone] = missingIn(pods, baselinePods);
     if (gone !== undefined && missingIn(baselinePods, pods).length > 0)
       throw new RuleFailure(
@@ -124,7 +124,7 @@ export async function observePods(session: Session, durationMs: number): Promise
 }
 
 export async function isCrashLooping(session: Session, baselinePods: readonly Pod[]): Promise<boolean> {
-  return restartsSince(baselinePods, await applicationPods(session)).some(
+  return restartsSince(baselinePods, await listApplicationPods(session)).some(
     ({ pod, restarts }) =>
       !isReady(pod) && restarts >= crashLoopRestarts * (pod.spec?.containers.length ?? 1),
   );

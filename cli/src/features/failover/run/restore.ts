@@ -2,7 +2,7 @@ import { podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { isReady } from '../readiness.js';
 import { isSetupError, type Session } from '../session.js';
-import { applicationPods } from './application.js';
+import { listApplicationPods } from './application.js';
 import { type Findings, podKey } from './findings.js';
 import type { Installation } from './installation.js';
 
@@ -22,7 +22,7 @@ export async function restoreApplication(
     await rollBack?.();
     failure = await installation.remove();
     const hit = rollBack === undefined ? (faults.at(-1)?.pods ?? []) : [];
-    for (const pod of session.test.isStrict ? await applicationPods(session) : []) {
+    for (const pod of session.test.isStrict ? await listApplicationPods(session) : []) {
       if (!isReady(pod) || hit.includes(podKey(pod.metadata)))
         await session.api.for(podKind).delete(pod.metadata).catch(ignoreNotFound);
     }

@@ -14,13 +14,13 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, retryWhileUnavailable, uninterruptible } from '../session.js';
 import {
   applicationObstacle,
-  applicationPods,
+  listApplicationPods,
   hasRestarted,
   podsOf,
   readWorkload,
   refetchPod,
 } from './application.js';
-import { attempt, podKey } from './findings.js';
+import { recordFailures, podKey } from './findings.js';
 import { holdFault } from './hold.js';
 import type { Round } from './round.js';
 
@@ -54,7 +54,7 @@ function planOf({ name, victim, workloads, session, durationMs }: Omit<Round, 'p
   const plans: Record<SuiteFault, Plan> = {
     'rolling-restart': [`restart ${workloads[0].kind.kind} ${workloads[0].name}`, restart],
     'pod-deletion': [`delete ${podTarget}`, (round) => deletePod(round, victim)],
-    crash: [`kill the containers of ${podTarget}`, (round) => crash(round, podTarget)],
+    crash: [`kill the containers of ${podTarget}`, (round) => killContainers(round, podTarget)],
     freeze: heldFault(`freeze ${podTarget}`, { kind: 'pause', target: podTarget }),
     drain: [`drain ${node}`, (round) => drain(round, node)],
     'power-off': heldFault(`power off ${node}`, { kind: 'powerOff', target: node }),
@@ -71,12 +71,12 @@ export async function runSuiteFault(round: Omit<Round, 'period'>): Promise<Fault
   const [text, run] = planOf(round);
   const node = nodeFaults.includes(name) ? victim.spec?.nodeName : undefined;
   const hit = node
-    ? (await applicationPods(session)).filter(({ spec }) => spec?.nodeName === node)
+    ? (await listApplicationPods(session)).filter(({ spec }) => spec?.nodeName === node)
     : [victim];
   const pods = name === 'api-outage' ? [] : hit.map(({ metadata }) => podKey(metadata));
   session.progress(text);
   const period = { text, kind: faultKinds[name], pods, node, fromMs: clock.nowMs(), toMs: clock.nowMs() };
-  await attempt(findings, () => run({ ...round, period }));
+  await recordFailures(findings, () => run({ ...round, period }));
   period.toMs = clock.nowMs();
   findings.faults.push(period);
   return period;
@@ -96,15 +96,15 @@ async function restart(round: Round): Promise<void> {
     }
     return;
   }
-  const annotate = (time: string | null) => {
+  const setRestartAnnotation = (time: string | null) => {
     const metadata = { annotations: { [restartAnnotation]: time } };
     return session.api.for(kindInfo(workload)).patch(workload, 'merge', { spec: { template: { metadata } } });
   };
-  await annotate(new Date(session.host.world.clock.nowMs()).toISOString());
+  await setRestartAnnotation(new Date(session.host.world.clock.nowMs()).toISOString());
   findings.rollBack = () =>
-    annotate(originalWorkload.spec?.template?.metadata?.annotations?.[restartAnnotation] ?? null);
+    setRestartAnnotation(originalWorkload.spec?.template?.metadata?.annotations?.[restartAnnotation] ?? null);
   for (const pod of pods.toReversed()) {
-    const isBlocked = blockDetector(round, pod, (originalWorkload.spec?.minReadySeconds ?? 0) * 1_000);
+    const isBlocked = createStallDetector(round, pod, (originalWorkload.spec?.minReadySeconds ?? 0) * 1_000);
     await waitForCompletion(round, async () => {
       if ((await refetchPod(session, pod)) === undefined) return undefined;
       const obstacle = (await applicationObstacle(session)) ?? `pod ${pod.metadata.name} still exists`;
@@ -120,7 +120,7 @@ async function deletePod(round: Round, pod: Pod): Promise<void> {
   await waitForDeletion(round, pod);
 }
 
-async function crash(round: Round, target: string): Promise<void> {
+async function killContainers(round: Round, target: string): Promise<void> {
   const { session, victim } = round;
   await callChaos(session.engine, chaosMethods.inject, {
     fault: { kind: 'kill', target },
@@ -171,7 +171,7 @@ async function drain(round: Round, node: string): Promise<void> {
 async function evict(round: Round, pod: Pod): Promise<void> {
   const { namespace, name } = pod.metadata;
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } };
-  const isBlocked = blockDetector(round, pod, 0);
+  const isBlocked = createStallDetector(round, pod, 0);
   await waitForCompletion(round, async () => {
     try {
       await round.session.api
@@ -189,17 +189,17 @@ async function evict(round: Round, pod: Pod): Promise<void> {
 }
 
 /** In a strict test, an operation is blocked if no pod in the namespace starts or stops for some time. */
-function blockDetector({ session }: Round, { metadata }: Pod, extraMs: number): () => Promise<boolean> {
+function createStallDetector({ session }: Round, { metadata }: Pod, extraMs: number): () => Promise<boolean> {
   const { clock } = session.host.world;
   const isSettled = (pod: Pod): boolean =>
     pod.metadata.deletionTimestamp === undefined &&
     (isReady(pod) || hasFinished(pod) || podState(pod).startsWith('Unschedulable'));
-  let changedMs = clock.monotonicMs();
+  let changedAtMs = clock.monotonicMs();
   return async () => {
     if (!session.test.isStrict) return false;
     const { items } = await session.api.for<Pod>(podKind).list({ namespace: metadata.namespace });
-    if (!items.every(isSettled)) changedMs = clock.monotonicMs();
-    return clock.monotonicMs() - changedMs > blockedMsMax + extraMs;
+    if (!items.every(isSettled)) changedAtMs = clock.monotonicMs();
+    return clock.monotonicMs() - changedAtMs > blockedMsMax + extraMs;
   };
 }
 

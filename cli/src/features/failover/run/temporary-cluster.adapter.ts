@@ -21,7 +21,7 @@ import type { Session } from '../session.js';
 import { ClusterCache } from './cluster-cache.js';
 
 /** One block of ports for each of the 31 subnets, below the NodePorts and the kernel's ephemeral ports. */
-const blocks = { first: 11_600, count: 31, size: portSpan + 1 };
+const portBlocks = { first: 11_600, count: 31, size: portSpan + 1 };
 /** An offset within a block that no component uses (docs/reference/ports.md). */
 const reservationOffset = 99;
 const stopGraceMs = 30_000;
@@ -124,8 +124,8 @@ export class TemporaryCluster {
    * takes another block.
    */
   async #reservePorts(): Promise<number> {
-    for (let index = 0; index < blocks.count; index += 1) {
-      const port = blocks.first + index * blocks.size;
+    for (let index = 0; index < portBlocks.count; index += 1) {
+      const port = portBlocks.first + index * portBlocks.size;
       this.#reservation = await tryListen(port + reservationOffset);
       if (this.#reservation !== undefined && (await isBlockFree(port))) return port;
       this.#reservation?.close();
@@ -168,7 +168,7 @@ async function isBlockFree(basePort: number): Promise<boolean> {
   const subnet = subnetOf(basePort);
   // Subnet 0 is left to the default cluster, which may start later.
   if (subnet === 0 || (await isPortInUse(subnetClaimAddress(subnet)))) return false;
-  for (let offset = 0; offset < blocks.size; offset += 1) {
+  for (let offset = 0; offset < portBlocks.size; offset += 1) {
     if (offset !== reservationOffset && (await isPortInUse({ host: '127.0.0.1', port: basePort + offset })))
       return false;
   }

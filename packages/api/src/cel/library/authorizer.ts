@@ -35,23 +35,23 @@ export class AuthorizerValue extends Step {
 class PathCheck extends Step {
   override readonly typeName = 'kubernetes.authorization.PathCheck';
   /** The authorizer and user for the check. */
-  readonly by: AuthorizerValue;
+  readonly authorizer: AuthorizerValue;
   readonly path: string;
-  constructor(by: AuthorizerValue, path: string) {
+  constructor(authorizer: AuthorizerValue, path: string) {
     super();
     if (path.trim() === '') throw new EvaluationError('path must not be empty');
-    this.by = by;
+    this.authorizer = authorizer;
     this.path = path;
   }
 }
 
 class GroupCheck extends Step {
   override readonly typeName = 'kubernetes.authorization.GroupCheck';
-  readonly by: AuthorizerValue;
+  readonly authorizer: AuthorizerValue;
   readonly group: string;
-  constructor(by: AuthorizerValue, group: string) {
+  constructor(authorizer: AuthorizerValue, group: string) {
     super();
-    this.by = by;
+    this.authorizer = authorizer;
     this.group = group;
   }
 }
@@ -61,17 +61,17 @@ type Resource = Omit<ResourceAttributes, 'verb'>;
 /** An authorization check of a resource. `authorizer.requestResource` checks the request's resource. */
 export class ResourceCheck extends Step {
   override readonly typeName = 'kubernetes.authorization.ResourceCheck';
-  readonly by: AuthorizerValue;
+  readonly authorizer: AuthorizerValue;
   readonly resource: Resource;
 
-  constructor(by: AuthorizerValue, resource: Resource) {
+  constructor(authorizer: AuthorizerValue, resource: Resource) {
     super();
-    this.by = by;
+    this.authorizer = authorizer;
     this.resource = resource;
   }
 
   with(change: Partial<Resource>): ResourceCheck {
-    return new ResourceCheck(this.by, { ...this.resource, ...change });
+    return new ResourceCheck(this.authorizer, { ...this.resource, ...change });
   }
 }
 
@@ -84,9 +84,9 @@ class DecisionValue extends Step {
   }
 }
 
-function resourceOf({ by, group }: GroupCheck, resource: string): ResourceCheck {
+function resourceOf({ authorizer, group }: GroupCheck, resource: string): ResourceCheck {
   if (resource.trim() === '') throw new EvaluationError('resource must not be empty');
-  return new ResourceCheck(by, { group, resource, subresource: '', namespace: '', name: '' });
+  return new ResourceCheck(authorizer, { group, resource, subresource: '', namespace: '', name: '' });
 }
 
 function serviceAccount({ authorize }: AuthorizerValue, namespace: string, name: string): AuthorizerValue {
@@ -110,11 +110,11 @@ const checkCost = constantCost(350_000);
 export const authorizerLibrary: Library = [
   declare(
     `${prefix}.Authorizer->path(string): ${prefix}.PathCheck`,
-    (by: AuthorizerValue, path: string) => new PathCheck(by, path),
+    (authorizer: AuthorizerValue, path: string) => new PathCheck(authorizer, path),
   ),
   declare(
     `${prefix}.Authorizer->group(string): ${prefix}.GroupCheck`,
-    (by: AuthorizerValue, group: string) => new GroupCheck(by, group),
+    (authorizer: AuthorizerValue, group: string) => new GroupCheck(authorizer, group),
   ),
   declare(`${prefix}.Authorizer->serviceAccount(string, string): ${prefix}.Authorizer`, serviceAccount),
   declare(`${prefix}.GroupCheck->resource(string): ${prefix}.ResourceCheck`, resourceOf),
@@ -132,13 +132,13 @@ export const authorizerLibrary: Library = [
   ),
   declare(
     `${prefix}.PathCheck->check(string): ${prefix}.Decision`,
-    ({ by, path }: PathCheck, verb: string) => new DecisionValue(by.authorize(by.user, { verb, path })),
+    ({ authorizer, path }: PathCheck, verb: string) => new DecisionValue(authorizer.authorize(authorizer.user, { verb, path })),
     checkCost,
   ),
   declare(
     `${prefix}.ResourceCheck->check(string): ${prefix}.Decision`,
-    ({ by, resource }: ResourceCheck, verb: string) =>
-      new DecisionValue(by.authorize(by.user, { verb, ...resource })),
+    ({ authorizer, resource }: ResourceCheck, verb: string) =>
+      new DecisionValue(authorizer.authorize(authorizer.user, { verb, ...resource })),
     checkCost,
   ),
   declare(`${prefix}.Decision->allowed(): bool`, ({ decision }: DecisionValue) => decision.allowed),

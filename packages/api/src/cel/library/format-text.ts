@@ -20,8 +20,8 @@ const precisionMax = 1_000;
 /** `'%s has %d'.format([...])`, like cel-go's strings extension in version 2. */
 export function formatText(text: string, values: readonly Value[]): string {
   let argumentIndex = 0;
-  const clause = /%(?:%|(?:\.(\d+))?(.?))/gs;
-  return text.replace(clause, (whole: string, digits: string | undefined, verb: string | undefined) => {
+  const clausePattern = /%(?:%|(?:\.(\d+))?(.?))/gs;
+  return text.replace(clausePattern, (whole: string, digits: string | undefined, verb: string | undefined) => {
     if (whole === '%%') return '%';
     const precision = digits === undefined ? undefined : Number(digits);
     if ((precision ?? 0) > precisionMax)

@@ -32,14 +32,14 @@ function round(value: number): number {
 
 const sign = (value: number | bigint) => (value > 0 ? 1 : value < 0 ? -1 : 0);
 
-function shift(name: string, applyShift: (value: bigint, by: bigint) => bigint) {
-  return (value: bigint, by: bigint) => {
-    if (by < 0n) throw new EvaluationError(`math.${name}() negative offset: ${by}`);
-    return by >= 64n ? 0n : applyShift(BigInt.asUintN(64, value), by);
+function shift(name: string, applyShift: (value: bigint, bitCount: bigint) => bigint) {
+  return (value: bigint, bitCount: bigint) => {
+    if (bitCount < 0n) throw new EvaluationError(`math.${name}() negative offset: ${bitCount}`);
+    return bitCount >= 64n ? 0n : applyShift(BigInt.asUintN(64, value), bitCount);
   };
 }
-const shiftLeft = shift('bitShiftLeft', (value, by) => value << by);
-const shiftRight = shift('bitShiftRight', (value, by) => value >> by);
+const shiftLeft = shift('bitShiftLeft', (value, bitCount) => value << bitCount);
+const shiftRight = shift('bitShiftRight', (value, bitCount) => value >> bitCount);
 const signed = (value: bigint) => BigInt.asIntN(64, value);
 const unsigned = (value: bigint) => new Uint(BigInt.asUintN(64, value));
 
@@ -75,12 +75,12 @@ export const mathLibrary: Library = [
   ]),
   declare('math.bitNot(int): int', (value: bigint) => signed(~value)),
   declare('math.bitNot(uint): uint', ({ value }: Uint) => unsigned(value ^ uintMax)),
-  declare('math.bitShiftLeft(int, int): int', (value: bigint, by: bigint) => signed(shiftLeft(value, by))),
-  declare('math.bitShiftLeft(uint, int): uint', ({ value }: Uint, by: bigint) =>
-    unsigned(shiftLeft(value, by)),
+  declare('math.bitShiftLeft(int, int): int', (value: bigint, bitCount: bigint) => signed(shiftLeft(value, bitCount))),
+  declare('math.bitShiftLeft(uint, int): uint', ({ value }: Uint, bitCount: bigint) =>
+    unsigned(shiftLeft(value, bitCount)),
   ),
-  declare('math.bitShiftRight(int, int): int', (value: bigint, by: bigint) => signed(shiftRight(value, by))),
-  declare('math.bitShiftRight(uint, int): uint', ({ value }: Uint, by: bigint) =>
-    unsigned(shiftRight(value, by)),
+  declare('math.bitShiftRight(int, int): int', (value: bigint, bitCount: bigint) => signed(shiftRight(value, bitCount))),
+  declare('math.bitShiftRight(uint, int): uint', ({ value }: Uint, bitCount: bigint) =>
+    unsigned(shiftRight(value, bitCount)),
   ),
 ];

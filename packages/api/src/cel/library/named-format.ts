@@ -30,7 +30,7 @@ class NamedFormat extends Opaque {
 }
 
 /** A prefix may end with a dash, because a generated name continues after it. */
-const asPrefix = (text: string) => (text.length > 1 && text.endsWith('-') ? `${text.slice(0, -2)}a` : text);
+const maskTrailingDash = (text: string) => (text.length > 1 && text.endsWith('-') ? `${text.slice(0, -2)}a` : text);
 const matching = (format: string, problem: string) => (text: string) =>
   isOfFormat(format, text) ? [] : [problem];
 
@@ -45,9 +45,9 @@ const formats: readonly NamedFormat[] = [
   new NamedFormat('dns1123Subdomain', 60, (text) => nameDetails('subdomain', text)),
   new NamedFormat('dns1035Label', 30, (text) => nameDetails('dns1035', text)),
   new NamedFormat('qualifiedName', 60, qualifiedName),
-  new NamedFormat('dns1123LabelPrefix', 30, (text) => nameDetails('label', asPrefix(text))),
-  new NamedFormat('dns1123SubdomainPrefix', 60, (text) => nameDetails('subdomain', asPrefix(text))),
-  new NamedFormat('dns1035LabelPrefix', 30, (text) => nameDetails('dns1035', asPrefix(text))),
+  new NamedFormat('dns1123LabelPrefix', 30, (text) => nameDetails('label', maskTrailingDash(text))),
+  new NamedFormat('dns1123SubdomainPrefix', 60, (text) => nameDetails('subdomain', maskTrailingDash(text))),
+  new NamedFormat('dns1035LabelPrefix', 30, (text) => nameDetails('dns1035', maskTrailingDash(text))),
   new NamedFormat('labelValue', 40, labelValue),
   new NamedFormat('uri', 1_000, uriProblems),
   new NamedFormat('uuid', 80, matching('uuid', 'does not match the UUID format')),

@@ -53,7 +53,7 @@ function ipOf(text: string): Ip {
 }
 
 /** Unlike API fields, CEL rejects a prefix with leading zeros. */
-function cidrOf(text: string): Network {
+function parseCidrValue(text: string): Network {
   const cidr = /\/0\d/.test(text) ? undefined : parseCidr(text);
   if (cidr === undefined)
     throw new EvaluationError(
@@ -112,8 +112,8 @@ const ipFunctions: Library = [
 const containsCost = constantCost(5);
 
 const cidrFunctions: Library = [
-  declare('cidr(string): net.CIDR', cidrOf, parsingCost),
-  declare('isCIDR(string): bool', (text: string) => succeeds(() => cidrOf(text)), parsingCost),
+  declare('cidr(string): net.CIDR', parseCidrValue, parsingCost),
+  declare('isCIDR(string): bool', (text: string) => succeeds(() => parseCidrValue(text)), parsingCost),
   declare('string(net.CIDR): string', (cidr: Network) => `${formatIp(cidr.address)}/${cidr.prefix}`),
   declare('net.CIDR->ip(): net.IP', (cidr: Network) => cidr.address),
   declare('net.CIDR->prefixLength(): int', (cidr: Network) => BigInt(cidr.prefix)),
@@ -138,7 +138,7 @@ const cidrFunctions: Library = [
   ),
   declare(
     'net.CIDR->containsCIDR(string): bool',
-    (a: Network, text: string) => containsCidr(a, cidrOf(text)),
+    (a: Network, text: string) => containsCidr(a, parseCidrValue(text)),
     containsCost,
   ),
 ];

@@ -10,7 +10,7 @@ import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';
 
 const type = 'kubernetes.Quantity';
-const billion = 1_000_000_000n;
+const nanosPerUnit = 1_000_000_000n;
 const pattern = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';
 
 export class Quantity extends Opaque {
@@ -44,10 +44,10 @@ export const quantityLibrary: Library = [
   declare(`${type}->isGreaterThan(${type}): bool`, (a: Quantity, b: Quantity) => compare(a, b) > 0),
   declare(`${type}->compareTo(${type}): int`, (a: Quantity, b: Quantity) => BigInt(Math.sign(compare(a, b)))),
   declare(`${type}->asInteger(): int`, ({ nanos }: Quantity) => {
-    if (nanos % billion !== 0n) throw new EvaluationError('cannot convert value to integer');
-    return nanos / billion;
+    if (nanos % nanosPerUnit !== 0n) throw new EvaluationError('cannot convert value to integer');
+    return nanos / nanosPerUnit;
   }),
-  declare(`${type}->isInteger(): bool`, ({ nanos }: Quantity) => nanos % billion === 0n),
+  declare(`${type}->isInteger(): bool`, ({ nanos }: Quantity) => nanos % nanosPerUnit === 0n),
   declare(`${type}->asApproximateFloat(): double`, ({ text }: Quantity) => quantityValue(text)),
   declare(`${type}->sign(): int`, ({ nanos }: Quantity) => (nanos === 0n ? 0n : nanos < 0n ? -1n : 1n)),
   declare(

@@ -122,12 +122,12 @@ export function isLess(a: Value, b: Value): boolean {
 }
 
 const numericTypes = ['int', 'uint', 'double'];
-const comparable = [
+const comparableTypePairs = [
   ...['bool', 'string', 'bytes', 'timestamp', 'duration'].map((type) => [type, type]),
   ...numericTypes.flatMap((a) => numericTypes.map((b) => [a, b])),
 ];
 const isNan = (a: Value, b: Value) => Number.isNaN(a) || Number.isNaN(b);
-const comparisons: Library = comparable.flatMap(([a, b]) => [
+const comparisons: Library = comparableTypePairs.flatMap(([a, b]) => [
   declare(`_<_(${a}, ${b}): bool`, isLess, comparisonCost),
   declare(`_<=_(${a}, ${b}): bool`, (x: Value, y: Value) => !isNan(x, y) && !isLess(y, x), comparisonCost),
   declare(`_>_(${a}, ${b}): bool`, (x: Value, y: Value) => isLess(y, x), comparisonCost),
@@ -185,7 +185,7 @@ const boolLiterals: Readonly<Record<string, boolean>> = Object.fromEntries([
   ...['0', 'f', 'F', 'FALSE', 'false', 'False'].map((text) => [text, false]),
 ]);
 
-function boolOf(text: string): boolean {
+function parseBool(text: string): boolean {
   const value = Object.hasOwn(boolLiterals, text) ? boolLiterals[text] : undefined;
   if (value === undefined)
     throw new EvaluationError(
@@ -224,7 +224,7 @@ const conversions: Library = [
   declare('double(uint): double', ({ value }: Uint) => Number(value)),
   declare('double(string): double', doubleOf),
   declare('bool(bool): bool', identity),
-  declare('bool(string): bool', boolOf),
+  declare('bool(string): bool', parseBool),
   declare('string(string): string', identity),
   declare('string(bool): string', String),
   declare('string(int): string', (value: bigint) => value.toString()),

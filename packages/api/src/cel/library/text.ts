@@ -90,7 +90,7 @@ function trim(text: string): string {
   return text.slice(from, to);
 }
 
-const ascii = (pattern: RegExp, convertCase: (text: string) => string) => (text: string) =>
+const createCaseConverter = (pattern: RegExp, convertCase: (text: string) => string) => (text: string) =>
   text.replace(pattern, convertCase);
 
 const escapes: Readonly<Record<string, string>> = {
@@ -124,12 +124,12 @@ export const textLibrary: Library = [
   declare('string->lastIndexOf(string, int): int', lastIndexOf, listCost),
   declare(
     'string->lowerAscii(): string',
-    ascii(/[A-Z]+/g, (part) => part.toLowerCase()),
+    createCaseConverter(/[A-Z]+/g, (part) => part.toLowerCase()),
     linearCost,
   ),
   declare(
     'string->upperAscii(): string',
-    ascii(/[a-z]+/g, (part) => part.toUpperCase()),
+    createCaseConverter(/[a-z]+/g, (part) => part.toUpperCase()),
     linearCost,
   ),
   declare('string->replace(string, string): string', replace, replaceCost),

@@ -27,8 +27,8 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
   },
   status(request, old) {
     const certificate = request.at('status').at('certificate');
-    checkDecisions(request, old);
-    const error = certificate.text && chainError(certificate.text);
+    checkRequestConditions(request, old);
+    const error = certificate.text && certificateChainError(certificate.text);
     if (error) certificate.invalid(error, '<certificate data>');
     const conditions = request.at('status').at('conditions');
     for (const type of decisions) {
@@ -39,10 +39,10 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
     if (old.status?.certificate && certificate.value !== old.status.certificate)
       certificate.forbidden('updates may not modify existing certificate content');
   },
-  subresource: checkDecisions,
+  subresource: checkRequestConditions,
 };
 
-function chainError(encoded: string): string | undefined {
+function certificateChainError(encoded: string): string | undefined {
   const blocks = pemBlocks(encoded);
   for (const { type, hasHeaders } of blocks) {
     if (type !== 'CERTIFICATE') return `only CERTIFICATE PEM blocks are allowed, found "${type}"`;
@@ -75,7 +75,7 @@ export function checkSigner(signer: Cursor<string>): void {
   signer.maxBytes(571);
 }
 
-function checkDecisions(request: Cursor<CertificateSigningRequest>, old: CertificateSigningRequest): void {
+function checkRequestConditions(request: Cursor<CertificateSigningRequest>, old: CertificateSigningRequest): void {
   const [conditions, seenTypes] = [request.at('status').at('conditions'), new Set()];
   for (const condition of conditions.items()) {
     const type = condition.at('type');

@@ -20,7 +20,7 @@ export const configMapValidator: Validator<ConfigMap> = {
       if (getField(binaryData, key.text) !== undefined) key.invalid('duplicate of key present in binaryData');
     }
     for (const [key] of map.at('binaryData').entries()) key.format(configKey);
-    map.reportedAt('[]').maxBytes(dataBytesMax, bytesOf(data, 'utf8') + bytesOf(binaryData, 'base64'));
+    map.reportedAt('[]').maxBytes(dataBytesMax, totalBytes(data, 'utf8') + totalBytes(binaryData, 'base64'));
   },
 };
 
@@ -31,7 +31,7 @@ export const secretValidator: Validator<Secret> = {
     if (old?.immutable) checkImmutableFields(secret, old, ['immutable', 'data']);
     const data = secret.at('data');
     for (const [key] of data.entries()) key.format(configKey);
-    data.maxBytes(dataBytesMax, bytesOf(data.value, 'base64'));
+    data.maxBytes(dataBytesMax, totalBytes(data.value, 'base64'));
     checkSecretType(secret);
   },
 };
@@ -41,7 +41,7 @@ function checkImmutableFields<T>(object: Cursor<T>, old: T, fieldNames: readonly
     if (!deepEqual(object.fields[name], old[name])) object.at(name).forbidden(immutableText);
 }
 
-function bytesOf(data: StringMap | undefined, encoding: 'utf8' | 'base64'): number {
+function totalBytes(data: StringMap | undefined, encoding: 'utf8' | 'base64'): number {
   return Object.values(data ?? {}).reduce((sum, text) => sum + Buffer.byteLength(text, encoding), 0);
 }
 

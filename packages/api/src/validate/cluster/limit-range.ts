@@ -4,7 +4,7 @@ import { compareQuantities, quantityValue } from '../../values/quantity.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
-import { canOvercommit, containerResource, resourceName } from '../resources.js';
+import { canOvercommit, containerResourceFormat, resourceName } from '../resources.js';
 
 const resourceListFields = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
 
@@ -33,15 +33,15 @@ function checkItem(item: Cursor<LimitRangeItem>): void {
   const { type, min, max } = item.fields;
   const resourceNames = resourceListFields.flatMap((listName) => item.at(listName).entries()).map(([name]) => name);
   for (const name of resourceNames)
-    name.format(type === 'Pod' || type === 'Container' ? containerResource : resourceName);
+    name.format(type === 'Pod' || type === 'Container' ? containerResourceFormat : resourceName);
   if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
     item
       .reportedAt(item, '.limits')
       .required('either minimum or maximum storage value is required, but neither was provided');
-  for (const name of new Set(resourceNames.map(({ text }) => text))) checkOrder(item, name);
+  for (const name of new Set(resourceNames.map(({ text }) => text))) checkBoundsConsistent(item, name);
 }
 
-function checkOrder(item: Cursor<LimitRangeItem>, name: string): void {
+function checkBoundsConsistent(item: Cursor<LimitRangeItem>, name: string): void {
   const [max, min, limit, request, ratio] = resourceListFields.map((listName) => getField(item.fields[listName], name));
   const exceeds = (a?: string, b?: string) =>
     a !== undefined && b !== undefined && compareQuantities(a, b) > 0;

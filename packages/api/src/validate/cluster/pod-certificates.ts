@@ -24,7 +24,7 @@ const lifetimeSecondsMin = 3_600;
 const lifetimeSecondsMax = (signer = '') => (/^([^/]*\.)?kubernetes\.io\//.test(signer) ? 1 : 91) * 86_400;
 
 /** The bundles of the signer `example.com/a` have names such as `example.com:a:current`. */
-function bundleName(signer = ''): Format {
+function bundleNameFormat(signer = ''): Format {
   const prefix = signer === '' ? '' : `${signer.replaceAll('/', ':')}:`;
   return (name) => {
     if (signer === '' && name.includes(':'))
@@ -37,7 +37,7 @@ function bundleName(signer = ''): Format {
 
 export const trustBundleValidator: Validator<ClusterTrustBundle> = {
   strictFinalizers: true,
-  nameFormatOf: (bundle) => bundleName(bundle.fields.spec?.signerName),
+  nameFormatOf: (bundle) => bundleNameFormat(bundle.fields.spec?.signerName),
   check(bundle, old) {
     const spec = bundle.at('spec');
     spec.ifSet('signerName')?.check(checkSigner);
@@ -51,7 +51,7 @@ export function checkBundleSource(source: Cursor<ClusterTrustBundleProjection>):
   if (name && signer) source.invalid('only one of name and signerName may be used');
   else if (name) {
     source.need('name', 'must be a valid object name');
-    for (const detail of bundleName(name.text.split(':').slice(0, -1).join('/'))(name.text))
+    for (const detail of bundleNameFormat(name.text.split(':').slice(0, -1).join('/'))(name.text))
       name.invalid(`not a valid clustertrustbundlename: ${detail}`);
     source.ifSet('labelSelector')?.invalid('labelSelector must be unset if name is specified');
   } else if (signer) {

@@ -68,11 +68,11 @@ function checkScope(
   limited: readonly string[],
   errorFields: Record<'name' | 'list', Cursor<unknown>>,
 ): void {
-  const allowed = resourcesOfScope.get(scope);
-  if (allowed === undefined) errorFields.name.invalid('unsupported scope');
+  const allowedResources = resourcesOfScope.get(scope);
+  if (allowedResources === undefined) errorFields.name.invalid('unsupported scope');
   else
     for (const name of limited)
-      if (!allowed.includes(name)) errorFields.list.invalid('unsupported scope applied to resource');
+      if (!allowedResources.includes(name)) errorFields.list.invalid('unsupported scope applied to resource');
 }
 
 function checkConflicts(scopes: readonly string[], field: Cursor<unknown>): void {

@@ -143,18 +143,18 @@ function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: Re
     checkRequestName(result.at('request'), declaredNames);
     checkDeviceName(result);
   });
-  const checkConfig = (configuration: Cursor<DeviceAllocationConfiguration>) => {
+  const checkAllocationConfig = (configuration: Cursor<DeviceAllocationConfiguration>) => {
     configuration.need('source')?.oneOf(['FromClaim', 'FromClass']);
     checkRequestNames(configuration.at('requests'), declaredNames);
     checkConfiguration(configuration);
   };
-  checkList(allocation.at('devices').at('config'), checkConfig, { max: 2 * deviceListMax });
+  checkList(allocation.at('devices').at('config'), checkAllocationConfig, { max: 2 * deviceListMax });
   allocation.ifSet('nodeSelector')?.check(checkNodeSelector);
 }
 
 function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
   const idOf = ({ driver, pool, device }: Partial<DeviceName>) => `${driver} ${pool} ${device}`;
-  const [allocated, seenIds] = [
+  const [allocatedIds, seenIds] = [
     new Set(status.fields.allocation?.devices?.results?.map(idOf)),
     new Set<string>(),
   ];
@@ -162,7 +162,7 @@ function checkDeviceStatuses(status: Cursor<ResourceClaimStatus>): void {
   const printedDeviceId = { Driver: {}, Pool: {}, Device: {}, ShareID: {} };
   for (const device of status.each('devices')) {
     checkDeviceName(device);
-    if (!allocated.has(idOf(device.fields)))
+    if (!allocatedIds.has(idOf(device.fields)))
       device.invalid('must be an allocated device in the claim', printedDeviceId);
     device.at('conditions').maxItems(8);
     checkConditions(device.at('conditions'));

@@ -62,7 +62,7 @@ export const resourceSliceValidator: Validator<ResourceSlice> = {
       spec.at('driver').immutable(old.spec.driver);
       spec.at('nodeName').immutable(old.spec.nodeName);
     }
-    checkPlacement(spec);
+    checkNodeSelection(spec);
     checkList(spec.at('devices'), checkDevice, { max: 128, key: (device) => device.at('name') });
   },
 };
@@ -88,7 +88,7 @@ function checkTaint(taint: Cursor<DeviceTaint>): void {
   taint.need('effect')?.oneOf();
 }
 
-function checkPlacement(spec: Cursor<ResourceSliceSpec>): void {
+function checkNodeSelection(spec: Cursor<ResourceSliceSpec>): void {
   if (spec.fields.nodeName === '')
     spec.at('nodeName').invalid('must be either unset or set to a non-empty string');
   else spec.ifSet('nodeName')?.format(dnsSubdomain);

@@ -122,7 +122,7 @@ export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
       checkShares(spec.at('exempt'));
     } else if (type.oneOf()) {
       spec.ifSet('exempt')?.forbidden('must be nil if the type is Limited');
-      spec.need('limited', 'must not be empty when type is Limited')?.check(checkLimited);
+      spec.need('limited', 'must not be empty when type is Limited')?.check(checkLimitedLevel);
     }
   },
   status: (level) => checkFlowStatus(level.at('status')),
@@ -133,7 +133,7 @@ function checkShares(level: Cursor<ExemptPriorityLevelConfiguration>): void {
   level.at('lendablePercent').between(0, 100);
 }
 
-function checkLimited(level: Cursor<LimitedPriorityLevelConfiguration>): void {
+function checkLimitedLevel(level: Cursor<LimitedPriorityLevelConfiguration>): void {
   checkShares(level);
   const response = level.at('limitResponse');
   if (response.fields.type === 'Reject')

@@ -35,8 +35,8 @@ function checkWebhook(webhook: Cursor<MutatingWebhook>): void {
   checkSelector(webhook.at('namespaceSelector'));
   checkSelector(webhook.at('objectSelector'));
   webhook.ifSet('reinvocationPolicy')?.oneOf();
-  const client = webhook.at('clientConfig');
-  webhook.errors.push(...clientConfigErrors(client.fields, client.path));
+  const clientConfig = webhook.at('clientConfig');
+  webhook.errors.push(...clientConfigErrors(clientConfig.fields, clientConfig.path));
   checkMatchConditions(webhook.at('matchConditions'));
 }
 

@@ -32,9 +32,9 @@ const unambiguousCidr: Format = (text) => {
 };
 
 export const strictIp: Format = (text) =>
-  [...unambiguousIp(text), ...canonicalDetails(text, standardIp(text))].slice(0, 1);
+  [...unambiguousIp(text), ...nonCanonicalMessages(text, standardIp(text))].slice(0, 1);
 export const strictCidr: Format = (text) =>
-  [...unambiguousCidr(text), ...canonicalDetails(text, standardCidr(text))].slice(0, 1);
+  [...unambiguousCidr(text), ...nonCanonicalMessages(text, standardCidr(text))].slice(0, 1);
 
 /** Checks a legacy IP field, and returns whether it is valid. */
 export function checkIp(address: Cursor<string>): boolean {
@@ -53,9 +53,9 @@ export function serviceName(cluster: Versioned): Format {
 export const interfaceAddress: Format = (text) =>
   legacyCidr(text).length > 0
     ? ['must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)']
-    : canonicalDetails(text, standardCidr(text));
+    : nonCanonicalMessages(text, standardCidr(text));
 
-function canonicalDetails(text: string, canonical: string): string[] {
+function nonCanonicalMessages(text: string, canonical: string): string[] {
   return text === canonical ? [] : [`must be in canonical form ("${canonical}")`];
 }
 

@@ -63,7 +63,7 @@ export const sliceValidator: Validator<EndpointSlice> = {
 function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
   endpoint.need('addresses', 'must contain at least 1 address')?.maxItems(sliceAddressesMax);
   for (const address of endpoint.each('addresses')) {
-    if (type === 'FQDN') checkFullDomain(address.holding(address.text.replace(/\.$/, '')));
+    if (type === 'FQDN') checkFqdn(address.holding(address.text.replace(/\.$/, '')));
     else if (
       (type === 'IPv4' || type === 'IPv6') &&
       (type === 'IPv4' ? checkIp(address) : address.format(strictIp))
@@ -81,7 +81,7 @@ function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
   checkHints(hints.at('forNodes'), dnsSubdomain);
 }
 
-function checkFullDomain(name: Cursor<string>): void {
+function checkFqdn(name: Cursor<string>): void {
   if (name.text === '') name.required();
   else if (name.format(withJoinedErrors(dnsSubdomain))) {
     if (!name.text.includes('.'))

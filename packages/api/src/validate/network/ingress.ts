@@ -10,14 +10,14 @@ import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, type Format, pathSegment, wildcardDomain } from '../formats.js';
 import { checkDomainPath } from '../names.js';
 import { checkPort, notAnIp, serviceName } from './addresses.js';
-import { checkBalancerAddress } from './service.js';
+import { checkLoadBalancerIngress } from './service.js';
 
 export const ingressClassKey = 'kubernetes.io/ingress.class';
 
 const hostPattern: Format = (host) => (host.includes('*') ? wildcardDomain(host) : dnsSubdomain(host));
 
 /** Exact and Prefix paths must not contain empty or relative segments. */
-const cleanPath: Format = (path) => [
+const cleanPathFormat: Format = (path) => [
   ...['//', '/./', '/../', '%2f', '%2F']
     .filter((part) => path.includes(part))
     .map((part) => `must not contain '${part}'`),
@@ -47,7 +47,7 @@ export const ingressValidator: Validator<Ingress> = {
       ?.reportedAt(`annotations.${ingressClassKey}`)
       .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
   },
-  status: (ingress) => ingress.at('status').at('loadBalancer').each('ingress').forEach(checkBalancerAddress),
+  status: (ingress) => ingress.at('status').at('loadBalancer').each('ingress').forEach(checkLoadBalancerIngress),
 };
 
 function checkRoute(route: Cursor<HTTPIngressPath>): void {
@@ -60,7 +60,7 @@ function checkRoute(route: Cursor<HTTPIngressPath>): void {
     const isImplementationSpecific = type.text === 'ImplementationSpecific';
     if (!path.text.startsWith('/') && !(isImplementationSpecific && path.text === ''))
       path.invalid('must be an absolute path');
-    if (!isImplementationSpecific) path.format(cleanPath);
+    if (!isImplementationSpecific) path.format(cleanPathFormat);
   }
   checkBackend(route.at('backend'));
 }

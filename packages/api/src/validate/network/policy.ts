@@ -39,13 +39,13 @@ function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {
   const { podSelector, namespaceSelector, ipBlock } = peer.fields;
   checkSelector(peer.at('podSelector'));
   checkSelector(peer.at('namespaceSelector'));
-  peer.ifSet('ipBlock')?.check(checkBlock);
+  peer.ifSet('ipBlock')?.check(checkIpBlock);
   if (!podSelector && !namespaceSelector && !ipBlock) peer.required('must specify a peer');
   if (ipBlock && (podSelector || namespaceSelector))
     peer.forbidden('may not specify both ipBlock and another peer');
 }
 
-function checkBlock(block: Cursor<IPBlock>): void {
+function checkIpBlock(block: Cursor<IPBlock>): void {
   block.need('cidr')?.check(checkCidr);
   const outer = parseCidr(standardCidr(block.at('cidr').text));
   if (outer === undefined) return;

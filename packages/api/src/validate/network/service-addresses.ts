@@ -17,7 +17,7 @@ export function ipFamilyOf(address: string): IpFamily {
  * Returns `clusterIPs`, falling back to `clusterIP`, because clients of Kubernetes 1.19 and earlier know only
  * `clusterIP`.
  */
-export function clusterAddresses({ clusterIP = '', clusterIPs }: ServiceSpec): string[] {
+export function clusterIpsOf({ clusterIP = '', clusterIPs }: ServiceSpec): string[] {
   return clusterIPs ?? (clusterIP === '' ? [] : [clusterIP]);
 }
 
@@ -32,7 +32,7 @@ export function serviceFamilyErrors(spec: ServiceSpec): FieldError[] {
 /** Checks `clusterIP`, `clusterIPs`, `ipFamilies` and `ipFamilyPolicy`, and that they agree. */
 export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   const { clusterIP = '', ipFamilies = [] } = spec.fields;
-  const addresses = clusterAddresses(spec.fields);
+  const addresses = clusterIpsOf(spec.fields);
   const [clusterIps, seenFamilies] = [spec.at('clusterIPs').holding(addresses), new Set()];
   if (clusterIP === '' && addresses.length > 0)
     clusterIps.invalid('must be empty when `clusterIP` is not specified');
@@ -71,19 +71,19 @@ export function hasSameFamilies(spec: ServiceSpec, otherSpec: ServiceSpec): bool
  */
 export function checkFamilyChanges(spec: Cursor<ServiceSpec>, oldSpec: ServiceSpec): void {
   if (spec.fields.type === 'ExternalName' || oldSpec.type === 'ExternalName') return;
-  const checkList = (name: string, list: Cursor<string[]>, oldValues: readonly string[] = []) => {
+  const checkListChange = (name: string, list: Cursor<string[]>, oldValues: readonly string[] = []) => {
     if (oldValues.length === 0) return;
-    const compared = list.length === oldValues.length ? oldValues : oldValues.slice(0, 1);
+    const immutableValues = list.length === oldValues.length ? oldValues : oldValues.slice(0, 1);
     const text = list.length === 0 ? `primary ${name} can not be unset` : 'may not change once set';
-    for (const [at, value] of compared.entries())
+    for (const [at, value] of immutableValues.entries())
       if (value !== list.value?.[at]) list.reportedAt(list, `[${at}]`).invalid(text);
     if (list.length > 0 && list.length < oldValues.length)
       spec
         .at('ipFamilyPolicy')
         .mustEqual('SingleStack', `must be set to 'SingleStack' when releasing the secondary ${name}`);
   };
-  const [addresses, oldAddresses] = [clusterAddresses(spec.fields), clusterAddresses(oldSpec)];
-  checkList('clusterIP', spec.at('clusterIPs').holding(addresses), oldAddresses);
+  const [addresses, oldAddresses] = [clusterIpsOf(spec.fields), clusterIpsOf(oldSpec)];
+  checkListChange('clusterIP', spec.at('clusterIPs').holding(addresses), oldAddresses);
   if (addresses[0] !== 'None' && oldAddresses[0] !== 'None')
-    checkList('ipFamily', spec.at('ipFamilies'), oldSpec.ipFamilies);
+    checkListChange('ipFamily', spec.at('ipFamilies'), oldSpec.ipFamilies);
 }

@@ -4,7 +4,7 @@ import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
 import { checkLabels, type StringMap } from '../metadata.js';
 import { checkCidr, checkIp, checkPort, endpointIp, notAnIp, protocols, serviceName } from './addresses.js';
-import { checkFamilies, checkFamilyChanges, clusterAddresses } from './service-addresses.js';
+import { checkFamilies, checkFamilyChanges, clusterIpsOf } from './service-addresses.js';
 
 export const topologyHintsKey = 'service.kubernetes.io/topology-aware-hints';
 export const topologyModeKey = 'service.kubernetes.io/topology-mode';
@@ -26,7 +26,7 @@ export const serviceValidator: Validator<Service> = {
       annotations
         .ifSet(topologyModeKey)
         ?.immutable(hints, `must match annotations[${topologyHintsKey}] when both are specified`);
-    checkType(spec);
+    checkTypeSpecificFields(spec);
     checkServicePorts(spec.at('ports'));
     checkLabels(spec.at('selector'));
     spec.at('sessionAffinity').oneOf(['ClientIP', 'None']);
@@ -40,17 +40,17 @@ export const serviceValidator: Validator<Service> = {
     for (const address of spec.each('externalIPs')) if (checkIp(address)) address.format(endpointIp);
     spec.at('type').oneOf(['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']);
     checkPortNumbers(spec);
-    checkBalancer(spec, annotations);
-    checkTraffic(spec);
+    checkLoadBalancer(spec, annotations);
+    checkTrafficPolicies(spec);
   },
   status(service) {
     const ingress = service.at('status').at('loadBalancer').ifSet('ingress');
-    if (service.fields.spec?.type === 'LoadBalancer') ingress?.items().forEach(checkBalancerAddress);
+    if (service.fields.spec?.type === 'LoadBalancer') ingress?.items().forEach(checkLoadBalancerIngress);
     else ingress?.forbidden("may only be used when `spec.type` is 'LoadBalancer'");
   },
 };
 
-export function checkBalancerAddress(address: Cursor<LoadBalancerIngress>): void {
+export function checkLoadBalancerIngress(address: Cursor<LoadBalancerIngress>): void {
   address.ifSet('ip')?.check(checkIp);
   if (address.fields.ip) address.ifSet('ipMode')?.oneOf(['Proxy', 'VIP']);
   else address.ifSet('ipMode')?.forbidden('may not be specified when `ip` is not set');
@@ -67,9 +67,9 @@ function checkServiceChanges(spec: Cursor<ServiceSpec>, old: ServiceSpec): void 
     port?.forbidden('field is immutable');
 }
 
-function checkType(spec: Cursor<ServiceSpec>): void {
+function checkTypeSpecificFields(spec: Cursor<ServiceSpec>): void {
   const { type, externalName = '' } = spec.fields;
-  const addresses = clusterAddresses(spec.fields);
+  const addresses = clusterIpsOf(spec.fields);
   if (type === 'ExternalName') {
     const text = 'may not be set for ExternalName services';
     if (addresses.length > 0) spec.at('clusterIPs').forbidden(text);
@@ -111,15 +111,15 @@ function checkPortNumbers(spec: Cursor<ServiceSpec>): void {
   }
 }
 
-function checkBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>): void {
+function checkLoadBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>): void {
   const isBalancer = spec.fields.type === 'LoadBalancer';
   const ranges = spec.ifSet('loadBalancerSourceRanges')?.reportedAt('spec.LoadBalancerSourceRanges');
   const annotation = annotations.ifSet(sourceRangesKey);
   if (!isBalancer) (ranges ?? annotation)?.forbidden(onlyBalancerText);
-  const annotated = annotation?.text.trim()
+  const annotationRanges = annotation?.text.trim()
     ? annotation.text.split(',').map((text) => annotation.holding(text))
     : [];
-  for (const range of ranges?.items() ?? annotated) range.holding(range.text.trim()).check(checkCidr);
+  for (const range of ranges?.items() ?? annotationRanges) range.holding(range.text.trim()).check(checkCidr);
   if (isBalancer) spec.ifSet('loadBalancerClass')?.format(qualifiedName);
   else {
     spec.ifSet('allocateLoadBalancerNodePorts')?.forbidden(onlyBalancerText);
@@ -127,7 +127,7 @@ function checkBalancer(spec: Cursor<ServiceSpec>, annotations: Cursor<StringMap>
   }
 }
 
-function checkTraffic(spec: Cursor<ServiceSpec>): void {
+function checkTrafficPolicies(spec: Cursor<ServiceSpec>): void {
   const { type, externalIPs } = spec.fields;
   const policy = spec.ifSet('externalTrafficPolicy');
   if (type === 'LoadBalancer' || type === 'NodePort' || (type === 'ClusterIP' && externalIPs !== undefined))

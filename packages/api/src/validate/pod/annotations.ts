@@ -13,7 +13,7 @@ export const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/';
 const deletionCostKey = 'controller.kubernetes.io/pod-deletion-cost';
 
 /** Converts the value of a deprecated seccomp or AppArmor annotation to the equivalent profile field. */
-export function annotatedProfile(text = ''): AppArmorProfile | undefined {
+export function profileFromAnnotation(text = ''): AppArmorProfile | undefined {
   if (text === 'unconfined') return { type: 'Unconfined' };
   if (text === 'runtime/default') return { type: 'RuntimeDefault' };
   return text.startsWith('localhost/')
@@ -22,19 +22,19 @@ export function annotatedProfile(text = ''): AppArmorProfile | undefined {
 }
 
 const seccompProfileOf = (text: string) =>
-  annotatedProfile(text === 'docker/default' ? 'runtime/default' : text);
+  profileFromAnnotation(text === 'docker/default' ? 'runtime/default' : text);
 
 export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<PodSpec>): void {
   const annotations = metadata.ifSet('annotations');
   if (annotations === undefined) return;
   if (!spec.fields.nodeName)
     annotations.ifSet(mirrorPodAnnotation)?.invalid('must set spec.nodeName if mirror pod annotation is set');
-  const cost = annotations.ifSet(deletionCostKey);
+  const deletionCost = annotations.ifSet(deletionCostKey);
   if (
-    cost !== undefined &&
-    !(/^(0|[1-9]\d*|-\d+)$/.test(cost.text) && Number(cost.text) === (Number(cost.text) | 0))
+    deletionCost !== undefined &&
+    !(/^(0|[1-9]\d*|-\d+)$/.test(deletionCost.text) && Number(deletionCost.text) === (Number(deletionCost.text) | 0))
   )
-    cost.invalid('must be a 32bit integer');
+    deletionCost.invalid('must be a 32bit integer');
   let containerNames: ReadonlySet<string | undefined> | undefined;
   for (const [{ text: key }, value] of annotations.entries()) {
     if (key === podSeccompKey || key.startsWith(seccompPrefix)) {
@@ -45,7 +45,7 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
       const name = key.slice(appArmorPrefix.length);
       containerNames ??= new Set(allContainers(spec).map(({ fields }) => fields.name));
       if (!containerNames.has(name)) value.invalid('container not found', name);
-      if (value.text !== '' && annotatedProfile(value.text) === undefined)
+      if (value.text !== '' && profileFromAnnotation(value.text) === undefined)
         value.invalid(`invalid AppArmor profile name: ${JSON.stringify(value.text)}`);
     }
   }
@@ -54,22 +54,22 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
 /** A deprecated annotation must agree with the field that replaces it. */
 export function checkAnnotatedProfiles({ annotations }: Partial<ObjectMeta>, spec: Cursor<PodSpec>): void {
   if (annotations === undefined) return;
-  const compare = (module: 'seccomp' | 'apparmor', key: string, profile: Cursor<AppArmorProfile>) => {
+  const checkProfileMatches = (module: 'seccomp' | 'apparmor', key: string, profile: Cursor<AppArmorProfile>) => {
     const text = getField(annotations, key);
     if (text === undefined || profile.value === undefined) return;
-    const annotated = seccompProfileOf(text);
-    if (annotated?.type !== profile.value.type)
+    const annotationProfile = seccompProfileOf(text);
+    if (annotationProfile?.type !== profile.value.type)
       profile.at('type').forbidden(`${module} type in annotation and field must match`);
-    else if (annotated.localhostProfile !== profile.value.localhostProfile)
+    else if (annotationProfile.localhostProfile !== profile.value.localhostProfile)
       profile.at('localhostProfile').forbidden(`${module} profile in annotation and field must match`);
   };
-  const context = spec.at('securityContext');
-  compare('seccomp', podSeccompKey, context.at('seccompProfile'));
+  const podContext = spec.at('securityContext');
+  checkProfileMatches('seccomp', podSeccompKey, podContext.at('seccompProfile'));
   for (const container of allContainers(spec)) {
     const containerContext = container.at('securityContext');
-    const appArmor = containerContext.fields.appArmorProfile ?? context.fields.appArmorProfile;
-    compare('seccomp', seccompPrefix + container.fields.name, containerContext.at('seccompProfile'));
-    compare(
+    const appArmor = containerContext.fields.appArmorProfile ?? podContext.fields.appArmorProfile;
+    checkProfileMatches('seccomp', seccompPrefix + container.fields.name, containerContext.at('seccompProfile'));
+    checkProfileMatches(
       'apparmor',
       appArmorPrefix + container.fields.name,
       containerContext.at('appArmorProfile').holding(appArmor),

@@ -48,7 +48,7 @@ export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): v
     if (!gates.has(name.text))
       name.forbidden(`only deletion is allowed, but found new scheduling gate '${name.text}'`);
   if (gates.size > 0) {
-    checkNarrowed(spec, old);
+    checkNodeSelectionNarrowed(spec, old);
     withoutAllowedChanges.nodeSelector = nodeSelector;
     if (!deepEqual(withoutAllowedChanges.affinity?.nodeAffinity, affinity?.nodeAffinity)) {
       const restored = { ...withoutAllowedChanges.affinity, nodeAffinity: affinity?.nodeAffinity };
@@ -74,7 +74,7 @@ function checkRetainedTolerations(tolerations: Cursor<Toleration[]>, old: readon
  * A node must match all requirements of any one term. Adding a requirement narrows the choice of nodes and is
  * allowed; adding a term would widen it.
  */
-function checkNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
+function checkNodeSelectionNarrowed(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
   const selector = spec.at('nodeSelector');
   if (
     Object.entries(old.fields.nodeSelector ?? {}).some(

@@ -11,7 +11,7 @@ import { type Cursor, repeats } from '../cursor.js';
 import { dnsLabel, type Format, portName } from '../formats.js';
 import { checkPort, protocols } from '../network/addresses.js';
 import { checkRequirements } from '../resources.js';
-import { checkEnvironment, checkVariableVolumes } from './environment.js';
+import { checkEnvironment, checkEnvFileVolumes } from './environment.js';
 import { checkBlockDevices, checkMounts, type Volumes } from './mounts.js';
 import { checkHandlers, probeFields } from './probes.js';
 import { checkContainerSecurity } from './security.js';
@@ -62,10 +62,10 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
         container.ifSet(name)?.forbidden('may not be set for init containers without restartPolicy=Always');
   }
   if (spec.fields.ephemeralContainers !== undefined)
-    checkEphemeral(spec.at('ephemeralContainers'), pod, seenNames);
+    checkEphemeralContainers(spec.at('ephemeralContainers'), pod, seenNames);
 }
 
-function checkEphemeral(
+function checkEphemeralContainers(
   list: Cursor<EphemeralContainer[]>,
   pod: PodContext,
   targetableNames: ReadonlySet<string>,
@@ -106,7 +106,7 @@ function checkContainer(container: Cursor<Container>, pod: PodContext): void {
   container.ifSet('resizePolicy')?.check((policies) => checkResizePolicies(policies, pod));
   container.ifSet('securityContext')?.check((context) => checkContainerSecurity(context, pod.spec));
   checkRestartRules(container);
-  checkVariableVolumes(container, pod.volumes);
+  checkEnvFileVolumes(container, pod.volumes);
 }
 
 function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {

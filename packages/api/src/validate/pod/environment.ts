@@ -102,7 +102,7 @@ function checkFileReference(reference: Cursor<FileKeySelector>): void {
 }
 
 /** The file that a `fileKeyRef` names must be in an emptyDir volume (KEP-3721). */
-export function checkVariableVolumes(container: Cursor<Container>, volumes: Volumes): void {
+export function checkEnvFileVolumes(container: Cursor<Container>, volumes: Volumes): void {
   for (const variable of container.each('env')) {
     const name = variable.ifSet('valueFrom')?.ifSet('fileKeyRef')?.at('volumeName');
     if (name === undefined) continue;
@@ -138,9 +138,9 @@ export function checkResourceReference(reference: Cursor<ResourceFieldSelector>)
   const name = isHugePages
     ? 'hugepages'
     : resource.replace(/^\w+\./, '').replace('ephemeral-', 'local ephemeral ');
-  const allowed = name === 'cpu' ? ['1m', '1'] : byteDivisors;
-  if (allowed.includes(divisor)) return;
-  const listed = allowed.join(name === 'cpu' ? ' and ' : ', ');
+  const allowedDivisors = name === 'cpu' ? ['1m', '1'] : byteDivisors;
+  if (allowedDivisors.includes(divisor)) return;
+  const listed = allowedDivisors.join(name === 'cpu' ? ' and ' : ', ');
   reference
     .at('divisor')
     .invalid(`only divisor's values ${listed} are supported with the ${name} resource`, resource);

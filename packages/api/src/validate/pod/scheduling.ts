@@ -22,15 +22,15 @@ export function checkAffinity(affinity: Cursor<Affinity>): void {
     checkNodeTerm(term.at('preference'), anyText);
   }
   for (const podAffinity of [affinity.at('podAffinity'), affinity.at('podAntiAffinity')]) {
-    podAffinity.each(requiredTerms).forEach(checkPodTerm);
+    podAffinity.each(requiredTerms).forEach(checkPodAffinityTerm);
     for (const term of podAffinity.each(preferredTerms)) {
       term.at('weight').between(1, 100, weightText);
-      checkPodTerm(term.at('podAffinityTerm'));
+      checkPodAffinityTerm(term.at('podAffinityTerm'));
     }
   }
 }
 
-function checkPodTerm(term: Cursor<PodAffinityTerm>): void {
+function checkPodAffinityTerm(term: Cursor<PodAffinityTerm>): void {
   checkSelector(term.at('labelSelector'));
   checkSelector(term.at('namespaceSelector'));
   for (const name of term.each('namespaces')) name.reportedAt(term, '.namespace').format(dnsLabel);
@@ -61,7 +61,7 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
     if (mismatched.has(key.text)) key.invalid('exists in both matchLabelKeys and mismatchLabelKeys');
 }
 
-export function checkSpread(list: Cursor<TopologySpreadConstraint[]>): void {
+export function checkTopologySpread(list: Cursor<TopologySpreadConstraint[]>): void {
   const pairOf = ({ fields }: Cursor<TopologySpreadConstraint>) =>
     `{${fields.topologyKey}, ${fields.whenUnsatisfiable}}`;
   const constraints = list.items();

@@ -15,14 +15,14 @@ const ipcSysctls = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 
 /** Checks a user or group ID. */
-export function checkId(id: Cursor<number>): void {
+export function checkUserOrGroupId(id: Cursor<number>): void {
   id.between(0, 2 ** 31 - 1);
 }
 
 export function checkPodSecurity(spec: Cursor<PodSpec>): void {
   const context = spec.at('securityContext');
-  for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const) context.ifSet(name)?.check(checkId);
-  context.each('supplementalGroups').forEach(checkId);
+  for (const name of ['fsGroup', 'runAsUser', 'runAsGroup'] as const) context.ifSet(name)?.check(checkUserOrGroupId);
+  context.each('supplementalGroups').forEach(checkUserOrGroupId);
   if (spec.fields.shareProcessNamespace === true && spec.fields.hostPID === true)
     context
       .reportedAt(context, '.shareProcessNamespace')
@@ -74,8 +74,8 @@ export function checkContainerSecurity(
   { hostUsers }: Partial<PodSpec>,
 ): void {
   const { procMount, allowPrivilegeEscalation, privileged, capabilities } = context.fields;
-  context.ifSet('runAsUser')?.check(checkId);
-  context.ifSet('runAsGroup')?.check(checkId);
+  context.ifSet('runAsUser')?.check(checkUserOrGroupId);
+  context.ifSet('runAsGroup')?.check(checkUserOrGroupId);
   context.ifSet('procMount')?.oneOf(['Default', 'Unmasked']);
   if (procMount === 'Unmasked' && hostUsers !== false)
     context.at('procMount').invalid('`hostUsers` must be false to use `Unmasked`');

@@ -15,7 +15,7 @@ import { checkIp } from '../network/addresses.js';
 import { checkOverhead, checkRequirements, isHugePage, resourceName } from '../resources.js';
 import { checkAnnotatedProfiles, checkPodAnnotations } from './annotations.js';
 import { allContainers, checkContainers, checkUsedClaims } from './containers.js';
-import { checkAffinity, checkSpread, checkToleration } from './scheduling.js';
+import { checkAffinity, checkTopologySpread, checkToleration } from './scheduling.js';
 import { checkPodSecurity } from './security.js';
 import { checkVolumes } from './volumes.js';
 import { checkHostProcesses, checkOperatingSystem } from './windows.js';
@@ -46,8 +46,8 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   spec.ifSet('affinity')?.check(checkAffinity);
   checkDns(spec);
   for (const gate of spec.each('readinessGates')) gate.at('conditionType').format(qualifiedName);
-  spec.ifSet('schedulingGates')?.check(checkGates);
-  spec.ifSet('topologySpreadConstraints')?.check(checkSpread);
+  spec.ifSet('schedulingGates')?.check(checkSchedulingGates);
+  spec.ifSet('topologySpreadConstraints')?.check(checkTopologySpread);
   checkHostProcesses(spec, containers);
   if (spec.fields.hostUsers === false) checkUserNamespace(spec, containers);
   spec.ifSet('hostnameOverride')?.maxBytes(64);
@@ -147,7 +147,7 @@ function checkDns(spec: Cursor<PodSpec>): void {
   for (const option of config.each('options')) if (!option.fields.name) option.required('must not be empty');
 }
 
-function checkGates(gates: Cursor<PodSchedulingGate[]>): void {
+function checkSchedulingGates(gates: Cursor<PodSchedulingGate[]>): void {
   const seenNames = new Set();
   for (const gate of gates.items()) {
     const name = gate.at('name').reportedAt(gate);

@@ -4,7 +4,7 @@ import { fieldErrors } from '../../status-errors.js';
 import type { Cursor } from '../cursor.js';
 import { dnsSubdomain, qualifiedName } from '../formats.js';
 import { checkIp, isDualStack } from '../network/addresses.js';
-import { checkId } from './security.js';
+import { checkUserOrGroupId } from './security.js';
 
 const statusLists = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const;
 
@@ -28,7 +28,7 @@ export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
     for (const container of status.each(list)) {
       const user = container.ifSet('user')?.ifSet('linux');
       if (user !== undefined)
-        [user.at('uid'), user.at('gid'), ...user.each('supplementalGroups')].forEach(checkId);
+        [user.at('uid'), user.at('gid'), ...user.each('supplementalGroups')].forEach(checkUserOrGroupId);
     }
 }
 

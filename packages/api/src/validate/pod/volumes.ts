@@ -45,7 +45,7 @@ const sourceChecks: SourceChecks<Volume> = {
   awsElasticBlockStore: sharedSources.awsElasticBlockStore,
   secret: (source) => {
     source.need('secretName');
-    checkKeys(source);
+    checkKeyItems(source);
   },
   nfs: sharedSources.nfs,
   iscsi: (source) => checkIscsi(source, 'must be valid format starting with iqn, eui, or naa'),
@@ -67,7 +67,7 @@ const sourceChecks: SourceChecks<Volume> = {
   flexVolume: sharedSources.flexVolume,
   configMap: (source) => {
     source.need('name');
-    checkKeys(source);
+    checkKeyItems(source);
   },
   azureFile: requireFields('secretName', 'shareName'),
   vsphereVolume: requireFields('volumePath'),
@@ -123,7 +123,7 @@ function checkFilePath(path: Cursor<string>): void {
   else path.format(filePath);
 }
 
-function checkKeys(source: Cursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
+function checkKeyItems(source: Cursor<Pick<ConfigMapVolumeSource, 'defaultMode' | 'items'>>): void {
   source.ifSet('defaultMode')?.check(checkMode);
   source.each('items').forEach(checkKeyFile);
 }

@@ -75,18 +75,18 @@ const linuxFields = [
 
 /** A Linux pod must not set Windows-only fields, and vice versa. */
 export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {
-  const [os, context] = [spec.at('os'), spec.at('securityContext')];
-  const contexts = containers.map((container) => container.at('securityContext'));
+  const [os, podContext] = [spec.at('os'), spec.at('securityContext')];
+  const containerContexts = containers.map((container) => container.at('securityContext'));
   os.need('name')?.reportedAt(os).oneOf(['linux', 'windows']);
   if (os.fields.name === 'linux')
     for (const options of [
-      context.ifSet('windowsOptions'),
-      ...contexts.map((containerContext) => containerContext.ifSet('windowsOptions')),
+      podContext.ifSet('windowsOptions'),
+      ...containerContexts.map((containerContext) => containerContext.ifSet('windowsOptions')),
     ])
       options?.forbidden('windows options cannot be set for a linux pod');
   if (os.fields.name !== 'windows') return;
   const podContextFields = (...names: (keyof PodSecurityContext)[]) =>
-    names.map((name) => context.ifSet(name));
+    names.map((name) => podContext.ifSet(name));
   const forbiddenFields = [
     ...podContextFields('appArmorProfile', 'seLinuxOptions'),
     spec.ifSet('hostUsers'),
@@ -101,7 +101,7 @@ export function checkOperatingSystem(spec: Cursor<PodSpec>, containers: readonly
       'supplementalGroupsPolicy',
       'seLinuxChangePolicy',
     ),
-    ...contexts.flatMap((containerContext) => linuxFields.map((name) => containerContext.ifSet(name))),
+    ...containerContexts.flatMap((containerContext) => linuxFields.map((name) => containerContext.ifSet(name))),
   ];
   for (const field of forbiddenFields) field?.forbidden('cannot be set for a windows pod');
 }

@@ -29,7 +29,7 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
   },
   status(claim) {
     const status = claim.at('status');
-    for (const [, amount] of status.at('capacity').entries()) checkStoredAmount(amount);
+    for (const [, amount] of status.at('capacity').entries()) checkStorageQuantity(amount);
     const states = status.at('allocatedResourceStatuses');
     for (const [name, state] of states.entries()) {
       checkResourceName(name.reportedAt(states));
@@ -37,7 +37,7 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
     }
     const amounts = status.at('allocatedResources');
     for (const [name, amount] of amounts.entries())
-      if (checkResourceName(name.reportedAt(amounts))) checkStoredAmount(amount);
+      if (checkResourceName(name.reportedAt(amounts))) checkStorageQuantity(amount);
   },
 };
 
@@ -45,7 +45,7 @@ function checkResourceName(name: Cursor<string>): boolean {
   return name.format(qualifiedName) && (!isNativeResource(name.text) || name.oneOf(['storage']));
 }
 
-export function checkStoredAmount(amount: Cursor<string>): void {
+export function checkStorageQuantity(amount: Cursor<string>): void {
   if (amount.text.startsWith('-'))
     amount.invalid('must be a valid resource quantity', Math.floor(quantityValue(amount.text)));
 }
@@ -97,16 +97,16 @@ function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: Persistent
   const [newSpec, oldSpec] = [deepClone(spec.fields), { ...old.spec }];
   oldSpec.volumeName ??= newSpec.volumeName;
   const annotation = claim.at('metadata').at('annotations').at(classAnnotation);
-  const annotated = old.metadata.annotations?.[classAnnotation];
+  const oldAnnotation = old.metadata.annotations?.[classAnnotation];
   const setsClass =
     oldSpec.storageClassName === undefined &&
-    newSpec.storageClassName === (annotated ?? newSpec.storageClassName);
+    newSpec.storageClassName === (oldAnnotation ?? newSpec.storageClassName);
   if (setsClass) oldSpec.storageClassName = newSpec.storageClassName;
   if (!setsClass || annotation.value !== undefined)
     annotation
       .holding(annotation.text)
       .reportedAt(`metadata.annotations.${classAnnotation}`)
-      .immutable(annotated ?? '');
+      .immutable(oldAnnotation ?? '');
   const [size = '0', oldSize = '0'] = [newSpec, oldSpec].map(({ resources }) => resources?.requests?.storage);
   const isBound = old.status?.phase === 'Bound';
   if (isBound) newSpec.volumeAttributesClassName = oldSpec.volumeAttributesClassName;
@@ -125,13 +125,13 @@ function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: Persistent
       .reportedAt('spec.resources.requests.storage')
       .forbidden('field can not be less than status.capacity');
   spec.at('volumeMode').reportedAt('volumeMode').immutable(oldSpec.volumeMode);
-  const attributes = spec.at('volumeAttributesClassName');
+  const attributesClass = spec.at('volumeAttributesClassName');
   if (
     old.status?.currentVolumeAttributesClassName !== undefined &&
     oldSpec.volumeAttributesClassName &&
-    !attributes.value
+    !attributesClass.value
   )
-    attributes.forbidden(
-      `update to ${attributes.value === undefined ? 'nil' : 'empty string'} is forbidden when status.currentVolumeAttributesClassName is not nil`,
+    attributesClass.forbidden(
+      `update to ${attributesClass.value === undefined ? 'nil' : 'empty string'} is forbidden when status.currentVolumeAttributesClassName is not nil`,
     );
 }

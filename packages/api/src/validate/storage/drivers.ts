@@ -40,10 +40,10 @@ export const storageClassValidator: Validator<StorageClass> = {
 
 export const attributesClassValidator: Validator<VolumeAttributesClass> = {
   strictFinalizers: true,
-  check(attributes, old) {
-    attributes.need('driverName')?.check(checkProvisioner);
-    attributes.need('parameters', 'must contain at least one key/value pair')?.check(checkParameters);
-    if (old !== undefined) forbidChanges(attributes, old, ['driverName', 'parameters']);
+  check(attributesClass, old) {
+    attributesClass.need('driverName')?.check(checkProvisioner);
+    attributesClass.need('parameters', 'must contain at least one key/value pair')?.check(checkParameters);
+    if (old !== undefined) forbidChanges(attributesClass, old, ['driverName', 'parameters']);
   },
 };
 
@@ -93,9 +93,9 @@ export const driverValidator: Validator<CSIDriver> = {
     spec
       .ifSet('nodeAllocatableUpdatePeriodSeconds')
       ?.atLeast(10, 'must be greater than or equal to 10 seconds');
-    const audiences = new Set();
+    const seenAudiences = new Set();
     for (const request of spec.each('tokenRequests'))
-      if (request.at('audience').unique(audiences))
+      if (request.at('audience').unique(seenAudiences))
         request.ifSet('expirationSeconds')?.check(checkTokenLifetime);
     const modes = spec.at('volumeLifecycleModes');
     for (const mode of modes.items()) mode.reportedAt(modes).oneOf(['Persistent', 'Ephemeral']);

@@ -46,7 +46,7 @@ export function requireFields<T>(
 }
 
 const partitionText = 'must be between 1 and 255, inclusive';
-const azureDisks = {
+const azureDiskUriFormats = {
   managed: [
     '/subscriptions/',
     '{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}',
@@ -108,7 +108,7 @@ export const sharedSources = {
     source.need('diskURI');
     source.ifSet('cachingMode')?.oneOf();
     source.ifSet('kind')?.oneOf();
-    const [prefix, uriTemplate] = azureDisks[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
+    const [prefix, uriTemplate] = azureDiskUriFormats[source.fields.kind === 'Managed' ? 'managed' : 'blob'];
     if (!source.fields.diskURI?.startsWith(prefix)) source.at('diskURI').unsupported([prefix + uriTemplate]);
   },
   storageos: (source) => {

@@ -10,7 +10,7 @@ import type { StringMap } from '../metadata.js';
 import { checkDriverName } from '../names.js';
 import { positiveAmount } from '../resources.js';
 import { checkNodeSelector } from '../selectors.js';
-import { checkAccessModes, checkStoredAmount } from './claim.js';
+import { checkAccessModes, checkStorageQuantity } from './claim.js';
 import {
   checkInitiator,
   checkIscsi,
@@ -125,7 +125,7 @@ function checkCapacity(capacity: Cursor<StringMap>): void {
   if (capacity.value === undefined) capacity.required();
   if (Object.keys(capacity.fields).join() !== 'storage') capacity.unsupported(['storage']);
   for (const [, amount] of capacity.entries()) {
-    checkStoredAmount(amount);
+    checkStorageQuantity(amount);
     amount.format(positiveAmount);
   }
 }

@@ -11,7 +11,7 @@ import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, pathSegment } from '../formats.js';
 import { groupVersion } from '../names.js';
-import { containerResource, nonNegativeAmount } from '../resources.js';
+import { containerResourceFormat, nonNegativeAmount } from '../resources.js';
 
 export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
   strictFinalizers: true,
@@ -65,7 +65,7 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
 function checkResourceMetric(metric: Cursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
   const resource = metric.at(sourceName).need('name', 'must specify a resource name');
   if (sourceName === 'containerResource') {
-    resource?.format(containerResource);
+    resource?.format(containerResourceFormat);
     metric.at(sourceName).need('container', 'must specify a container')?.format(dnsLabel);
   }
   const target = metric.at(sourceName).at('target');

@@ -44,7 +44,7 @@ export function checkLongRunningTemplate(template: Cursor<PodTemplateSpec>, kind
   spec.ifSet('activeDeadlineSeconds')?.forbidden(`activeDeadlineSeconds in ${kind} is not Supported`);
 }
 
-export function checkNotEmpty(selector: Cursor<LabelSelector>, kind: string): void {
+export function checkSelectorNotEmpty(selector: Cursor<LabelSelector>, kind: string): void {
   if (deepEqual(selector.value, {})) selector.invalid(`empty selector is invalid for ${kind}`);
 }
 

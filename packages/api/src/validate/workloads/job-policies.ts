@@ -29,14 +29,14 @@ export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
   }
 }
 
-function checkExitCodes(codes: Cursor<PodFailurePolicyOnExitCodesRequirement>, pod: Cursor<PodSpec>): void {
-  const { containerName, operator, values = [] } = codes.fields;
-  codes.need('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
+function checkExitCodes(requirement: Cursor<PodFailurePolicyOnExitCodesRequirement>, pod: Cursor<PodSpec>): void {
+  const { containerName, operator, values = [] } = requirement.fields;
+  requirement.need('operator', 'valid values: ["In" "NotIn"]')?.oneOf();
   if (!allContainers(pod).some(({ fields }) => fields.name === containerName))
-    codes
+    requirement
       .ifSet('containerName')
       ?.invalid('must be one of the container or initContainer names in the pod template');
-  const [codeList, seenCodes] = [codes.at('values'), new Set()];
+  const [codeList, seenCodes] = [requirement.at('values'), new Set()];
   if (codeList.length === 0) codeList.invalid('at least one value is required');
   codeList.maxItems(255);
   for (const code of codeList.items()) {

@@ -21,7 +21,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
   for (const uid of [...uncounted.each('succeeded'), ...uncounted.each('failed')])
     if (uid.text === '') uid.invalid('must not be empty');
     else uid.unique(seenUids);
-  checkOutcome(status);
+  checkTerminalConditions(status);
   const isFinished = hasCondition(status.value, 'Complete') || hasCondition(status.value, 'Failed');
   if (isFinished) {
     status.at('active').atMost(0, 'active>0 is invalid for finished job');
@@ -45,7 +45,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
 }
 
 /** A Job ends with SuccessCriteriaMet and Complete, or with FailureTarget and Failed. */
-function checkOutcome(status: Cursor<JobStatus>): void {
+function checkTerminalConditions(status: Cursor<JobStatus>): void {
   const isTrue = (type: string) => hasCondition(status.value, type);
   const completionTime = status.ifSet('completionTime');
   if (isTrue('Complete')) {
@@ -86,14 +86,14 @@ function checkTransitions(status: Cursor<JobStatus>, { spec, status: oldStatus =
   for (const type of ['Failed', 'Complete', 'FailureTarget'].filter(isCleared))
     reportConditionError(status, `disable the terminal ${type}=True condition`);
   status.at('failed').atLeast(oldStatus.failed ?? 0, 'cannot decrease the failed counter');
-  const canShrink = spec?.completionMode === 'Indexed' && spec.completions === spec.parallelism;
-  if (!canShrink)
+  const isElasticIndexedJob = spec?.completionMode === 'Indexed' && spec.completions === spec.parallelism;
+  if (!isElasticIndexedJob)
     status.at('succeeded').atLeast(oldStatus.succeeded ?? 0, 'cannot decrease the succeeded counter');
   if (oldStatus.completionTime !== undefined) status.ifSet('completionTime')?.immutable(oldStatus.completionTime);
-  const canRestart =
+  const canResetStartTime =
     spec?.suspend === true ||
     (hasCondition(oldStatus, 'Suspended') && hasCondition(status.value, 'Suspended', 'False'));
-  if (oldStatus.startTime !== undefined && status.fields.startTime !== oldStatus.startTime && !canRestart)
+  if (oldStatus.startTime !== undefined && status.fields.startTime !== oldStatus.startTime && !canResetStartTime)
     status.at('startTime').required('startTime cannot be removed for unsuspended job');
   if (isCleared('SuccessCriteriaMet'))
     reportConditionError(status, 'disable the SuccessCriteriaMet=True condition');

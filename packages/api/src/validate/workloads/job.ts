@@ -94,7 +94,7 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
   spec.ifSet('managedBy')?.check(checkDomainPath);
   spec.ifSet('managedBy')?.maxBytes(63);
   spec.ifSet('completionMode')?.oneOf(['NonIndexed', 'Indexed']);
-  if (completionMode === 'Indexed') checkIndexed(spec);
+  if (completionMode === 'Indexed') checkIndexedJob(spec);
   else if ((completionMode ?? 'NonIndexed') === 'NonIndexed') {
     spec.ifSet('backoffLimitPerIndex')?.invalid(indexedText);
     spec.ifSet('maxFailedIndexes')?.invalid(indexedText);
@@ -112,7 +112,7 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
     restart.mustEqual('Never', 'only "Never" is supported when podFailurePolicy is specified');
 }
 
-function checkIndexed(spec: Cursor<JobSpec>): void {
+function checkIndexedJob(spec: Cursor<JobSpec>): void {
   const completions = spec.need('completions', 'when completion mode is Indexed');
   spec
     .at('parallelism')
@@ -181,7 +181,7 @@ export const cronJobValidator: Validator<CronJob> = {
   strictFinalizers: true,
   check(cronJob) {
     const [spec, name] = [cronJob.at('spec'), cronJob.at('metadata').at('name')];
-    spec.need('schedule')?.format(cronSchedule);
+    spec.need('schedule')?.format(cronScheduleFormat);
     spec.nonNegative('startingDeadlineSeconds');
     spec.ifSet('timeZone')?.format((zone) => [timeZoneError(zone) ?? []].flat());
     spec.at('concurrencyPolicy').oneOf();
@@ -194,7 +194,7 @@ export const cronJobValidator: Validator<CronJob> = {
   },
 };
 
-function cronSchedule(text: string): string[] {
+function cronScheduleFormat(text: string): string[] {
   const errors = text.includes('TZ')
     ? ['cannot use TZ or CRON_TZ in schedule, use timeZone field instead']
     : [];

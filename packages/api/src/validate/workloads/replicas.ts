@@ -16,7 +16,7 @@ import {
   checkCollisionCount,
   checkIntOrPercent,
   checkLongRunningTemplate,
-  checkNotEmpty,
+  checkSelectorNotEmpty,
   checkReplicaCounts,
   checkSelectorMatchesTemplate,
 } from './common.js';
@@ -46,7 +46,7 @@ export const deploymentValidator: Validator<Deployment> = {
 function checkSelectorAndTemplate(spec: Cursor<ReplicaSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
   spec.need('selector');
-  checkNotEmpty(selector, 'deployment');
+  checkSelectorNotEmpty(selector, 'deployment');
   if (!checkSelector(selector)) {
     selector.invalid('invalid label selector');
     return;
@@ -80,7 +80,7 @@ export const replicaSetValidator: Validator<ReplicaSet> = {
     checkSelectorAndTemplate(spec);
     if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
   },
-  status: (replicaSet) => checkSetStatus(replicaSet.at('status')),
+  status: (replicaSet) => checkReplicaSetStatus(replicaSet.at('status')),
 };
 
 export const replicationControllerValidator: Validator<ReplicationController> = {
@@ -96,10 +96,10 @@ export const replicationControllerValidator: Validator<ReplicationController> = 
     checkPodTemplate(template);
     checkLongRunningTemplate(template, 'ReplicationController');
   },
-  status: (controller) => checkSetStatus(controller.at('status')),
+  status: (controller) => checkReplicaSetStatus(controller.at('status')),
 };
 
-function checkSetStatus(status: Cursor<ReplicaSetStatus>): void {
+function checkReplicaSetStatus(status: Cursor<ReplicaSetStatus>): void {
   const countFields = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
   status.nonNegative('replicas', ...countFields, 'observedGeneration');
   checkReplicaCounts(status, countFields);

@@ -23,7 +23,7 @@ import {
   checkCollisionCount,
   checkIntOrPercent,
   checkLongRunningTemplate,
-  checkNotEmpty,
+  checkSelectorNotEmpty,
   checkReplicaCounts,
   checkSelectorMatchesTemplate,
 } from './common.js';
@@ -35,7 +35,7 @@ export const daemonSetValidator: Validator<DaemonSet> = {
     const [selector, template] = [spec.at('selector'), spec.at('template')];
     if (old !== undefined) selector.immutable(old.spec?.selector);
     if (checkSelector(selector)) checkSelectorMatchesTemplate(selector.value, template);
-    checkNotEmpty(selector, 'daemonset');
+    checkSelectorNotEmpty(selector, 'daemonset');
     checkPodTemplate(template);
     checkLongRunningTemplate(template, 'DaemonSet');
     spec.nonNegative('minReadySeconds');
@@ -127,7 +127,7 @@ function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void
 function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
   spec.need('selector');
-  checkNotEmpty(selector, 'statefulset');
+  checkSelectorNotEmpty(selector, 'statefulset');
   if (checkSelector(selector)) {
     const claimNames = new Set(spec.fields.volumeClaimTemplates?.map(({ metadata }) => metadata?.name ?? ''));
     const volumes = [

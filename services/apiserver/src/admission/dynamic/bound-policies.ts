@@ -31,11 +31,11 @@ export interface Binding extends KubeObject {
 }
 
 /** A binding that selects a request, with its policy. */
-export interface Bound<P, B> {
+export interface PolicyMatch<P, B> {
   readonly policy: P;
   readonly binding: B;
   /** The version in which the policy wants to see the objects. */
-  readonly as: KindInfo;
+  readonly matchedKind: KindInfo;
 }
 
 /**
@@ -58,42 +58,42 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
   }
 
   /** Returns the bindings that select a request, sorted by policy name, then by binding name. */
-  async select(attributes: ReviewedAttributes): Promise<Bound<P, B>[]> {
+  async select(attributes: ReviewedAttributes): Promise<PolicyMatch<P, B>[]> {
     // Review kinds such as TokenReview are exempt, so that no policy can break authentication and
     // authorization.
     if (reviewKinds.includes(attributes.kind)) return [];
-    const bindings = byName(await this.#lookup.list<B>(this.#bindingKind));
+    const bindings = sortByName(await this.#lookup.list<B>(this.#bindingKind));
     if (bindings.length === 0) return [];
     const labelsOf = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
     const lookups = { labelsOf, equivalents: this.#equivalents };
-    const matches: Bound<P, B>[] = [];
-    for (const policy of byName(await this.#lookup.list<P>(this.#policyKind))) {
+    const matches: PolicyMatch<P, B>[] = [];
+    for (const policy of sortByName(await this.#lookup.list<P>(this.#policyKind))) {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);
       const { matchConstraints = {} } = policy.spec ?? {};
       if (policyBindings.length === 0) continue;
-      const as = await selectedKind(attributes, matchCriteriaOf(matchConstraints), lookups);
-      if (as === undefined) continue;
+      const matchedKind = await selectedKind(attributes, matchCriteriaOf(matchConstraints), lookups);
+      if (matchedKind === undefined) continue;
       for (const binding of policyBindings) {
         const { matchResources } = binding.spec ?? {};
         if (
           matchResources === undefined ||
           (await selectedKind(attributes, matchCriteriaOf(matchResources), lookups)) !== undefined
         )
-          matches.push({ policy, binding, as });
+          matches.push({ policy, binding, matchedKind });
       }
     }
     return matches;
   }
 
   /** Returns the values of all CEL variables except `object`, `oldObject`, `params` and `variables`. */
-  async celVariables(attributes: ReviewedAttributes, as: KindInfo): Promise<CelVariables> {
+  async celVariables(attributes: ReviewedAttributes, matchedKind: KindInfo): Promise<CelVariables> {
     const { kind, object } = attributes;
     const { namespace } = object.metadata;
     const isInNamespace = kind.namespaced && namespace !== undefined;
     return {
-      ...authorizerValues(this.#dependencies.authorizer, attributes, as),
-      request: fromJson(requestOf(attributes, as)),
+      ...authorizerValues(this.#dependencies.authorizer, attributes, matchedKind),
+      request: fromJson(requestOf(attributes, matchedKind)),
       namespaceObject: isInNamespace ? fromJson(await this.#lookup.get(namespaceKind, '', namespace)) : null,
     };
   }
@@ -111,7 +111,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
    */
   async params(
     { object }: ReviewedAttributes,
-    { policy, binding }: Bound<P, B>,
+    { policy, binding }: PolicyMatch<P, B>,
   ): Promise<readonly (KubeObject | null)[] | string> {
     const { paramKind } = policy.spec ?? {};
     const { paramRef } = binding.spec ?? {};
@@ -155,6 +155,6 @@ function unknownKindText({ apiVersion = '', kind = '' }: ParamKind): string {
   return `failed to find resource referenced by paramKind: '${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}'`;
 }
 
-function byName<T extends KubeObject>(objects: readonly T[]): T[] {
+function sortByName<T extends KubeObject>(objects: readonly T[]): T[] {
   return [...objects].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
 }

@@ -33,7 +33,7 @@ import { mutationExpressions, policyExpressions } from './policy-expressions.js'
 import { celStruct, requestType } from './request-type.js';
 import { type WebhookConfiguration, webhookExpressions } from './webhooks.js';
 
-const checks: ReadonlyMap<KindInfo, (object: KubeObject) => FieldError[]> = new Map([
+const checksByKind: ReadonlyMap<KindInfo, (object: KubeObject) => FieldError[]> = new Map([
   [admissionPolicyKind, (object) => policyErrors(object as ValidatingAdmissionPolicy)],
   [mutatingPolicyKind, (object) => mutatingPolicyErrors(object as MutatingAdmissionPolicy)],
   [
@@ -54,7 +54,7 @@ const checks: ReadonlyMap<KindInfo, (object: KubeObject) => FieldError[]> = new 
 export function checkExpressions({ kind, object, old }: Attributes): void {
   const contentOf = ({ spec, webhooks }: KubeObject) => ({ spec, webhooks });
   if (old !== undefined && deepEqual(contentOf(object), contentOf(old))) return;
-  const errors = checks.get(kind)?.(object) ?? [];
+  const errors = checksByKind.get(kind)?.(object) ?? [];
   if (errors.length > 0) throw statusErrors.invalid(kind, object.metadata.name, errors);
 }
 
@@ -203,7 +203,7 @@ function expressionErrors(
 ): FieldError[] {
   try {
     // A string result means that this is a messageExpression, which may not use the authorizer.
-    expressions.checkNew(text, resultType, resultType === 'string' ? declarations : { ...declarations, ...authorizerTypes });
+    expressions.checkStrictly(text, resultType, resultType === 'string' ? declarations : { ...declarations, ...authorizerTypes });
     return [];
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;

@@ -98,7 +98,7 @@ export class Expressions {
    * Like check(), but allows only the variables and fields in `declared`. Use this stricter check only for
    * new expressions, because already stored expressions might not pass.
    */
-  checkNew(expression: string, expectedType: ResultType, declared: CelDeclarations): void {
+  checkStrictly(expression: string, expectedType: ResultType, declared: CelDeclarations): void {
     this.#parse(expression, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));
     this.check(expression, expectedType);
   }

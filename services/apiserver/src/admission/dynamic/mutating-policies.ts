@@ -14,7 +14,7 @@ import { fromJson } from '@kubelab/api/cel';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
 import { nameForError } from '../shown-name.js';
-import { type Bound, BoundPolicies } from './bound-policies.js';
+import { type PolicyMatch, BoundPolicies } from './bound-policies.js';
 import { convertObject } from './equivalents.js';
 import { type CelVariables, ExpressionError } from './expressions.js';
 import { applyMutation } from './mutations.js';
@@ -22,7 +22,7 @@ import { meetsConditions, type VariablesFactory, withVariables } from './policy-
 import { replaceContent } from './replace-content.js';
 import { convertRequestObjects } from './review.js';
 
-type BoundPolicy = Bound<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>;
+type BoundPolicy = PolicyMatch<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>;
 
 /** One evaluation of a policy: for one binding and one parameter object. */
 interface Invocation extends BoundPolicy {
@@ -45,7 +45,7 @@ type Snapshots = Map<string, string>;
  * has changed since their first invocation.
  */
 export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlugin {
-  const bound = new BoundPolicies<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>(
+  const policies = new BoundPolicies<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>(
     dependencies,
     mutatingPolicyKind,
     mutatingPolicyBindingKind,
@@ -59,10 +59,10 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       const { kind, object, again } = attributes;
       // Policies and webhook configurations are exempt, so that broken ones can be repaired.
       if (kind.group === mutatingPolicyKind.group) return undefined;
-      const selected = await bound.select(attributes);
+      const selected = await policies.select(attributes);
       if (selected.length === 0) return undefined;
       const failures: Failure[] = [];
-      const invocations = await invocationsOf(bound, attributes, { selected, failures });
+      const invocations = await invocationsOf(policies, attributes, { selected, failures });
       const previousSnapshots = again === true ? snapshotsByObject.get(object) : undefined;
       const snapshots: Snapshots = new Map();
       snapshotsByObject.set(object, snapshots);
@@ -70,7 +70,7 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       for (const invocation of invocations) {
         const snapshot = previousSnapshots?.get(invocation.key);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
-        const values = await bound.celVariables(attributes, invocation.as);
+        const values = await policies.celVariables(attributes, invocation.matchedKind);
         const isInvoked = await invoke(attributes, invocation, { values, failures });
         if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')
           snapshots.set(invocation.key, jsonText(object));
@@ -128,10 +128,10 @@ async function invoke(
 ): Promise<boolean> {
   const { object, bodyKind } = attributes;
   const { policy, params } = invocation;
-  const [kind, as] = [bodyKind ?? attributes.kind, bodyKind ?? invocation.as];
+  const [kind, matchedKind] = [bodyKind ?? attributes.kind, bodyKind ?? invocation.matchedKind];
   const { matchConditions = [], variables = [], mutations = [] } = policy.spec ?? {};
-  const convertedObjects = await convertRequestObjects(attributes, as);
-  let currentObject = decodeObject(as, deepClone(convertedObjects.object)).object;
+  const convertedObjects = await convertRequestObjects(attributes, matchedKind);
+  let currentObject = decodeObject(matchedKind, deepClone(convertedObjects.object)).object;
   const variablesFor = (currentObject: KubeObject): VariablesFactory => {
     const celVariables = {
       ...values,
@@ -141,7 +141,7 @@ async function invoke(
     };
     return (budget) => withVariables(variables, celVariables, budget);
   };
-  const attempt = (step: () => boolean): boolean => {
+  const runOrRecordFailure = (step: () => boolean): boolean => {
     try {
       return step();
     } catch (error) {
@@ -150,15 +150,15 @@ async function invoke(
       return false;
     }
   };
-  if (!attempt(() => meetsConditions(matchConditions, variablesFor(currentObject)))) return false;
+  if (!runOrRecordFailure(() => meetsConditions(matchConditions, variablesFor(currentObject)))) return false;
   const jsonBefore = jsonText(currentObject);
   for (const mutation of mutations)
-    attempt(() => {
-      currentObject = applyMutation(mutation, as, currentObject, variablesFor(currentObject));
-      applyDefaults(as, currentObject);
+    runOrRecordFailure(() => {
+      currentObject = applyMutation(mutation, matchedKind, currentObject, variablesFor(currentObject));
+      applyDefaults(matchedKind, currentObject);
       return true;
     });
-  if (jsonText(currentObject) !== jsonBefore) replaceContent(kind, object, await convertObject(currentObject, as, kind));
+  if (jsonText(currentObject) !== jsonBefore) replaceContent(kind, object, await convertObject(currentObject, matchedKind, kind));
   return true;
 }
 

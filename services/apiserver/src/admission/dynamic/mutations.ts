@@ -78,10 +78,10 @@ function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Val
   const { object: typed } = decoded(kind, intent, untyped);
   const problem = undeclaredFieldsMessage(kind, intent) ?? repeatedItem(kind.schema, typed);
   if (problem !== undefined) throw untyped(problem);
-  const atomic = atomicFields(kind.schema, typed);
-  if (atomic.length > 0)
+  const atomicPaths = atomicFields(kind.schema, typed);
+  if (atomicPaths.length > 0)
     throw patchError(
-      `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic.join(', ')}`,
+      `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomicPaths.join(', ')}`,
     );
   // Decoding sets a missing metadata.name to an empty string, which must not replace the object's name.
   const metadata = { ...typed.metadata, name: object.metadata.name };

@@ -35,7 +35,7 @@ export async function checkParameterPermissions(
   const error =
     policyKind === undefined
       ? policyError(dependencies, attributes)
-      : await bindingError(dependencies, attributes, policyKind);
+      : await checkBindingAuthor(dependencies, attributes, policyKind);
   if (error !== undefined) throw statusErrors.invalid(kind, object.metadata.name, [error]);
 }
 
@@ -53,7 +53,7 @@ function policyError(
   );
 }
 
-async function bindingError(
+async function checkBindingAuthor(
   dependencies: PluginDependencies,
   { scope: { user }, object, old }: Attributes,
   policyKind: KindInfo,

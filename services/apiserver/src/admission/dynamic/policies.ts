@@ -14,7 +14,7 @@ import type {
   ReviewedAttributes,
 } from '../contract.js';
 import { admissionPolicyBindingKind, admissionPolicyKind } from '../kinds.js';
-import { type Bound, BoundPolicies } from './bound-policies.js';
+import { type PolicyMatch, BoundPolicies } from './bound-policies.js';
 import { checkExpressions } from './check.js';
 import { asExpressionError, type CelVariables, ExpressionError } from './expressions.js';
 import { checkParameterPermissions } from './parameter-permissions.js';
@@ -29,7 +29,7 @@ import { convertRequestObjects } from './review.js';
 
 type Reason = 'Forbidden' | 'Invalid' | 'RequestEntityTooLarge' | 'Unauthorized';
 const reasons: readonly Reason[] = ['Forbidden', 'Invalid', 'RequestEntityTooLarge', 'Unauthorized'];
-const codes: Readonly<Record<Reason, number>> = {
+const statusCodes: Readonly<Record<Reason, number>> = {
   Forbidden: 403,
   Invalid: 422,
   RequestEntityTooLarge: 413,
@@ -72,12 +72,12 @@ export function validatingPolicies(dependencies: PluginDependencies): AdmissionP
 }
 
 class Policies {
-  readonly #bound: BoundPolicies<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>;
+  readonly #policyMatcher: BoundPolicies<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>;
   readonly #observer: AdmissionObserver;
 
   constructor(dependencies: PluginDependencies) {
     this.#observer = dependencies.observer;
-    this.#bound = new BoundPolicies(dependencies, admissionPolicyKind, admissionPolicyBindingKind);
+    this.#policyMatcher = new BoundPolicies(dependencies, admissionPolicyKind, admissionPolicyBindingKind);
   }
 
   async validate(attributes: ReviewedAttributes): Promise<void> {
@@ -85,9 +85,9 @@ class Policies {
     const annotations = new Map<string, Set<string>>();
     const auditedFailures: object[] = [];
     let denied: ApiError | undefined;
-    for (const bound of await this.#bound.select(attributes)) {
-      const { policy, binding } = bound;
-      const configurationError = this.#bound.configurationError(policy);
+    for (const match of await this.#policyMatcher.select(attributes)) {
+      const { policy, binding } = match;
+      const configurationError = this.#policyMatcher.configurationError(policy);
       if (configurationError !== undefined) {
         const text = `ValidatingAdmissionPolicy '${policy.metadata.name}' denied request: failed to configure policy: ${configurationError}`;
         if (policy.spec?.failurePolicy !== 'Ignore') denied ??= denialError(attributes, 'Invalid', text);
@@ -100,7 +100,7 @@ class Policies {
         annotations.set(key, (annotations.get(key) ?? new Set<string>()).add(value));
       };
       const startedMs = clock.monotonicMs();
-      const denials = await this.#denials(attributes, bound, publish);
+      const denials = await this.#denials(attributes, match, publish);
       const seconds = (clock.monotonicMs() - startedMs) / 1000;
       for (const { reason, message, expressionIndex = 0, isFault } of denials) {
         const validationActions = isFault ? ['Deny'] : (binding.spec?.validationActions ?? []);
@@ -128,18 +128,18 @@ class Policies {
 
   async #denials(
     attributes: ReviewedAttributes,
-    bound: Bound<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>,
+    match: PolicyMatch<ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding>,
     publish: PublishAnnotation,
   ): Promise<Denial[]> {
-    const { policy, as } = bound;
-    const params = await this.#bound.params(attributes, bound);
+    const { policy, matchedKind } = match;
+    const params = await this.#policyMatcher.params(attributes, match);
     if (typeof params === 'string') {
       const message = `failed to configure binding: ${params}`;
       return policy.spec?.failurePolicy === 'Ignore' ? [] : [{ reason: 'Invalid', message, isFault: true }];
     }
-    const { object, oldObject } = await convertRequestObjects(attributes, as);
+    const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
     const values = {
-      ...(await this.#bound.celVariables(attributes, as)),
+      ...(await this.#policyMatcher.celVariables(attributes, matchedKind)),
       object: fromJson(object),
       oldObject: fromJson(oldObject),
     };
@@ -230,6 +230,6 @@ function denialError({ scope, kind, object }: ReviewedAttributes, reason: Reason
   const { status } = statusErrors.forbidden(kind, name, message, [{ message }]);
   return apiError(reason, status.message ?? message, {
     ...(status.details === undefined ? {} : { details: status.details }),
-    code: codes[reason],
+    code: statusCodes[reason],
   });
 }

@@ -11,9 +11,9 @@ const optionKinds = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 
 
 /**
  * Builds the `request` of an AdmissionReview, without `object` and `oldObject`. CEL expressions get the same
- * value. `as` is the version that the matching rule names.
+ * value. `matchedKind` is the version that the matching rule names.
  */
-export function requestOf(attributes: ReviewedAttributes, as: KindInfo): Record<string, unknown> {
+export function requestOf(attributes: ReviewedAttributes, matchedKind: KindInfo): Record<string, unknown> {
   const { scope, operation, kind, bodyKind, subresource, object } = attributes;
   const { user, dryRun } = scope;
   const resourceOf = ({ group, version, resource }: KindInfo) => ({ group, version, resource });
@@ -27,8 +27,8 @@ export function requestOf(attributes: ReviewedAttributes, as: KindInfo): Record<
   const { namespace = '' } = object.metadata;
   const includesName = object.metadata.name !== '' && scope.request?.verb !== 'deletecollection';
   return {
-    kind: kindOf(as),
-    resource: resourceOf(as),
+    kind: kindOf(matchedKind),
+    resource: resourceOf(matchedKind),
     requestKind: kindOf(kind),
     requestResource: resourceOf(kind),
     ...sub,
@@ -66,16 +66,16 @@ function isNamespace({ group, kind }: KindInfo): boolean {
   return group === '' && kind === 'Namespace';
 }
 
-/** Returns the request's new and old objects, converted to `as`. */
+/** Returns the request's new and old objects, converted to `matchedKind`. */
 export async function convertRequestObjects(
   { operation, object, old, kind, bodyKind }: ReviewedAttributes,
-  as: KindInfo,
+  matchedKind: KindInfo,
 ): Promise<{ readonly object: object | null; readonly oldObject: object | null }> {
   if (operation === 'CONNECT') {
     const { metadata: _target, ...options } = object;
     return { object: options, oldObject: null };
   }
-  const targetKind = bodyKind ?? as;
+  const targetKind = bodyKind ?? matchedKind;
   const typed = async (original: KubeObject) => ({
     ...(await convertObject(original, bodyKind ?? kind, targetKind)),
     apiVersion: groupVersionOf(targetKind),
@@ -90,13 +90,13 @@ export async function convertRequestObjects(
 /** Returns the JSON of the AdmissionReview that is sent to a webhook. */
 export async function reviewOf(
   attributes: ReviewedAttributes,
-  as: KindInfo,
+  matchedKind: KindInfo,
   { uid, version }: { readonly uid: string; readonly version: string },
 ): Promise<string> {
-  const { object, oldObject } = await convertRequestObjects(attributes, as);
+  const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
   const request = {
     uid,
-    ...requestOf(attributes, as),
+    ...requestOf(attributes, matchedKind),
     object: withoutEmptyName(object),
     oldObject,
   };

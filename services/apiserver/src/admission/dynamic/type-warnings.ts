@@ -37,7 +37,7 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
   const { matchConstraints, validations = [], variables = [], paramKind } = spec ?? {};
   const schemas = new SchemaTypes();
   const params = paramKind === undefined ? undefined : kindOf(served, paramKind.apiVersion, paramKind.kind);
-  const checked = kindsIn(matchConstraints?.resourceRules ?? [], served).map((kind) => {
+  const environments = kindsIn(matchConstraints?.resourceRules ?? [], served).map((kind) => {
     const object = schemas.ofKind(kind);
     const declarations = {
       ...authorizerTypes,
@@ -50,10 +50,10 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
     return { kind, environment: new CelEnvironment({ variables: withVariables(declarations, variables) }) };
   });
   const warn = (fieldRef: string, expression = ''): ExpressionWarning[] => {
-    const messages = checked.flatMap(({ kind: { group, version, kind }, environment }) => {
-      const compiled = expression === '' ? undefined : compile(environment, expression);
-      return compiled instanceof CompileError
-        ? [`${group}/${version}, Kind=${kind}: ${compiled.message}\n`]
+    const messages = environments.flatMap(({ kind: { group, version, kind }, environment }) => {
+      const typeOrError = expression === '' ? undefined : inferType(environment, expression);
+      return typeOrError instanceof CompileError
+        ? [`${group}/${version}, Kind=${kind}: ${typeOrError.message}\n`]
         : [];
     });
     return messages.length === 0 ? [] : [{ fieldRef, warning: messages.join('\n') }];
@@ -64,7 +64,7 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
   ]);
 }
 
-function compile(environment: CelEnvironment, expression: string): Type | CompileError {
+function inferType(environment: CelEnvironment, expression: string): Type | CompileError {
   try {
     return environment.compile(expression).type;
   } catch (error) {
@@ -86,7 +86,7 @@ function withVariables(
     const environment = new CelEnvironment({
       variables: { ...declarations, variables: structOf('variables', new Map(fields)) },
     });
-    const type = compile(environment, expression);
+    const type = inferType(environment, expression);
     fields.set(name, { type: type instanceof CompileError ? types.dyn : type, property: name });
   }
   return { ...declarations, variables: structOf('variables', fields) };

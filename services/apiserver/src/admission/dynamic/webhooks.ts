@@ -45,7 +45,7 @@ export const webhookExpressions = new Expressions(['object', 'oldObject', 'reque
 /** A webhook that matches a request, and the version in which it wants to see the objects. */
 interface MatchedWebhook {
   readonly hook: Webhook;
-  readonly as: KindInfo;
+  readonly matchedKind: KindInfo;
   readonly configuration: string;
   /** The suffix of the webhook's audit annotation keys, with the round and the webhook's index. */
   readonly auditKey: string;
@@ -53,7 +53,7 @@ interface MatchedWebhook {
 
 /** Matches and calls either the mutating or the validating admission webhooks, depending on `kind`. */
 class Webhooks {
-  readonly #caller: WebhookDependencies;
+  readonly #callDependencies: WebhookDependencies;
   readonly #authorizer: Authorizer;
   readonly #lookup: Lookup;
   readonly #kind: KindInfo;
@@ -63,7 +63,7 @@ class Webhooks {
   constructor(dependencies: PluginDependencies, kind: KindInfo) {
     this.#lookup = new Lookup(dependencies.storage);
     this.#authorizer = dependencies.authorizer;
-    this.#caller = { callWebhook: dependencies.callWebhook, lookup: this.#lookup };
+    this.#callDependencies = { callWebhook: dependencies.callWebhook, lookup: this.#lookup };
     this.#kind = kind;
     this.#observer = dependencies.observer;
     this.#equivalents = new Equivalents(dependencies.groupVersions);
@@ -73,7 +73,7 @@ class Webhooks {
    * Yields the webhooks that match a request, sorted by configuration name. Each webhook is matched against
    * the object after the earlier webhooks' mutations.
    */
-  async *concerned(attributes: ReviewedAttributes): AsyncGenerator<MatchedWebhook> {
+  async *findMatching(attributes: ReviewedAttributes): AsyncGenerator<MatchedWebhook> {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
     if (attributes.kind.group === mutatingWebhookKind.group) return;
     const configurations = await this.#lookup.list<Configuration>(this.#kind);
@@ -84,12 +84,12 @@ class Webhooks {
       webhooks.map((hook) => ({ hook, configuration: metadata.name })),
     );
     for (const [position, { hook, configuration }] of hooks.entries()) {
-      const as = await this.#matchedKind(attributes, hook);
+      const matchedKind = await this.#matchedKind(attributes, hook);
       // Kubernetes numbers all mutating webhooks, but only those validating ones that it calls.
       const index = this.#kind === mutatingWebhookKind ? position : matched;
-      if (as === undefined) continue;
+      if (matchedKind === undefined) continue;
       matched += 1;
-      yield { hook, as, configuration, auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}` };
+      yield { hook, matchedKind, configuration, auditKey: `webhook.admission.k8s.io/round_${round}_index_${index}` };
     }
   }
 
@@ -98,18 +98,18 @@ class Webhooks {
     const criteria = { rules, matchPolicy, namespaceSelector, objectSelector };
     const labelsOf = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const as = await selectedKind(attributes, criteria, { labelsOf, equivalents: this.#equivalents });
+    const matchedKind = await selectedKind(attributes, criteria, { labelsOf, equivalents: this.#equivalents });
     const conditions = hook.matchConditions ?? [];
-    if (as === undefined || conditions.length === 0) return as;
-    const { object, oldObject } = await convertRequestObjects(attributes, as);
+    if (matchedKind === undefined || conditions.length === 0) return matchedKind;
+    const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
     const values = {
-      ...authorizerValues(this.#authorizer, attributes, as),
+      ...authorizerValues(this.#authorizer, attributes, matchedKind),
       object: fromJson(object),
       oldObject: fromJson(oldObject),
-      request: fromJson(requestOf(attributes, as)),
+      request: fromJson(requestOf(attributes, matchedKind)),
     };
     try {
-      return meetsConditions(conditions, () => values, webhookExpressions) ? as : undefined;
+      return meetsConditions(conditions, () => values, webhookExpressions) ? matchedKind : undefined;
     } catch (error) {
       if (!(error instanceof ExpressionError)) throw error;
       if (hook.failurePolicy === 'Ignore') return undefined;
@@ -123,12 +123,12 @@ class Webhooks {
    */
   async invoke(
     attributes: ReviewedAttributes,
-    { hook, as, auditKey }: MatchedWebhook,
+    { hook, matchedKind, auditKey }: MatchedWebhook,
   ): Promise<ReviewResponse | undefined> {
     const { scope } = attributes;
     if (scope.dryRun && hook.sideEffects !== 'None' && hook.sideEffects !== 'NoneOnDryRun')
       throw statusErrors.badRequest(`admission webhook "${hook.name}" does not support dry run`);
-    const response = await this.#timed(attributes, hook, this.#sendReview(attributes, hook, as));
+    const response = await this.#timed(attributes, hook, this.#sendReview(attributes, hook, matchedKind));
     if (response === undefined) {
       const type = this.#kind === mutatingWebhookKind ? 'mutation' : 'validating';
       scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
@@ -162,7 +162,7 @@ class Webhooks {
   async #sendReview(
     attributes: ReviewedAttributes,
     hook: Webhook,
-    as: KindInfo,
+    matchedKind: KindInfo,
   ): Promise<ReviewResponse | undefined> {
     const uid = attributes.scope.world.random.uuid();
     try {
@@ -171,8 +171,8 @@ class Webhooks {
       if (fault !== undefined) throw new Error(`could not get REST client: ${fault}`);
       const version =
         hook.admissionReviewVersions.find((known) => known === 'v1' || known === 'v1beta1') ?? 'v1';
-      const body = await reviewOf(attributes, as, { uid, version });
-      const review = await postReview(this.#caller, clientConfig, { timeoutSeconds, body })
+      const body = await reviewOf(attributes, matchedKind, { uid, version });
+      const review = await postReview(this.#callDependencies, clientConfig, { timeoutSeconds, body })
         .then((text) => decodeReview(text, { group: reviewGroup, version, kind: 'AdmissionReview' }))
         .catch((error: unknown) => {
           throw new Error(`failed to call webhook: ${messageOf(error)}`);
@@ -193,10 +193,10 @@ class Webhooks {
 export function validatingWebhooks(dependencies: PluginDependencies): AdmissionPlugin {
   const hooks = new Webhooks(dependencies, validatingWebhookKind);
   const callInParallel = async (attributes: ReviewedAttributes) => {
-    const concerned: MatchedWebhook[] = [];
-    for await (const hook of hooks.concerned(attributes)) concerned.push(hook);
-    if (concerned.length === 0) return;
-    const outcomes = await Promise.allSettled(concerned.map((hook) => hooks.invoke(attributes, hook)));
+    const matches: MatchedWebhook[] = [];
+    for await (const hook of hooks.findMatching(attributes)) matches.push(hook);
+    if (matches.length === 0) return;
+    const outcomes = await Promise.allSettled(matches.map((hook) => hooks.invoke(attributes, hook)));
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   };
   return {
@@ -219,12 +219,12 @@ type Snapshots = Map<Webhook, string>;
 export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlugin {
   const hooks = new Webhooks(dependencies, mutatingWebhookKind);
   const snapshotsByObject = new WeakMap<KubeObject, Snapshots>();
-  const callEach = async (attributes: ReviewedAttributes) => {
-    for await (const concerned of hooks.concerned(attributes)) {
-      const response = await hooks.invoke(attributes, concerned);
+  const callInSequence = async (attributes: ReviewedAttributes) => {
+    for await (const match of hooks.findMatching(attributes)) {
+      const response = await hooks.invoke(attributes, match);
       if (response?.patch !== undefined && attributes.operation === 'DELETE')
         throw statusErrors.internal(
-          `admission webhook "${concerned.hook.name}" attempted to modify the object, which is not supported for this operation`,
+          `admission webhook "${match.hook.name}" attempted to modify the object, which is not supported for this operation`,
         );
     }
   };
@@ -237,26 +237,26 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
       const previousSnapshots = snapshotsByObject.get(object) ?? new Map<Webhook, string>();
       const snapshots: Snapshots = new Map();
       snapshotsByObject.set(object, snapshots);
-      let changed = false;
-      for await (const concerned of hooks.concerned(attributes)) {
-        const { hook, as } = concerned;
+      let hasChanged = false;
+      for await (const match of hooks.findMatching(attributes)) {
+        const { hook, matchedKind } = match;
         const snapshot = previousSnapshots.get(hook);
         if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
-        const patch = (await hooks.invoke(attributes, concerned))?.patch;
+        const patch = (await hooks.invoke(attributes, match))?.patch;
         const mutated =
-          patch !== undefined && (await patchInPlace(bodyKind ?? kind, bodyKind ?? as, object, patch));
-        changed ||= mutated;
-        annotateMutation(attributes, concerned, { mutated, patch });
+          patch !== undefined && (await patchInPlace(bodyKind ?? kind, bodyKind ?? matchedKind, object, patch));
+        hasChanged ||= mutated;
+        annotateMutation(attributes, match, { mutated, patch });
         if ('reinvocationPolicy' in hook && hook.reinvocationPolicy === 'IfNeeded')
           snapshots.set(hook, jsonText(object));
       }
-      return changed && again !== true ? 'again' : undefined;
+      return hasChanged && again !== true ? 'again' : undefined;
     },
     // Mutating webhooks cannot change a deletion or a connection, but may reject it.
     validate: async (attributes) => {
-      if (attributes.operation === 'DELETE') await callEach(attributes);
+      if (attributes.operation === 'DELETE') await callInSequence(attributes);
     },
-    connect: callEach,
+    connect: callInSequence,
   };
 }
 
@@ -272,21 +272,21 @@ function annotateMutation(
 }
 
 /**
- * Returns whether the patch changed the object. The patch is applied after the object is converted to `as`.
+ * Returns whether the patch changed the object. The patch is applied after the object is converted to `matchedKind`.
  * Unknown fields are dropped.
  */
 async function patchInPlace(
   kind: KindInfo,
-  as: KindInfo,
+  matchedKind: KindInfo,
   object: KubeObject,
   patch: unknown,
 ): Promise<boolean> {
   const originalObject = { ...object };
   let mutatedObject: KubeObject;
   try {
-    const converted = await convertObject(kind === as ? object : deepClone(object), kind, as);
+    const converted = await convertObject(kind === matchedKind ? object : deepClone(object), kind, matchedKind);
     const patched = jsonPatch(converted, patch, ({ message }) => new Error(message));
-    mutatedObject = await convertObject(decodeObject(as, patched).object, as, kind);
+    mutatedObject = await convertObject(decodeObject(matchedKind, patched).object, matchedKind, kind);
   } catch (error) {
     throw statusErrors.internal(messageOf(error).replace(/^.*? cannot be handled[^:]*: /, ''));
   }

@@ -17,7 +17,7 @@ function isAuthorizedForSigner(
 ): boolean {
   const signer = signerOf(object);
   const [domain = ''] = signer.split('/');
-  const authorize = (name: string) =>
+  const isAllowedFor = (name: string) =>
     authorizer.allows(scope.user, {
       verb,
       group: 'certificates.k8s.io',
@@ -26,7 +26,7 @@ function isAuthorizedForSigner(
       namespace: '',
       name,
     });
-  return authorize(signer) || authorize(`${domain}/*`);
+  return isAllowedFor(signer) || isAllowedFor(`${domain}/*`);
 }
 
 function forbiddenError({ kind, object }: Attributes, verb: string): Error {

@@ -11,10 +11,10 @@ const ingressAnnotation = 'kubernetes.io/ingress.class';
  * alphabetically by name.
  */
 function defaultOf(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
-  const createdMs = ({ metadata }: KubeObject) => Date.parse(metadata.creationTimestamp ?? '');
+  const createdAtMs = ({ metadata }: KubeObject) => Date.parse(metadata.creationTimestamp ?? '');
   return classes
     .filter(({ metadata }) => annotations.some((annotation) => metadata.annotations?.[annotation] === 'true'))
-    .sort((a, b) => createdMs(b) - createdMs(a) || (a.metadata.name < b.metadata.name ? -1 : 1))[0]?.metadata
+    .sort((a, b) => createdAtMs(b) - createdAtMs(a) || (a.metadata.name < b.metadata.name ? -1 : 1))[0]?.metadata
     .name;
 }
 

@@ -16,7 +16,7 @@ import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { limitRangeKind, persistentVolumeClaimKind } from '../kinds.js';
 
-const annotation = 'kubernetes.io/limit-ranger';
+const defaultsAnnotation = 'kubernetes.io/limit-ranger';
 
 /**
  * Applies a namespace's defaults and limits to containers, pods and PVCs
@@ -73,7 +73,7 @@ function applyDefaultResources(pod: Pod, limits: readonly LimitRangeItem[]): voi
   ];
   if (changes.length === 0) return;
   const text = `LimitRanger plugin set: ${changes.join('; ')}`;
-  metadata.annotations = { ...metadata.annotations, [annotation]: text };
+  metadata.annotations = { ...metadata.annotations, [defaultsAnnotation]: text };
 }
 
 function addDefaults(container: Container, requests: Resources, limits: Resources, containerType: string): string[] {
@@ -83,18 +83,18 @@ function addDefaults(container: Container, requests: Resources, limits: Resource
     ['requests', 'request', requests],
     ['limits', 'limit', limits],
   ] as const) {
-    const absent = Object.keys(defaults)
+    const missingResources = Object.keys(defaults)
       .filter((name) => resources[list]?.[name] === undefined)
       .sort();
-    if (absent.length === 0) continue;
+    if (missingResources.length === 0) continue;
     resources[list] = { ...defaults, ...resources[list] };
-    changes.push(`${absent.join(', ')} ${singularName} for ${containerType} ${container.name}`);
+    changes.push(`${missingResources.join(', ')} ${singularName} for ${containerType} ${container.name}`);
   }
   if (changes.length > 0) container.resources = resources;
   return changes;
 }
 
-interface Amounts {
+interface RequestsAndLimits {
   readonly requests: Resources;
   readonly limits: Resources;
 }
@@ -115,7 +115,7 @@ function podViolations({ spec }: Pod, items: readonly LimitRangeItem[]): string[
  * Returns the pod-level resources where they are set, and otherwise the totals of the containers. The
  * overhead does not count.
  */
-function podAmounts(spec: PodSpec): Amounts {
+function podAmounts(spec: PodSpec): RequestsAndLimits {
   const total = (list: 'requests' | 'limits') => ({
     ...containerResources(spec, list),
     ...spec.resources?.[list],
@@ -123,7 +123,7 @@ function podAmounts(spec: PodSpec): Amounts {
   return { requests: total('requests'), limits: total('limits') };
 }
 
-function violations(item: LimitRangeItem, { requests, limits }: Amounts): string[] {
+function violations(item: LimitRangeItem, { requests, limits }: RequestsAndLimits): string[] {
   const { type, min = {}, max = {}, maxLimitRequestRatio = {} } = item;
   return [
     ...sorted(min).flatMap(([name, least]) => {

@@ -25,9 +25,9 @@ export function ownerReferencesPermissionEnforcement(dependencies: PluginDepende
       };
       if (operation === 'UPDATE' && !dependencies.authorizer.allows(scope.user, deletion))
         throw statusErrors.forbidden(kind, name, "cannot set an ownerRef on a resource you can't delete");
-      const blocked = new Set(oldReferences.filter(isBlocking).map(({ uid }) => uid));
+      const blockedOwnerUids = new Set(oldReferences.filter(isBlocking).map(({ uid }) => uid));
       for (const owner of ownerReferences)
-        if (isBlocking(owner) && !blocked.has(owner.uid)) checkBlocking(dependencies, attributes, owner);
+        if (isBlocking(owner) && !blockedOwnerUids.has(owner.uid)) assertMayBlockOwner(dependencies, attributes, owner);
     },
   };
 }
@@ -36,7 +36,7 @@ function isBlocking({ blockOwnerDeletion }: OwnerReference): boolean {
   return blockOwnerDeletion === true;
 }
 
-function checkBlocking(
+function assertMayBlockOwner(
   dependencies: PluginDependencies,
   { scope, kind, object }: Attributes,
   owner: OwnerReference,

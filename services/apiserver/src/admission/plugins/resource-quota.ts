@@ -1,7 +1,7 @@
 import {
   addResources,
   compareQuantities,
-  countedBy,
+  quotaAppliesToKind,
   deepEqual,
   type KindInfo,
   matchesQuotaScopes,
@@ -25,7 +25,7 @@ import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contrac
 import { persistentVolumeClaimKind, resourceQuotaKind } from '../kinds.js';
 
 /** Kinds whose updates may increase their usage. */
-const chargedOnUpdate = (kind: KindInfo) =>
+const isChargedOnUpdate = (kind: KindInfo) =>
   kind.group === '' && (kind.resource === 'services' || kind === persistentVolumeClaimKind);
 
 /**
@@ -44,8 +44,8 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
     const resized = kind === podKind && subresource === 'resize';
     const movesScope = () =>
       old !== undefined && !deepEqual(mutableScopeFields(kind, old), mutableScopeFields(kind, object));
-    const charged = resized || (subresource === '' && (chargedOnUpdate(kind) || movesScope()));
-    if (operation === 'DELETE' || (operation === 'UPDATE' && !charged)) return [];
+    const isChargedUpdate = resized || (subresource === '' && (isChargedOnUpdate(kind) || movesScope()));
+    if (operation === 'DELETE' || (operation === 'UPDATE' && !isChargedUpdate)) return [];
     if (operation === 'CREATE' && subresource !== '') return [];
     const quotas = await lookup.list<ResourceQuota>(resourceQuotaKind, object.metadata.namespace ?? '');
     return quotas.filter((quota) => trackedResources(quota, kind).length > 0);
@@ -66,7 +66,7 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
         const storedQuota = await storage.get(resourceQuotaKind, namespace, name);
         if (storedQuota === undefined) continue;
         const quota = storedQuota as ResourceQuota;
-        const used = charge(quota, attributes);
+        const used = computeNewUsage(quota, attributes);
         if (used === undefined) continue;
         const key = objectKey(resourceQuotaKind, namespace, name);
         compare.push({ key, target: 'modRevision', result: 'equal', number: revisionOf(quota) });
@@ -90,14 +90,14 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
  */
 function trackedResources({ spec, status }: ResourceQuota, kind: KindInfo): string[] {
   const resourceNames = Object.keys({ ...spec?.hard, ...status?.hard });
-  return resourceNames.filter((name) => countedBy(name, kind));
+  return resourceNames.filter((name) => quotaAppliesToKind(name, kind));
 }
 
 /**
  * Returns the usage after this write, or undefined if it does not change.
  * Throws if it would exceed the quota.
  */
-function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resources | undefined {
+function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes): Resources | undefined {
   if (!matchesQuotaScopes(quota, kind, object)) return undefined;
   const { name } = object.metadata;
   const resourceNames = trackedResources(quota, kind);
@@ -107,11 +107,11 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
     if (missing !== undefined) throw refuse(`failed quota: ${quota.metadata.name}: ${missing}`);
   }
   const { hard = {}, used = {} } = quota.status ?? {};
-  const charged = pick(quotaUsage(kind, object), resourceNames);
+  const objectUsage = pick(quotaUsage(kind, object), resourceNames);
   const delta =
     old === undefined || !matchesQuotaScopes(quota, kind, old)
-      ? charged
-      : subtractResources(charged, pick(quotaUsage(kind, old), resourceNames));
+      ? objectUsage
+      : subtractResources(objectUsage, pick(quotaUsage(kind, old), resourceNames));
   // Only increases are charged. The quota controller subtracts the amounts that an update releases.
   const increase = positive(delta);
   if (Object.keys(increase).length === 0) return undefined;

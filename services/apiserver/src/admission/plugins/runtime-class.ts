@@ -18,7 +18,7 @@ import { nameForError } from '../shown-name.js';
 /** Copies the overhead, node selector and tolerations of the RuntimeClass into the pod (KEP-688, KEP-894). */
 export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const classOf = async ({ metadata, spec }: Pod) => {
+  const getRuntimeClass = async ({ metadata, spec }: Pod) => {
     const name = spec?.runtimeClassName;
     if (!name) return undefined;
     const podClass = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
@@ -30,7 +30,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
     );
   };
   const requireOverhead = async (pod: Pod) => {
-    if ((await classOf(pod))?.overhead !== undefined) return;
+    if ((await getRuntimeClass(pod))?.overhead !== undefined) return;
     const why = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead';
     throw statusErrors.forbidden(podKind, pod.metadata.name, why);
   };
@@ -43,7 +43,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
       const refuse = (why: string) => statusErrors.forbidden(kind, nameForError(metadata), why);
-      const podClass = await classOf(object);
+      const podClass = await getRuntimeClass(object);
       if (podClass === undefined) return;
       const overhead = podClass.overhead?.podFixed;
       if (overhead !== undefined) {
@@ -79,12 +79,12 @@ function isSame(a: Resources, b: Resources): boolean {
  * Above this many tolerations, only exact duplicates are removed, because comparing all pairs takes quadratic
  * time.
  */
-const comparedMax = 500;
+const mergedTolerationsMax = 500;
 
 /** Removes duplicate tolerations, and tolerations that a broader toleration makes redundant. */
 function withoutCovered(tolerations: readonly Toleration[]): Toleration[] {
   const distinct = [...new Map(tolerations.map((toleration) => [equalityText(toleration), toleration])).values()];
-  if (distinct.length > comparedMax) return distinct;
+  if (distinct.length > mergedTolerationsMax) return distinct;
   const neededTolerations = new Set(distinct);
   for (const toleration of distinct)
     if ([...neededTolerations].some((other) => other !== toleration && covers(other, toleration)))

@@ -32,7 +32,7 @@ const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
  */
 export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
-  const accountOf = async (timers: Timers, pod: Pod) => {
+  const getAccount = async (timers: Timers, pod: Pod) => {
     const [namespace = '', name = ''] = [pod.metadata.namespace, pod.spec?.serviceAccountName];
     for (let attempt = 1; ; attempt += 1) {
       const found = await lookup.get<ServiceAccount>(serviceAccountKind, namespace, name);
@@ -45,9 +45,9 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       faults === '' ? `serviceaccount "${name}" not found` : `invalid resource name "${name}": [${faults}]`;
     throw forbiddenError(pod, `error looking up service account ${namespace}/${name}: ${cause}`);
   };
-  const checkEphemeral = async (timers: Timers, pod: Pod) => {
+  const checkEphemeralContainers = async (timers: Timers, pod: Pod) => {
     if (!pod.spec?.serviceAccountName) return;
-    const account = await accountOf(timers, pod);
+    const account = await getAccount(timers, pod);
     const [why] = limitsSecrets(account)
       ? unlistedInEnvironment('ephemeral container', pod.spec.ephemeralContainers, account)
       : [];
@@ -61,10 +61,10 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
     admit: async ({ scope, operation, object }) => {
       const { metadata, spec } = object as Pod;
       if (operation !== 'CREATE' || spec === undefined) return;
-      if (metadata.annotations?.[mirrorAnnotation] !== undefined) return checkMirror(object, spec);
+      if (metadata.annotations?.[mirrorAnnotation] !== undefined) return checkMirrorPod(object, spec);
       spec.serviceAccountName ||= defaultAccount;
       spec.serviceAccount = spec.serviceAccountName;
-      const account = await accountOf(scope.world.timers, object);
+      const account = await getAccount(scope.world.timers, object);
       const [why] = limitsSecrets(account) ? unlistedSecrets(spec, account) : [];
       if (why !== undefined) throw forbiddenError(object, why);
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
@@ -72,13 +72,13 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
       mountToken(spec, account, scope.world.random);
     },
     validate: ({ scope, object, subresource }) =>
-      subresource === 'ephemeralcontainers' ? checkEphemeral(scope.world.timers, object) : undefined,
+      subresource === 'ephemeralcontainers' ? checkEphemeralContainers(scope.world.timers, object) : undefined,
   };
 }
 
 const forbiddenError = ({ metadata }: Pod, why: string) => statusErrors.forbidden(podKind, nameForError(metadata), why);
 
-function checkMirror(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec): void {
+function checkMirrorPod(pod: Pod, { serviceAccountName, volumes = [] }: PodSpec): void {
   if (serviceAccountName) throw forbiddenError(pod, 'a mirror pod may not reference service accounts');
   if (referencedObjects(pod).some((reference) => reference.startsWith('secrets/')))
     throw forbiddenError(pod, 'a mirror pod may not reference secrets');

@@ -16,7 +16,7 @@ export interface CheckedPod {
 }
 
 type AnyContainer = Container | EphemeralContainer;
-type Context = NonNullable<AnyContainer['securityContext']>;
+type SecurityContext = NonNullable<AnyContainer['securityContext']>;
 
 /** A violated rule: its name in messages, and the containers or fields that violate it. */
 export interface Violation {
@@ -49,7 +49,7 @@ function unique(values: readonly string[]): string[] {
 
 function violatingContainers(
   spec: PodSpec,
-  violates: (context: Context, container: AnyContainer) => boolean,
+  violates: (context: SecurityContext, container: AnyContainer) => boolean,
 ): string[] {
   return containersOf(spec)
     .filter((container) => violates(container.securityContext ?? {}, container))
@@ -110,32 +110,32 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
 };
 
 const capabilitiesBaseline: Check = ({ spec }) => {
-  const extra = (context: Context) =>
+  const extra = (context: SecurityContext) =>
     (context.capabilities?.add ?? []).filter((capability) => !baselineCapabilities.has(capability));
   const names = violatingContainers(spec, (context) => extra(context).length > 0);
   if (names.length === 0) return undefined;
-  const added = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
-  const detail = `${describeContainers(names)} must not include ${quoted(added)} in securityContext.capabilities.add`;
+  const addedCapabilities = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
+  const detail = `${describeContainers(names)} must not include ${quoted(addedCapabilities)} in securityContext.capabilities.add`;
   return { reason: 'non-default capabilities', detail };
 };
 
 const capabilitiesRestricted: Check = (pod) => {
   if (isForWindows(pod)) return undefined;
   const { spec } = pod;
-  const extra = (context: Context) =>
+  const extra = (context: SecurityContext) =>
     (context.capabilities?.add ?? []).filter((capability) => capability !== 'NET_BIND_SERVICE');
   const keeping = violatingContainers(
     spec,
     (context) => context.capabilities?.drop?.includes('ALL') !== true,
   );
-  const adding = violatingContainers(spec, (context) => extra(context).length > 0);
+  const containersAddingForbidden = violatingContainers(spec, (context) => extra(context).length > 0);
   const details: string[] = [];
   if (keeping.length > 0)
     details.push(`${describeContainers(keeping)} must set securityContext.capabilities.drop=["ALL"]`);
-  if (adding.length > 0) {
-    const added = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
+  if (containersAddingForbidden.length > 0) {
+    const addedCapabilities = unique(containersOf(spec).flatMap((container) => extra(container.securityContext ?? {})));
     details.push(
-      `${describeContainers(adding)} must not include ${quoted(added)} in securityContext.capabilities.add`,
+      `${describeContainers(containersAddingForbidden)} must not include ${quoted(addedCapabilities)} in securityContext.capabilities.add`,
     );
   }
   return details.length === 0
@@ -195,7 +195,7 @@ const privileged: Check = ({ spec }) => {
 };
 
 const defaultProcMount: Check = ({ spec }) => {
-  const violates = ({ procMount: mount = 'Default' }: Context) => mount !== 'Default';
+  const violates = ({ procMount: mount = 'Default' }: SecurityContext) => mount !== 'Default';
   const names = violatingContainers(spec, violates);
   if (names.length === 0) return undefined;
   const mounts = unique(
@@ -218,10 +218,10 @@ const procMount: Check = (pod) =>
 const seLinuxTypes = ['', 'container_t', 'container_init_t', 'container_kvm_t'];
 
 const seLinuxOptions: Check = ({ spec, minor }) => {
-  const allowed = minor >= 31 ? [...seLinuxTypes, 'container_engine_t'] : seLinuxTypes;
-  const violates = (context: { seLinuxOptions?: Context['seLinuxOptions'] }) => {
+  const allowedTypes = minor >= 31 ? [...seLinuxTypes, 'container_engine_t'] : seLinuxTypes;
+  const violates = (context: { seLinuxOptions?: SecurityContext['seLinuxOptions'] }) => {
     const { type = '', user = '', role = '' } = context.seLinuxOptions ?? {};
-    return !allowed.includes(type) || user !== '' || role !== '';
+    return !allowedTypes.includes(type) || user !== '' || role !== '';
   };
   const pod = spec.securityContext ?? {};
   const violators = describeViolators(violates(pod), violatingContainers(spec, violates));
@@ -229,7 +229,7 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
   const options = [pod, ...containersOf(spec).map((container) => container.securityContext ?? {})].map(
     (context) => context.seLinuxOptions ?? {},
   );
-  const types = unique(options.map(({ type = '' }) => type).filter((type) => !allowed.includes(type)));
+  const types = unique(options.map(({ type = '' }) => type).filter((type) => !allowedTypes.includes(type)));
   const facts = [
     ...(types.length > 0 ? [`${plural('type', 'types', types.length)} ${quoted(types)}`] : []),
     ...(options.some(({ user = '' }) => user !== '') ? ['user may not be set'] : []),
@@ -240,7 +240,7 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
 };
 
 /** Finds seccomp profiles that neither standard allows. */
-function badSeccomp({ spec }: CheckedPod): Violation | undefined {
+function checkSeccompTypes({ spec }: CheckedPod): Violation | undefined {
   const violates = (type: string | undefined) =>
     type !== undefined && !['RuntimeDefault', 'Localhost'].includes(type);
   const podType = spec.securityContext?.seccompProfile?.type;
@@ -256,12 +256,12 @@ function badSeccomp({ spec }: CheckedPod): Violation | undefined {
   return { reason: 'seccompProfile', detail };
 }
 
-const seccompBaseline: Check = (pod) => (pod.minor < 19 ? undefined : badSeccomp(pod));
+const seccompBaseline: Check = (pod) => (pod.minor < 19 ? undefined : checkSeccompTypes(pod));
 
 const seccompRestricted: Check = (pod) => {
   if (pod.minor < 19 || isForWindows(pod)) return undefined;
-  const bad = badSeccomp(pod);
-  if (bad !== undefined) return bad;
+  const violation = checkSeccompTypes(pod);
+  if (violation !== undefined) return violation;
   if (pod.spec.securityContext?.seccompProfile !== undefined) return undefined;
   const names = violatingContainers(pod.spec, (context) => context.seccompProfile === undefined);
   if (names.length === 0) return undefined;
@@ -342,8 +342,8 @@ const runAsNonRoot: Check = ({ spec, minor }) => {
   if (minor >= 35 && spec.hostUsers === false) return undefined;
   const reason = 'runAsNonRoot != true';
   const pod = spec.securityContext?.runAsNonRoot;
-  const bad = violatingContainers(spec, (context) => context.runAsNonRoot === false);
-  const violators = describeViolators(pod === false, bad);
+  const rootContainers = violatingContainers(spec, (context) => context.runAsNonRoot === false);
+  const violators = describeViolators(pod === false, rootContainers);
   if (violators !== undefined)
     return { reason, detail: `${violators} must not set securityContext.runAsNonRoot=false` };
   if (pod === true) return undefined;

@@ -97,6 +97,6 @@ const order = ['privileged', 'baseline', 'restricted'];
 
 /** Whether the new policy may reject pods that the old one allowed. */
 export function mayRefuseMore(newPolicy: Policy, oldPolicy: Policy): boolean {
-  const [a, b] = [order.indexOf(newPolicy.level), order.indexOf(oldPolicy.level)];
-  return a > b || (a > 0 && newPolicy.version !== oldPolicy.version);
+  const [newRank, oldRank] = [order.indexOf(newPolicy.level), order.indexOf(oldPolicy.level)];
+  return newRank > oldRank || (newRank > 0 && newPolicy.version !== oldPolicy.version);
 }

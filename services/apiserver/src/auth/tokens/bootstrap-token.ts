@@ -13,7 +13,7 @@ const groupPattern = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
  * bootstrap-token-ID in kube-system
  * (https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/).
  */
-export function bootstrapTokens(dependencies: {
+export function bootstrapTokenVerifier(dependencies: {
   readonly world: Pick<World, 'clock'>;
   readonly lookUp: LookUp;
 }): TokenVerifier {

@@ -8,7 +8,7 @@ import type { World } from '@kubelab/world';
 import { objectKeyText } from '../../storage/keys.js';
 import type { Storage } from '../../storage/storage.js';
 import type { TokenAuthenticator } from '../authenticate.js';
-import { bootstrapTokens } from './bootstrap-token.js';
+import { bootstrapTokenVerifier } from './bootstrap-token.js';
 import { type LookUp, serviceAccountTokens } from './service-account.js';
 import { type StaticTokens, staticTokens } from './static-tokens.js';
 import { invalidToken } from './verdict.js';
@@ -55,7 +55,7 @@ export class Tokens implements TokenAuthenticator {
     this.#kinds = [
       staticTokens(config.staticTokens),
       serviceAccountTokens({ world, issuer: config.issuer, keys: config.keys, lookUp }),
-      bootstrapTokens({ world, lookUp }),
+      bootstrapTokenVerifier({ world, lookUp }),
     ];
   }
 

@@ -93,28 +93,28 @@ async function validateBoundToken(
   const nowSeconds = dependencies.world.clock.nowMs() / 1000;
   if (nowSeconds >= parsed.expires) return invalidToken('service account token has expired');
   if (nowSeconds < parsed.issuedAt) return invalidToken('service account token is not valid yet');
-  const error = await boundObjectError(dependencies, parsed);
+  const error = await checkBoundObjects(dependencies, parsed);
   if (error !== undefined) return invalidToken(error);
-  return { holds: true, user: boundUser(parsed), audiences };
+  return { holds: true, user: boundTokenUser(parsed), audiences };
 }
 
-async function boundObjectError(
+async function checkBoundObjects(
   dependencies: ServiceAccountTokenDependencies,
   { namespace, serviceAccount, pod, secret, node }: TokenClaims,
 ): Promise<string | undefined> {
   const checks = [
-    { label: 'service account', kind: serviceAccountKind, namespace, bound: serviceAccount },
-    { label: 'secret', kind: secretKind, namespace, bound: secret },
-    { label: 'pod', kind: podKind, namespace, bound: pod },
+    { label: 'service account', kind: serviceAccountKind, namespace, reference: serviceAccount },
+    { label: 'secret', kind: secretKind, namespace, reference: secret },
+    { label: 'pod', kind: podKind, namespace, reference: pod },
     // A pod-bound token also names the pod's node, which is not checked: such a token is valid as long as the
     // pod exists.
-    { label: 'node', kind: nodeKind, namespace: '', bound: pod === undefined ? node : undefined },
+    { label: 'node', kind: nodeKind, namespace: '', reference: pod === undefined ? node : undefined },
   ] as const;
-  for (const { label, kind, namespace: objectNamespace, bound } of checks) {
-    if (bound === undefined) continue;
-    const currentObject = await dependencies.lookUp(kind, objectNamespace, bound.name);
-    if (!stillExists(dependencies, currentObject, bound.uid))
-      return `the ${label} ${JSON.stringify(bound.name)} that it is bound to is gone`;
+  for (const { label, kind, namespace: objectNamespace, reference } of checks) {
+    if (reference === undefined) continue;
+    const currentObject = await dependencies.lookUp(kind, objectNamespace, reference.name);
+    if (!stillExists(dependencies, currentObject, reference.uid))
+      return `the ${label} ${JSON.stringify(reference.name)} that it is bound to is gone`;
   }
   return undefined;
 }
@@ -164,7 +164,7 @@ function accountUser(namespace: string, { name, uid }: BoundObject): UserInfo {
  * Adds the pod and node of the token to the user's extra fields, so that requests from different pods can be
  * distinguished.
  */
-function boundUser(claims: TokenClaims): UserInfo {
+function boundTokenUser(claims: TokenClaims): UserInfo {
   const { namespace, serviceAccount, pod, node, id } = claims;
   const facts = {
     'credential-id': id === '' ? undefined : `JTI=${id}`,

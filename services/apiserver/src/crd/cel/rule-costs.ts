@@ -39,7 +39,7 @@ export function childOccurrencesMax(schema: Schema, count: number | undefined): 
 /** Adds up the estimated costs of a schema's rules, and rejects rules that could take too long. */
 export class RuleCosts {
   readonly errors: FieldError[] = [];
-  readonly #costly: { readonly field: string; readonly cost: number }[] = [];
+  readonly #costlyRules: { readonly field: string; readonly cost: number }[] = [];
   #total = 0;
 
   /**
@@ -67,18 +67,18 @@ export class RuleCosts {
         fieldErrors.forbidden(field, overBudgetMessage(`estimated ${expressionField} cost`, totalCost, expressionCostMax)),
       );
     this.#total = Math.min(saturationLimit, this.#total + totalCost);
-    if (totalCost >= schemaCostMax / 100) this.#costly.push({ field, cost: totalCost });
+    if (totalCost >= schemaCostMax / 100) this.#costlyRules.push({ field, cost: totalCost });
   }
 
   /** Returns all errors, including an error if the schema's total cost exceeds its limit. */
   finish(field: string): FieldError[] {
     if (this.#total <= schemaCostMax) return this.errors;
     const why = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema';
-    const costly = [...this.#costly].sort((a, b) => b.cost - a.cost).slice(0, reportedRulesMax);
+    const costliestRules = [...this.#costlyRules].sort((a, b) => b.cost - a.cost).slice(0, reportedRulesMax);
     const subject = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema';
     return [
       ...this.errors,
-      ...costly.map((rule) => fieldErrors.forbidden(rule.field, why)),
+      ...costliestRules.map((rule) => fieldErrors.forbidden(rule.field, why)),
       fieldErrors.forbidden(field, overBudgetMessage(subject, this.#total, schemaCostMax)),
     ];
   }

@@ -1,5 +1,5 @@
 import {
-  additionalOf,
+  additionalPropertiesOf,
   type FieldError,
   fieldErrors,
   getField,
@@ -126,7 +126,7 @@ function findSchemasWithRules(schema: Schema, schemasWithRules: Set<Schema>): bo
     const property = properties[name];
     if (property !== undefined && findSchemasWithRules(property, schemasWithRules)) hasRules = true;
   }
-  for (const child of [itemsOf(schema), additionalOf(schema)])
+  for (const child of [itemsOf(schema), additionalPropertiesOf(schema)])
     if (child !== undefined && findSchemasWithRules(child, schemasWithRules)) hasRules = true;
   if (hasRules) schemasWithRules.add(schema);
   return hasRules;
@@ -159,7 +159,7 @@ class Compiler {
       if (child !== undefined) properties.set(name, child);
     }
     const items = itemsOf(schema);
-    const additional = additionalOf(schema);
+    const additionalSchema = additionalPropertiesOf(schema);
     const itemsNode =
       items === undefined
         ? undefined
@@ -171,13 +171,13 @@ class Compiler {
             keylessList: keylessList ?? (schema['x-kubernetes-list-type'] === 'map' ? undefined : path),
           });
     const additionalNode =
-      additional === undefined
+      additionalSchema === undefined
         ? undefined
-        : this.compileNode(additional, {
+        : this.compileNode(additionalSchema, {
             path: `${path}.additionalProperties`,
             name: valueName(typeName),
             occurrencesMax,
-            isResource: isEmbedded(additional),
+            isResource: isEmbedded(additionalSchema),
             keylessList,
           });
     const validations = schema['x-kubernetes-validations'] ?? [];
@@ -279,7 +279,7 @@ function oldSelfErrors(
 
 /* ---------------------------------------------------------------- evaluation */
 
-interface Context {
+interface RuleVariables {
   readonly self: Value;
   readonly oldSelf: Value | undefined;
 }
@@ -359,18 +359,18 @@ class RuleEvaluator {
     const old = position.old ?? undefined;
     const self = fromJson(value, type);
     const oldSelf = old === undefined ? undefined : fromJson(old, type);
-    for (const compiled of rules) {
+    for (const compiledRule of rules) {
       if (this.#stopped) return;
-      const { rule, usesOldSelf } = compiled;
+      const { rule, usesOldSelf } = compiledRule;
       const optional = rule.optionalOldSelf === true;
       if (usesOldSelf && old === undefined && !optional) continue;
       const context = { self, oldSelf: optional ? new Optional(oldSelf) : oldSelf };
-      this.#evaluateRule(compiled, context, schema.type ?? '', position);
+      this.#evaluateRule(compiledRule, context, schema.type ?? '', position);
     }
   }
 
-  #evaluateRule(compiled: CompiledRule, context: Context, typeName: string, position: Position): void {
-    const { rule, program, fieldPath, usesOldSelf } = compiled;
+  #evaluateRule(compiledRule: CompiledRule, context: RuleVariables, typeName: string, position: Position): void {
+    const { rule, program, fieldPath, usesOldSelf } = compiledRule;
     const { path } = position;
     const errorPath = path === '' ? '<nil>' : path;
     const refuse = (why: string) => void this.errors.push(fieldErrors.invalid(errorPath, typeName, why));
@@ -394,7 +394,7 @@ class RuleEvaluator {
       return;
     }
     const detail =
-      this.#message(compiled, context) ??
+      this.#message(compiledRule, context) ??
       ((rule.message ?? '').trim() === '' ? `failed rule: ${rule.rule.trim()}` : (rule.message ?? '').trim());
     const location = [path, fieldPath].filter((part) => part !== '').join('.');
     const error = errorFor(rule.reason, location === '' ? '<nil>' : location, typeName, detail);
@@ -406,7 +406,7 @@ class RuleEvaluator {
    * Returns undefined if the expression fails or its result is not a valid message. The
    * rule's fixed message is used then.
    */
-  #message({ message }: CompiledRule, context: Context): string | undefined {
+  #message({ message }: CompiledRule, context: RuleVariables): string | undefined {
     if (message === undefined) return undefined;
     try {
       const text = String(this.#evaluate(message, context)).trim();
@@ -418,7 +418,7 @@ class RuleEvaluator {
     }
   }
 
-  #evaluate(program: CelProgram, { self, oldSelf }: Context): Value {
+  #evaluate(program: CelProgram, { self, oldSelf }: RuleVariables): Value {
     const variables = (name: string) => (name === 'self' ? self : oldSelf);
     return program.evaluate(variables, { limit: ruleCostMax, budget: this.#budget });
   }

@@ -1,5 +1,5 @@
 import {
-  additionalOf,
+  additionalPropertiesOf,
   isEmbedded,
   isIntOrString,
   itemsOf,
@@ -84,9 +84,9 @@ export class SchemaTypes {
   }
 
   #ofObject(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
-    const additional = additionalOf(schema);
-    if (additional !== undefined) {
-      const value = this.typeOf(additional, isEmbedded(additional), valueName(typeName));
+    const valueSchema = additionalPropertiesOf(schema);
+    if (valueSchema !== undefined) {
+      const value = this.typeOf(valueSchema, isEmbedded(valueSchema), valueName(typeName));
       if (value === undefined) return undefined;
       const sizeMax = schema.maxProperties ?? Math.floor((requestBytesMax - 2) / (value.bytesMin + 6));
       return { type: { ...mapOf(types.string, value.type), sizeMax }, bytesMin: 2 };

@@ -1,5 +1,5 @@
 import { gitVersionOf, hasFeature, isObject, minorOf, timestamp } from '@kubelab/api';
-import { Changing } from '@kubelab/wire';
+import { LiveValue } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import { jsonForm, reply, textReply } from '../negotiate.js';
@@ -9,7 +9,7 @@ export type AboutPages = ReadonlyMap<string, (call: ApiCall) => ApiReply>;
 
 const paths = ['/flagz', '/healthz', '/livez', '/metrics', '/readyz', '/version'];
 
-export function aboutPages(world: World, flags: object = {}): AboutPages {
+export function createAboutPages(world: World, flags: object = {}): AboutPages {
   const startedMs = world.clock.nowMs();
   const pages = new Map([
     ['/version', (call: ApiCall): ApiReply => reply(call, 200, versionInfo(world), jsonForm)],
@@ -37,7 +37,7 @@ export function aboutPages(world: World, flags: object = {}): AboutPages {
 }
 
 function flagText(value: unknown): string {
-  if (value instanceof Changing) return flagText(value.current);
+  if (value instanceof LiveValue) return flagText(value.current);
   return isObject(value) ? `${value.host}:${value.port}` : String(value);
 }
 

@@ -42,7 +42,7 @@ const columns = [
   column<ComponentStatus>('Error', ({ conditions }) => conditions[0]?.error ?? ''),
 ];
 
-export async function componentStatuses(
+export async function serveComponentStatuses(
   dependencies: { readonly world: World; readonly storage: Storage },
   call: ApiCall,
   info: RequestInfo & { readonly resource: true },

@@ -13,7 +13,7 @@ const ruleBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
  * (https://kubernetes.io/docs/reference/instrumentation/metrics/).
  */
 export class GateMetrics {
-  readonly #attempts;
+  readonly #authenticationAttempts;
   readonly #decisions;
   /** Measures the admission plugins. */
   readonly admission: AdmissionObserver;
@@ -21,7 +21,7 @@ export class GateMetrics {
   readonly timeRules: RuleTimer;
 
   constructor({ clock }: Pick<World, 'clock'>, metrics: Metrics) {
-    this.#attempts = metrics.counter(
+    this.#authenticationAttempts = metrics.counter(
       'authentication_attempts',
       'Number of authentication attempts by result.',
       ['result'],
@@ -36,20 +36,20 @@ export class GateMetrics {
   }
 
   /** Counts the result of an authentication and returns it. */
-  async authenticated(pending: Promise<UserInfo | undefined>): Promise<UserInfo | undefined> {
+  async countAuthentication(pending: Promise<UserInfo | undefined>): Promise<UserInfo | undefined> {
     try {
       const user = await pending;
-      this.#attempts.add({ result: user === undefined ? 'failure' : 'success' });
+      this.#authenticationAttempts.add({ result: user === undefined ? 'failure' : 'success' });
       return user;
     } catch (error) {
-      this.#attempts.add({ result: 'error' });
+      this.#authenticationAttempts.add({ result: 'error' });
       throw error;
     }
   }
 
   /** Counts an allowed request. Authorizers here never deny: they allow, or have no opinion. */
-  allowed(by: 'Node' | 'RBAC'): void {
-    this.#decisions.add({ type: by, name: by.toLowerCase(), decision: 'allowed' });
+  countAllowed(authorizer: 'Node' | 'RBAC'): void {
+    this.#decisions.add({ type: authorizer, name: authorizer.toLowerCase(), decision: 'allowed' });
   }
 }
 
@@ -65,11 +65,11 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
   const plugins = durationHistogram('controller', ['name', ...ofStep]);
   const phases = durationHistogram('step', ofStep);
   const webhooks = durationHistogram('webhook', ['name', ...ofStep], [...admissionBuckets, 10, 25]);
-  const check = 'apiserver_validating_admission_policy_check';
+  const checkPrefix = 'apiserver_validating_admission_policy_check';
   const ofCheck = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
-  const checks = metrics.counter(`${check}_total`, 'Failed validations of policies.', ofCheck);
+  const checkCounter = metrics.counter(`${checkPrefix}_total`, 'Failed validations of policies.', ofCheck);
   const checkDurations = metrics.histogram(
-    `${check}_duration_seconds`,
+    `${checkPrefix}_duration_seconds`,
     'Time of policies with a failed validation.',
     ofCheck,
     policyBuckets,
@@ -80,7 +80,7 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
     phase: (labels) => phases.observer(labels),
     webhook: (labels, seconds) => webhooks.observe(labels, seconds),
     policy: (labels, seconds) => {
-      checks.add(labels);
+      checkCounter.add(labels);
       checkDurations.observe(labels, seconds);
     },
   };

@@ -75,7 +75,7 @@ export class MetricsApi {
   readonly #tls: TlsMaterial;
   readonly #cache = new Map<
     string,
-    { readonly atMs: number; readonly report: Promise<UsageReport | undefined> }
+    { readonly fetchedAtMs: number; readonly report: Promise<UsageReport | undefined> }
   >();
 
   constructor(context: WireContext, tls: TlsMaterial) {
@@ -121,14 +121,14 @@ export class MetricsApi {
 
   /** Reports of all kubelets that respond. Several nodes may share a kubelet, which is queried once. */
   async #collectReports(apiObjects: ApiObjects): Promise<UsageReport[]> {
-    const byAddress = new Map<string, Node>();
+    const nodeByAddress = new Map<string, Node>();
     for (const { object } of apiObjects.storage.cache(nodeKind).all()) {
       const address = reportedAddress(object as Node);
-      if (address !== undefined) byAddress.set(`${address.host}:${address.port}`, object as Node);
+      if (address !== undefined) nodeByAddress.set(`${address.host}:${address.port}`, object as Node);
     }
-    for (const key of this.#cache.keys()) if (!byAddress.has(key)) this.#cache.delete(key);
+    for (const key of this.#cache.keys()) if (!nodeByAddress.has(key)) this.#cache.delete(key);
     const reports: (UsageReport | undefined)[] = [];
-    const pendingNodes = [...byAddress];
+    const pendingNodes = [...nodeByAddress];
     for (let batch = pendingNodes.splice(0, requestsMax); batch.length > 0; batch = pendingNodes.splice(0, requestsMax))
       reports.push(...(await Promise.all(batch.map(([key, node]) => this.#query(key, node)))));
     return reports.filter((report) => report !== undefined);
@@ -137,9 +137,9 @@ export class MetricsApi {
   #query(key: string, node: Node): Promise<UsageReport | undefined> {
     const nowMs = this.#context.world.clock.monotonicMs();
     const cached = this.#cache.get(key);
-    if (cached !== undefined && nowMs - cached.atMs < cacheTtlMs) return cached.report;
+    if (cached !== undefined && nowMs - cached.fetchedAtMs < cacheTtlMs) return cached.report;
     const report = this.#fetchReport(node);
-    this.#cache.set(key, { atMs: nowMs, report });
+    this.#cache.set(key, { fetchedAtMs: nowMs, report });
     return report;
   }
 

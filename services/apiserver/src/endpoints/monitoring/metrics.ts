@@ -146,7 +146,7 @@ export function registerScrapeTimeMetrics(metrics: Metrics, flow: FlowControl, s
     'Number of stored objects of each kind that has been read.',
     ['resource'],
   );
-  metrics.collect(() => {
+  metrics.onCollect(() => {
     inFlight.set({ request_kind: 'readOnly' }, flow.runningRequests.readOnly);
     inFlight.set({ request_kind: 'mutating' }, flow.runningRequests.mutating);
     objects.clear();

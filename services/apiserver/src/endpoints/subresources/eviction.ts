@@ -27,7 +27,7 @@ import { deleteOptionsOf, type ObjectCall } from '../objects.js';
 /** Maximum of evictions per budget that the disruption controller has not processed yet. */
 const disruptedPodsMax = 2_000;
 const retryAfterSeconds = 10;
-const cause = 'DisruptionBudget';
+const causeReason = 'DisruptionBudget';
 
 /**
  * POST pods/NAME/eviction (https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/): deletes a
@@ -154,8 +154,8 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
     ({ type, status }) => type === 'Ready' && status === 'True',
   );
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {};
-  const always = budget.spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow';
-  if (!isReady && (always || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return budget;
+  const alwaysAllows = budget.spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow';
+  if (!isReady && (alwaysAllows || (currentHealthy >= desiredHealthy && desiredHealthy > 0))) return budget;
   const ref = {
     kind: disruptionBudgetKind,
     namespace: pod.metadata.namespace ?? '',
@@ -213,5 +213,5 @@ function notProcessed({ metadata }: PodDisruptionBudget): Error {
 function budgetError(message: string, retrySeconds: number): Error {
   const text = "Cannot evict pod as it would violate the pod's disruption budget.";
   const wait = retrySeconds === 0 ? {} : { retryAfterSeconds: retrySeconds };
-  return apiError('TooManyRequests', text, { details: { causes: [{ reason: cause, message }], ...wait } });
+  return apiError('TooManyRequests', text, { details: { causes: [{ reason: causeReason, message }], ...wait } });
 }

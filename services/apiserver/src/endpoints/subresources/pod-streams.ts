@@ -2,11 +2,11 @@ import { type Pod, podKind, statusErrors } from '@kubelab/api';
 import { noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import { kubeletPodRef } from '../../kubelets/open.js';
-import type { ApiReply, CommandStreamsWanted } from '../../request/contract.js';
+import type { ApiReply, RequestedStreams } from '../../request/contract.js';
 import { readBoolean } from '../../request/request-info.js';
 import { textReply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
-import { containerName, dialKubelet } from './pods.js';
+import { resolveContainerName, dialKubelet } from './pods.js';
 
 /** Maximum of ports per request. Each one uses two of the 255 channels. */
 const portsMax = 100;
@@ -22,11 +22,11 @@ export async function serveExecOrAttach(
 ): Promise<ApiReply> {
   const { call, apiObjects, namespace, name, subresource } = request;
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
-  const container = containerName(pod, call.query.container?.[0]);
+  const container = resolveContainerName(pod, call.query.container?.[0]);
   const isEnabled = (parameter: string) => readBoolean(call.query, parameter);
   const tty = isEnabled('tty');
   // A TTY merges stderr into stdout, so a request for a separate stderr stream is ignored.
-  const requestedStreams: CommandStreamsWanted = {
+  const requestedStreams: RequestedStreams = {
     stdin: isEnabled('stdin'),
     stdout: isEnabled('stdout'),
     stderr: isEnabled('stderr') && !tty,
@@ -40,7 +40,7 @@ export async function serveExecOrAttach(
   assertUpgradable(request);
   const kubelet = await dialKubelet(request, pod, context, tls);
   const type = subresource === 'exec' ? 'exec' : 'attach';
-  const stream = kubelet.command(type, { container, command, ...kubeletPodRef(pod), ...requestedStreams });
+  const stream = kubelet.openCommand(type, { container, command, ...kubeletPodRef(pod), ...requestedStreams });
   const close = () => kubelet.close();
   try {
     const firstMessage = await stream[Symbol.asyncIterator]().next();

@@ -45,7 +45,7 @@ export async function createBinding(request: ObjectCall): Promise<ApiReply> {
   const span = await continuePodTrace(request, name);
   const scope = span === undefined ? request.scope : { ...request.scope, trace: span.traceparent };
   try {
-    await bind({ ...request, scope, name }, object);
+    await bindPod({ ...request, scope, name }, object);
   } catch (error) {
     span?.end(error);
     throw error;
@@ -59,7 +59,7 @@ export async function createBinding(request: ObjectCall): Promise<ApiReply> {
   );
 }
 
-async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
+async function bindPod(request: ObjectCall, object: JsonObject): Promise<void> {
   const { apiObjects, kind, subresource, namespace, name, world } = request;
   const binding = { kind, namespace, name, subresource };
   const { body, scope } = await apiObjects.review(request.scope, binding, {
@@ -78,9 +78,9 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
   }
   if (nodeName === '') throw apiError('', 'target.name: Required value');
   // Treats a request to the resource `bindings`, which has no subresource, like one to pods/binding.
-  const asBinding = { ...scope, request: { verb: 'create', subresource: 'binding' } };
+  const bindingScope = { ...scope, request: { verb: 'create', subresource: 'binding' } };
   const ref = { kind: podKind, namespace, name };
-  const assign = (pod: Pod) => {
+  const assignNode = (pod: Pod) => {
     checkPreconditions(ref, pod, body.metadata);
     const conflict = bindingConflict(pod);
     if (conflict !== undefined) throw statusErrors.conflict(bindingResource, name, `pod ${name} ${conflict}`);
@@ -99,7 +99,7 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
     if (hasFeature(world, 'ClearingNominatedNodeNameAfterBinding')) delete pod.status.nominatedNodeName;
   };
   // A binding leaves managedFields as they are.
-  await apiObjects.mutate(asBinding, ref, 'binding', assign, { tracked: true });
+  await apiObjects.mutate(bindingScope, ref, 'binding', assignNode, { tracked: true });
 }
 
 function bindingConflict({ metadata, spec }: Pod): string | undefined {
@@ -118,15 +118,15 @@ const logSwitches = ['follow', 'previous', 'timestamps'] as const;
 function checkLogOptions({ call, name }: ObjectCall): void {
   const findings: FieldError[] = [];
   const queryValue = (field: string): string => call.query[field]?.[0] ?? '';
-  const atLeast = (field: string, least: number, text: string) => {
+  const checkMinimum = (field: string, least: number, text: string) => {
     const rawValue = queryValue(field);
     if (rawValue === '') return;
     if (!/^-?\d+$/.test(rawValue)) throw statusErrors.badRequest(`${field}: "${rawValue}" is not a whole number`);
     if (Number(rawValue) < least) findings.push(fieldErrors.invalid(field, Number(rawValue), text));
   };
-  atLeast('tailLines', 0, 'must be greater than or equal to 0');
-  atLeast('limitBytes', 1, 'must be greater than 0');
-  atLeast('sinceSeconds', 1, 'must be greater than 0');
+  checkMinimum('tailLines', 0, 'must be greater than or equal to 0');
+  checkMinimum('limitBytes', 1, 'must be greater than 0');
+  checkMinimum('sinceSeconds', 1, 'must be greater than 0');
   if (queryValue('sinceSeconds') !== '' && queryValue('sinceTime') !== '')
     findings.push(fieldErrors.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'));
   if (queryValue('sinceTime') !== '' && Number.isNaN(Date.parse(queryValue('sinceTime'))))
@@ -139,7 +139,7 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   const { call, apiObjects, namespace, name } = request;
   checkLogOptions(request);
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
-  const container = containerName(pod, call.query.container?.[0]);
+  const container = resolveContainerName(pod, call.query.container?.[0]);
   const nodeName = pod.spec?.nodeName ?? '';
   if (nodeName === '') return { code: 204, headers: { 'content-type': 'text/plain' }, body: new Uint8Array(0) };
   const options: Record<string, string> = {};
@@ -156,7 +156,7 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
     kubelet.close();
     throw logError(error, nodeName);
   }
-  const chunks = async function* (): AsyncGenerator<StreamChunk> {
+  const readChunks = async function* (): AsyncGenerator<StreamChunk> {
     try {
       for (let next = await iterator.next(); next.done !== true; next = await iterator.next())
         yield { bytes: next.value.payload, trace: undefined };
@@ -170,7 +170,7 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   return {
     code: 200,
     headers: { 'content-type': 'text/plain', 'transfer-encoding': 'chunked' },
-    body: chunks(),
+    body: readChunks(),
     messages: 'bytes',
   };
 }
@@ -179,7 +179,7 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
  * Returns the container that a log, exec or attach request targets. The name is optional if the pod has one
  * container.
  */
-export function containerName(pod: Pod, requestedName: string | undefined): string {
+export function resolveContainerName(pod: Pod, requestedName: string | undefined): string {
   const namesOf = (containers: readonly { readonly name: string }[] | undefined) =>
     (containers ?? []).map((container) => container.name);
   const { containers, initContainers, ephemeralContainers } = pod.spec ?? {};

@@ -123,7 +123,7 @@ export async function connectToService(
   if (matchingPort === undefined && /^\d+$/.test(port))
     throw statusErrors.serviceUnavailable(`no service port ${port} found for service "${name}"`);
   const portName = matchingPort === undefined ? port : (matchingPort.name ?? '');
-  const choices = apiObjects.storage
+  const candidates = apiObjects.storage
     .cache(endpointSliceKind)
     .all()
     .map(({ object }) => object as EndpointSlice)
@@ -139,7 +139,7 @@ export async function connectToService(
       );
       return portNumber === undefined ? [] : readyEndpoints.map((endpoint) => ({ endpoint, number: portNumber }));
     });
-  const choice = choices[world.random.int(Math.max(1, choices.length))];
+  const choice = candidates[world.random.int(Math.max(1, candidates.length))];
   if (choice === undefined)
     throw statusErrors.serviceUnavailable(`no endpoints available for service "${name}"`);
   const { endpoint, number } = choice;

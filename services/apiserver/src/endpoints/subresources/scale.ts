@@ -42,11 +42,11 @@ const builtInPaths: ScalePaths = {
 type CustomPaths = (kind: KindInfo) => ScalePaths | undefined;
 
 /** GET, PUT and PATCH of /scale. */
-export async function scale(request: ObjectCall, customPaths: CustomPaths): Promise<ApiReply> {
-  const paths = customPaths(request.kind) ?? builtInPaths;
+export async function scale(request: ObjectCall, getCustomPaths: CustomPaths): Promise<ApiReply> {
+  const paths = getCustomPaths(request.kind) ?? builtInPaths;
   const { call, apiObjects, form, world } = request;
   const isRead = call.method === 'GET' || call.method === 'HEAD';
-  const object = await (isRead ? apiObjects.get(request) : writeScale(request, paths, customPaths));
+  const object = await (isRead ? apiObjects.get(request) : writeScale(request, paths, getCustomPaths));
   if (typeof getAt(object, paths.spec) !== 'number')
     throw statusErrors.internal(`the spec replicas field ".${paths.spec.join('.')}" does not exist`);
   const view = scaleOf(object, paths);
@@ -61,14 +61,14 @@ export async function scale(request: ObjectCall, customPaths: CustomPaths): Prom
   return reply(call, 200, tableOf(scaleColumns, [view], options), form);
 }
 
-function writeScale(request: ObjectCall, paths: ScalePaths, customPaths: CustomPaths): Promise<KubeObject> {
+function writeScale(request: ObjectCall, paths: ScalePaths, getCustomPaths: CustomPaths): Promise<KubeObject> {
   const { apiObjects, scope, kind } = request;
-  const pathIn = (apiVersion = '') => (customPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
+  const pathIn = (apiVersion = '') => (getCustomPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
   const applyScale = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
     old.metadata.managedFields = managedFieldsOfScale(object, pathIn);
     if (getAt(object, paths.spec) === undefined) old.spec = { replicas: noReplicas };
-    const sent = changedScale(request, old);
+    const sent = requestedScale(request, old);
     if (old.spec?.replicas === noReplicas && getAt(sent, builtInPaths.spec) === noReplicas)
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
     checkNameMatchesUrl(request, sent);
@@ -86,7 +86,7 @@ function writeScale(request: ObjectCall, paths: ScalePaths, customPaths: CustomP
 }
 
 /** Returns the requested Scale, with its managedFields. */
-function changedScale({ call, scope, world, kind }: ObjectCall, old: Scale): KubeObject {
+function requestedScale({ call, scope, world, kind }: ObjectCall, old: Scale): KubeObject {
   const request = { call, scope, kind: scaleKind };
   const context = {
     kind: scaleKind,
@@ -106,9 +106,9 @@ function changedScale({ call, scope, world, kind }: ObjectCall, old: Scale): Kub
     patch.intent.metadata.name ||= old.metadata.name;
     return applyIntent({ ...context, force: patch.force }, old, deepClone(patch.intent));
   }
-  const changed = patched(scaleKind, old, patch);
-  const { object, unknownFields } = decodePatched(scaleKind, changed, patch);
-  patch.unknownFields(unknownFields, changed);
+  const patchedJson = patched(scaleKind, old, patch);
+  const { object, unknownFields } = decodePatched(scaleKind, patchedJson, patch);
+  patch.unknownFields(unknownFields, patchedJson);
   return tracked(object);
 }
 

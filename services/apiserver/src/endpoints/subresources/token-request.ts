@@ -36,9 +36,9 @@ const extendedSeconds = 365 * 86_400;
 interface Spec {
   readonly audiences: readonly string[];
   /** The audiences in the request. If there are none, the token is for the apiserver. */
-  readonly asked: readonly string[];
+  readonly requestedAudiences: readonly string[];
   readonly lifetimeSeconds: number;
-  readonly bound: { apiVersion: string; kind: string; name: string; uid: string } | undefined;
+  readonly boundRef: { apiVersion: string; kind: string; name: string; uid: string } | undefined;
 }
 
 /**
@@ -61,11 +61,11 @@ export async function createToken(
   const metadata = isObject(object.metadata) ? object.metadata : {};
   checkMetadata(metadata, { namespace, name });
   const { body } = await apiObjects.review(scope, request, { bodyKind: tokenRequestKind, body: object });
-  const account = await accountOf(request, body.metadata.uid);
+  const account = await getAccount(request, body.metadata.uid);
   const spec = readSpec(body.spec, tokens.config.audiences);
-  const { bound: boundRef, asked } = spec;
-  assertTokenForOwnPod(authorizer, scope.user, { kind, namespace, name, bound: boundRef, audiences: asked });
-  const bound = await boundObjects(request, spec.bound);
+  const { boundRef: boundRef, requestedAudiences } = spec;
+  assertTokenForOwnPod(authorizer, scope.user, { kind, namespace, name, boundObject: boundRef, audiences: requestedAudiences });
+  const bound = await resolveBoundObjects(request, spec.boundRef);
   const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
   const isExtended =
     bound.pod !== undefined &&
@@ -110,7 +110,7 @@ export async function createToken(
   return reply(call, 201, response, form);
 }
 
-async function accountOf({ apiObjects, kind, namespace, name }: ObjectCall, uid = ''): Promise<KubeObject> {
+async function getAccount({ apiObjects, kind, namespace, name }: ObjectCall, uid = ''): Promise<KubeObject> {
   const account = await apiObjects.get({ kind, namespace, name });
   if (uid === '' || uid === account.metadata.uid) return account;
   const why = `the UID in the token request (${uid}) does not match the UID of the service account (${account.metadata.uid})`;
@@ -154,21 +154,21 @@ function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
   const boundField = (name: string) => (typeof bound?.[name] === 'string' ? bound[name] : '');
   return {
     audiences: audiences.length === 0 ? defaultAudiences : audiences,
-    asked: audiences,
+    requestedAudiences: audiences,
     lifetimeSeconds,
-    bound:
+    boundRef:
       bound === undefined
         ? undefined
         : { apiVersion: boundField('apiVersion'), kind: boundField('kind'), name: boundField('name'), uid: boundField('uid') },
   };
 }
 
-type Bound = Pick<TokenClaims, 'pod' | 'secret' | 'node'>;
+type BoundClaims = Pick<TokenClaims, 'pod' | 'secret' | 'node'>;
 
-async function boundObjects(
+async function resolveBoundObjects(
   { apiObjects, namespace, name }: ObjectCall,
-  bound: Spec['bound'],
-): Promise<Bound> {
+  bound: Spec['boundRef'],
+): Promise<BoundClaims> {
   if (bound === undefined) return {};
   const getBoundObject = async (kind: typeof podKind, objectNamespace: string) => {
     const object = await apiObjects.get({ kind, namespace: objectNamespace, name: bound.name });
@@ -208,7 +208,7 @@ function toBoundObject({ metadata }: KubeObject): BoundObject {
   return { name: metadata.name, uid: metadata.uid ?? '' };
 }
 
-function uidConflict({ kind, name, uid }: NonNullable<Spec['bound']>) {
+function uidConflict({ kind, name, uid }: NonNullable<Spec['boundRef']>) {
   const mismatch = `the UID in the bound object reference (${uid}) does not match the UID in record`;
   return statusErrors.conflict(
     { group: '', resource: kind },

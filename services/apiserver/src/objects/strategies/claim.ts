@@ -11,13 +11,13 @@ export const pvcStrategy: Strategy = {
   },
   prepareCreate: ({ spec = {} }: PersistentVolumeClaim) => {
     dropUnusedSources(spec);
-    completeSources(spec);
+    syncDataSources(spec);
   },
   prepareUpdate: ({ spec = {} }: PersistentVolumeClaim, { spec: old = {} }: PersistentVolumeClaim) => {
     // Leaves unchanged sources alone, because earlier releases stored only the field that the client had set.
     if (deepEqual([spec.dataSource, spec.dataSourceRef], [old.dataSource, old.dataSourceRef])) return;
     if (!old.dataSource && !old.dataSourceRef) dropUnusedSources(spec);
-    completeSources(spec);
+    syncDataSources(spec);
   },
 };
 
@@ -34,7 +34,7 @@ function dropUnusedSources(spec: PersistentVolumeClaimSpec): void {
   if (!isSupportedKind && spec.dataSourceRef === undefined) delete spec.dataSource;
 }
 
-function completeSources(spec: PersistentVolumeClaimSpec): void {
+function syncDataSources(spec: PersistentVolumeClaimSpec): void {
   if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource };
   else if (spec.dataSourceRef !== undefined) {
     const { namespace, ...source } = spec.dataSourceRef;

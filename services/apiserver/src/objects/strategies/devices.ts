@@ -53,7 +53,7 @@ export function resourceClaimStrategy(findNamespace: FindNamespace): Strategy {
     validate: (claim: ResourceResourceClaim, old: ResourceResourceClaim | undefined) => {
       if (old === undefined) return requestErrors(claim, claim.spec.devices, 'spec', findNamespace);
       const results = old.status?.allocation ? [] : (claim.status?.allocation?.devices?.results ?? []);
-      return adminErrors(claim, results, 'status.allocation.devices.results', findNamespace);
+      return adminAccessErrors(claim, results, 'status.allocation.devices.results', findNamespace);
     },
   };
 }
@@ -76,7 +76,7 @@ async function requestErrors(
   const { requests = [] } = claim ?? {};
   const exact = requests.map(({ exactly }) => exactly ?? {});
   return [
-    ...(await adminErrors(object, exact, 'spec.devices.requests', findNamespace)),
+    ...(await adminAccessErrors(object, exact, 'spec.devices.requests', findNamespace)),
     ...requests.flatMap(({ exactly, firstAvailable = [] }, requestIndex) => [
       ...selectorErrors(exactly?.selectors, `${field}.devices.requests[${requestIndex}].exactly`),
       ...firstAvailable.flatMap(({ selectors }, index) =>
@@ -87,7 +87,7 @@ async function requestErrors(
 }
 
 /** Admin access includes devices that other claims are using, so the namespace must allow it (KEP-5018). */
-async function adminErrors(
+async function adminAccessErrors(
   { metadata }: KubeObject,
   uses: readonly { readonly adminAccess?: boolean }[],
   field: string,

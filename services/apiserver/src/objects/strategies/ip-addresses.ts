@@ -36,12 +36,12 @@ export function addressCompanions(
   newService: Service | undefined,
 ): Companions {
   const [oldAddresses, now] = [clusterAddresses(oldService), clusterAddresses(newService)];
-  const added = now.filter((address) => !oldAddresses.includes(address));
-  const puts = newService === undefined ? [] : added.map((address) => putIpAddress(world, newService, address));
+  const addedAddresses = now.filter((address) => !oldAddresses.includes(address));
+  const puts = newService === undefined ? [] : addedAddresses.map((address) => putIpAddress(world, newService, address));
   const deletes = oldAddresses
     .filter((address) => !now.includes(address))
     .map((address): Operation => ({ type: 'deleteRange', key: keyOf(address) }));
-  return { compare: added.map(isAbsent), operations: [...puts, ...deletes] };
+  return { compare: addedAddresses.map(isAbsent), operations: [...puts, ...deletes] };
 }
 
 function putIpAddress(world: World, { metadata: { namespace, name } }: Service, address: string): Operation {

@@ -1,5 +1,5 @@
 import {
-  annotatedProfile,
+  profileFromAnnotation,
   appArmorPrefix,
   containerResources,
   deepEqual,
@@ -58,7 +58,7 @@ export function mergeLabelKeys(
 export function copyAppArmorAnnotations(spec: PodSpec, { annotations }: ObjectMeta): void {
   if (annotations === undefined || spec.os?.name === 'windows') return;
   for (const container of [...(spec.initContainers ?? []), ...spec.containers]) {
-    const appArmorProfile = annotatedProfile(annotations[appArmorPrefix + container.name]);
+    const appArmorProfile = profileFromAnnotation(annotations[appArmorPrefix + container.name]);
     if (appArmorProfile !== undefined && !deepEqual(appArmorProfile, spec.securityContext?.appArmorProfile))
       container.securityContext = { appArmorProfile, ...container.securityContext };
   }

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 
 /** Dynamic allocation uses at most this many addresses from the start of a range (like in Kubernetes). */
-const automaticMax = 65_536;
+const dynamicAddressesMax = 65_536;
 /** The lowest addresses are reserved for Services that request a specific one (KEP-3070). */
 const staticBand = 16;
 
@@ -30,7 +30,7 @@ export class ServiceRange {
     this.family = cidr.address.version === 4 ? 'IPv4' : 'IPv6';
     this.#cidr = cidr;
     // IPv4 has a broadcast address at the end of each network.
-    this.#size = Math.min(sizeOfCidr(cidr) - (cidr.address.version === 4 ? 1 : 0), automaticMax);
+    this.#size = Math.min(sizeOfCidr(cidr) - (cidr.address.version === 4 ? 1 : 0), dynamicAddressesMax);
   }
 
   /** Returns the address at an offset. Offset 0 is the network address. */
@@ -47,7 +47,7 @@ export class ServiceRange {
   }
 
   /** The positions from which Services get an address automatically. */
-  get automatic(): { readonly first: number; readonly count: number } {
+  get dynamicBand(): { readonly first: number; readonly count: number } {
     const first = this.#size > staticBand ? staticBand : 1;
     return { first, count: this.#size - first };
   }

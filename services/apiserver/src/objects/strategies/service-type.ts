@@ -43,9 +43,9 @@ function keepAllocated(spec: ServiceSpec, oldSpec: ServiceSpec): void {
     spec.healthCheckNodePort = oldSpec.healthCheckNodePort;
   if (!needsNodePorts(spec)) return;
   const taken = new Set(spec.ports?.map(({ nodePort }) => nodePort));
-  const byName = new Map(oldSpec.ports?.map(({ name, nodePort }) => [name, nodePort]));
+  const oldNodePortByName = new Map(oldSpec.ports?.map(({ name, nodePort }) => [name, nodePort]));
   for (const port of spec.ports ?? []) {
-    const nodePort = byName.get(port.name);
+    const nodePort = oldNodePortByName.get(port.name);
     if (!port.nodePort && nodePort && !taken.has(nodePort)) port.nodePort = nodePort;
   }
 }
@@ -53,23 +53,23 @@ function keepAllocated(spec: ServiceSpec, oldSpec: ServiceSpec): void {
 interface TypeField {
   readonly fieldNames: readonly (keyof ServiceSpec)[];
   /** Whether a Service of this type has the fields. */
-  readonly belongs: (spec: ServiceSpec) => boolean;
+  readonly appliesTo: (spec: ServiceSpec) => boolean;
 }
 
 const isBalancer = ({ type }: ServiceSpec) => type === 'LoadBalancer';
 const typeFields: readonly TypeField[] = [
   {
     fieldNames: ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'],
-    belongs: ({ type }) => type !== 'ExternalName',
+    appliesTo: ({ type }) => type !== 'ExternalName',
   },
-  { fieldNames: ['allocateLoadBalancerNodePorts', 'loadBalancerClass'], belongs: isBalancer },
+  { fieldNames: ['allocateLoadBalancerNodePorts', 'loadBalancerClass'], appliesTo: isBalancer },
   {
     fieldNames: ['healthCheckNodePort'],
-    belongs: (spec) => isBalancer(spec) && spec.externalTrafficPolicy === 'Local',
+    appliesTo: (spec) => isBalancer(spec) && spec.externalTrafficPolicy === 'Local',
   },
   {
     fieldNames: ['externalTrafficPolicy'],
-    belongs: (spec) =>
+    appliesTo: (spec) =>
       isBalancer(spec) ||
       spec.type === 'NodePort' ||
       (spec.type === 'ClusterIP' && spec.externalIPs !== undefined),
@@ -81,7 +81,7 @@ const typeFields: readonly TypeField[] = [
  * type lacks are removed, unless the update changed them too.
  */
 function dropInapplicableFields(spec: ServiceSpec, oldSpec: ServiceSpec): void {
-  const inapplicable = typeFields.filter(({ belongs }) => belongs(oldSpec) && !belongs(spec));
+  const inapplicable = typeFields.filter(({ appliesTo }) => appliesTo(oldSpec) && !appliesTo(spec));
   for (const name of inapplicable.flatMap(({ fieldNames }) => fieldNames))
     if (deepEqual(spec[name], oldSpec[name])) delete spec[name];
   const hasNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer';

@@ -111,10 +111,10 @@ export class ServiceAllocator {
     if (newService !== undefined) await this.#allocate(newService as Service, new Set([...oldKeys, ...unchecked]));
     const now = allocationKeys(newService as Service | undefined);
     const owner = bytesOf(`${newService?.metadata.namespace ?? ''}/${newService?.metadata.name ?? ''}`);
-    const added = [...now].filter((key) => !oldKeys.has(key)).map(bytesOf);
+    const addedKeys = [...now].filter((key) => !oldKeys.has(key)).map(bytesOf);
     const dropped = [...oldKeys].filter((key) => !now.has(key)).map(bytesOf);
-    const compare = added.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
-    const puts = added.map((key): Operation => ({ type: 'put', key, value: owner }));
+    const compare = addedKeys.map((key): Compare => ({ key, target: 'version', result: 'equal', number: 0 }));
+    const puts = addedKeys.map((key): Operation => ({ type: 'put', key, value: owner }));
     const deletes = dropped.map((key): Operation => ({ type: 'deleteRange', key }));
     return mergeCompanions(
       { compare, operations: [...puts, ...deletes] },
@@ -234,13 +234,13 @@ export class ServiceAllocator {
 
   async #serves(address: string): Promise<boolean> {
     const serves = (range: ServiceRange) => range.serves(address);
-    return this.#ranges.some(serves) || (await this.#addedRanges()).some(serves);
+    return this.#ranges.some(serves) || (await this.#readExtraRanges()).some(serves);
   }
 
   /**
    * Returns the ranges of all ServiceCIDRs except the default one, whose range comes from the server's flag.
    */
-  async #addedRanges(): Promise<ServiceRange[]> {
+  async #readExtraRanges(): Promise<ServiceRange[]> {
     const all = (await this.#storage.fresh(serviceCidrKind)).all().map(({ object }): ServiceCIDR => object);
     return all
       .filter(({ metadata }) => metadata.name !== 'kubernetes' && metadata.deletionTimestamp === undefined)
@@ -279,7 +279,7 @@ export class ServiceAllocator {
     );
   }
 
-  async #allocatedKeys(prefix: string): Promise<Set<string>> {
+  async #readAllocations(prefix: string): Promise<Set<string>> {
     const key = bytesOf(prefix);
     const { kvs } = await withStatusErrors(
       this.#storage.store.range({ key, rangeEnd: prefixEnd(key), keysOnly: true }),
@@ -289,9 +289,9 @@ export class ServiceAllocator {
 
   /** Added ranges are used once the cluster's own range is full. */
   async #findFreeAddress(serviceRange: ServiceRange): Promise<string> {
-    const taken = await this.#allocatedKeys(ipPrefix);
+    const taken = await this.#readAllocations(ipPrefix);
     const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
-      const { first, count } = range.automatic;
+      const { first, count } = range.dynamicBand;
       for (;;) {
         const free = count > 0 ? this.#pick(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
         if (free === undefined) return undefined;
@@ -301,7 +301,7 @@ export class ServiceAllocator {
       }
     };
     let address = await findFreeIn(serviceRange);
-    for (const range of address === undefined ? await this.#addedRanges() : [])
+    for (const range of address === undefined ? await this.#readExtraRanges() : [])
       if (range.family === serviceRange.family) address ??= await findFreeIn(range);
     if (address === undefined) throw statusErrors.internal('failed to allocate a serviceIP: range is full');
     return address;
@@ -310,7 +310,7 @@ export class ServiceAllocator {
   /** Returns the first free preferred port if `prefers` is set, and otherwise a random free port. */
   async #findFreePort(chosenPorts: ReadonlySet<number>, prefers: boolean): Promise<number> {
     const { preferred, reserved } = this.#nodePorts;
-    const taken = await this.#allocatedKeys(portPrefix);
+    const taken = await this.#readAllocations(portPrefix);
     const isFree = (port: number) =>
       !taken.has(String(port)) && !chosenPorts.has(port) && !reserved.includes(port);
     const first = prefers ? preferred.find(isFree) : undefined;

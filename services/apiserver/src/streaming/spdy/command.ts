@@ -10,13 +10,13 @@ const openTimeoutMs = 30_000;
 /** If this much data is queued for the kubelet, reading from the client pauses. */
 export const queuedBytesMax = 256 * 1024;
 
-const channelOf: Readonly<Record<string, number>> = channels;
+const channelByStreamType: Readonly<Record<string, number>> = channels;
 
 /**
  * Relays an exec or attach session between a SPDY client and the kubelet. Each channel is a stream with the
  * header `streamtype`. At the end, the error stream gets a Status.
  */
-export async function commandOverSpdy(
+export async function relayCommandOverSpdy(
   world: World,
   transport: ByteTransport,
   upgrade: Extract<Upgrade, { type: 'command' }>,
@@ -25,19 +25,19 @@ export async function commandOverSpdy(
   const streamsByChannel = new Map<number, SpdyStream>();
   const channelByStreamId = new Map<number, number>();
   const expected = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => requestedStreams[name])]
-    .map((name) => channelOf[name])
+    .map((name) => channelByStreamType[name])
     .concat(requestedStreams.tty ? [channels.resize] : []);
-  let complete: () => void = () => {};
+  let resolveAllOpen: () => void = () => {};
   const allOpen = new Promise<void>((resolve) => {
-    complete = resolve;
+    resolveAllOpen = resolve;
   });
   const connection = new SpdyConnection(transport, {
     opened: (stream) => {
-      const channel = getField(channelOf, stream.headers.get('streamtype') ?? '');
+      const channel = getField(channelByStreamType, stream.headers.get('streamtype') ?? '');
       if (channel === undefined) return;
       streamsByChannel.set(channel, stream);
       channelByStreamId.set(stream.id, channel);
-      if (expected.every((streamType) => streamType !== undefined && streamsByChannel.has(streamType))) complete();
+      if (expected.every((streamType) => streamType !== undefined && streamsByChannel.has(streamType))) resolveAllOpen();
     },
     onData: async ({ id }, payload) => {
       const channel = channelByStreamId.get(id);

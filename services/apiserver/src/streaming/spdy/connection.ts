@@ -117,18 +117,18 @@ export class SpdyConnection {
   }
 
   #createStream(id: number, headers: Headers): OpenStream {
-    let closed = false;
+    let isLocallyClosed = false;
     return {
       id,
       headers,
       remoteClosed: false,
-      localClosed: () => closed,
+      localClosed: () => isLocallyClosed,
       write: async (payload) => {
-        if (!closed && this.#streams.has(id)) await this.#transport.write(dataFrames(id, payload));
+        if (!isLocallyClosed && this.#streams.has(id)) await this.#transport.write(dataFrames(id, payload));
       },
       end: async () => {
-        if (closed) return;
-        closed = true;
+        if (isLocallyClosed) return;
+        isLocallyClosed = true;
         const openStream = this.#streams.get(id);
         if (openStream === undefined) return;
         if (openStream.remoteClosed) this.#streams.delete(id);

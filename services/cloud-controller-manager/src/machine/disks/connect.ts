@@ -1,6 +1,6 @@
 import { controllerCalls } from '@kubelab/wire/csi';
-import { clientOf, exchangeOf, GrpcChannel, serveGrpc } from '@kubelab/wire/grpc';
-import { aborted, type World } from '@kubelab/world';
+import { createGrpcClient, exchangeOf, GrpcChannel, serveGrpc } from '@kubelab/wire/grpc';
+import { waitForAbort, type World } from '@kubelab/world';
 import type { Disks } from '../../provider.js';
 import { diskController } from './controller-plugin.js';
 import { DiskFolder } from './folder.adapter.js';
@@ -34,9 +34,9 @@ export async function connectDisks(
   const plugin = diskController(new DiskFolder(world, directory), hasNode);
   const server = await serveGrpc(socket, exchangeOf(controllerCalls, plugin));
   const channel = new GrpcChannel(socket);
-  void aborted(signal).then(() => {
+  void waitForAbort(signal).then(() => {
     channel.close();
     return server.close();
   });
-  return clientOf(controllerCalls, channel.exchange(callTimeoutMs));
+  return createGrpcClient(controllerCalls, channel.exchange(callTimeoutMs));
 }

@@ -45,10 +45,10 @@ export class DiskFolder {
     return JSON.parse(new TextDecoder().decode(await disk.readFile(recordFile)));
   }
 
-  async save(id: string, content: DiskRecord): Promise<void> {
+  async save(id: string, diskRecord: DiskRecord): Promise<void> {
     const { state, recordFile } = diskPaths(this.#root, id);
     await this.#world.disk.makeDirectory(state);
-    await this.#world.disk.writeFileAtomic(recordFile, JSON.stringify(content));
+    await this.#world.disk.writeFileAtomic(recordFile, JSON.stringify(diskRecord));
   }
 
   /** Creates the disk atomically. A new empty disk is world-writable, so that a pod can run with any UID. */
@@ -58,7 +58,7 @@ export class DiskFolder {
     const temporaryDirectory = await mkdtemp(`${state}/draft-`);
     try {
       if (record.source === undefined) await chmod(temporaryDirectory, 0o777);
-      else await this.#copy(record.source, temporaryDirectory);
+      else await this.#copyData(record.source, temporaryDirectory);
       await rename(temporaryDirectory, data);
     } finally {
       await rm(temporaryDirectory, { recursive: true, force: true });
@@ -67,7 +67,7 @@ export class DiskFolder {
   }
 
   /** Uses `cp`, because it keeps owners, modes and links, which databases need. */
-  async #copy(source: string, to: string): Promise<void> {
+  async #copyData(source: string, to: string): Promise<void> {
     const { exitCode, stderr } = await this.#world.processes.run({
       command: 'cp',
       args: ['-a', `${diskPaths(this.#root, source).data}/.`, to],
@@ -89,7 +89,7 @@ export class DiskFolder {
 
   /** Returns the node to which the disk is attached, even while a detach is in progress. */
   async holderOf(id: string): Promise<string | undefined> {
-    return (await listDirectory(diskPaths(this.#root, id).attached))[0];
+    return (await listDirectory(diskPaths(this.#root, id).attachmentsFolder))[0];
   }
 
   /**
@@ -97,12 +97,12 @@ export class DiskFolder {
    * absent or empty, so two concurrent calls, even from different processes, cannot both succeed.
    */
   async attach(id: string, node: string): Promise<boolean> {
-    const { data, state, attached, device } = diskPaths(this.#root, id);
+    const { data, state, attachmentsFolder, device } = diskPaths(this.#root, id);
     if ((await this.holderOf(id)) !== node) {
       await mkdir(state, { recursive: true });
       const temporaryDirectory = await mkdtemp(`${state}/attaching-`);
       await mkdir(`${temporaryDirectory}/${node}`);
-      await rename(temporaryDirectory, attached).catch(ignoring('ENOTEMPTY', 'EEXIST'));
+      await rename(temporaryDirectory, attachmentsFolder).catch(ignoring('ENOTEMPTY', 'EEXIST'));
       await rm(temporaryDirectory, { recursive: true, force: true });
       if ((await this.holderOf(id)) !== node) return false;
     }

@@ -6,7 +6,7 @@ import {
   type KubeObject,
 } from '@kubelab/api';
 import { type CallContext, keyOf } from '@kubelab/client';
-import { type AuthorityPem, type RequestedCertificate, readRequest, signRequest } from '@kubelab/pki';
+import { type CertificateKeyPair, type RequestedCertificate, readRequest, signRequest } from '@kubelab/pki';
 import { readPemFile, type World } from '@kubelab/world';
 import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
@@ -30,7 +30,7 @@ const retentionMs = { approved: hourMs, denied: hourMs, failed: hourMs, pending:
 export async function readSigner(
   world: World,
   { certFile, keyFile }: { readonly certFile: string; readonly keyFile: string },
-): Promise<AuthorityPem | undefined> {
+): Promise<CertificateKeyPair | undefined> {
   if (certFile === '' && keyFile === '') return undefined;
   const readPem = (path: string) => readPemFile(world.disk, path);
   return { certPem: await readPem(certFile), keyPem: await readPem(keyFile) };
@@ -79,10 +79,10 @@ function nodeRejectionReason(
   if (otherNames.length > 0)
     return `${otherNames.some((name) => name.includes('@')) ? 'Email' : 'URI'} subjectAltNames are not allowed`;
   if (!commonName.startsWith('system:node:')) return 'subject common name does not begin with system:node:';
-  const allowed = ['digital signature', 'key encipherment', isServer ? 'server auth' : 'client auth'].sort();
+  const allowedUsages = ['digital signature', 'key encipherment', isServer ? 'server auth' : 'client auth'].sort();
   // `key encipherment` is optional, because only RSA keys need it. So add it before the comparison.
   const requestedUsages = [...new Set([...usages, 'key encipherment'])].sort();
-  return requestedUsages.join() === allowed.join() ? undefined : `usages did not match [${allowed.join(' ')}]`;
+  return requestedUsages.join() === allowedUsages.join() ? undefined : `usages did not match [${allowedUsages.join(' ')}]`;
 }
 
 /** Approves the client certificates of kubelets if the requesting user is authorized (csrapproving). */
@@ -213,14 +213,14 @@ export const certificateSigner: Controller = {
 };
 
 /** Deletes old requests (csrcleaner). */
-export const certificateCleaner = cleanerOf('csrcleaner', certificateRequestKind, expiresAtMs);
+export const certificateCleaner = createCleaner('csrcleaner', certificateRequestKind, expiresAtMs);
 
 /**
  * Deletes PodCertificateRequests after 15 minutes. A kubelet creates a new request if its request is deleted
  * before a signer has responded.
  */
 export const podCertificateCleaner: Controller = {
-  ...cleanerOf(
+  ...createCleaner(
     'podcertificaterequest-cleaner',
     podCertificateKind,
     ({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + hourMs / 4,
@@ -228,7 +228,7 @@ export const podCertificateCleaner: Controller = {
   feature: 'PodCertificateRequest',
 };
 
-function cleanerOf<T extends KubeObject>(
+function createCleaner<T extends KubeObject>(
   name: string,
   kind: KindInfo,
   expiryMsOf: (request: T) => number,
@@ -257,7 +257,7 @@ function cleanerOf<T extends KubeObject>(
  * pending.
  */
 export function expiresAtMs({ metadata, status }: Csr): number {
-  const createdMs = Date.parse(metadata.creationTimestamp ?? '');
+  const createdAtMs = Date.parse(metadata.creationTimestamp ?? '');
   const decisions = (status?.conditions ?? []).filter(({ type }) => /^(Approved|Denied|Failed)$/.test(type));
   const expiryTimesMs = decisions.map(({ type, lastUpdateTime }) => {
     const sinceMs = Date.parse(lastUpdateTime ?? metadata.creationTimestamp ?? '');
@@ -269,5 +269,5 @@ export function expiresAtMs({ metadata, status }: Csr): number {
   // A request that is approved but not signed yet is kept as long as a pending one.
   const awaitsSigning =
     isTrue(status?.conditions, 'Approved') && (status?.certificate ?? '') === '' && expiryTimesMs.length === 1;
-  return expiryTimesMs.length === 0 || awaitsSigning ? createdMs + retentionMs.pending : Math.min(...expiryTimesMs);
+  return expiryTimesMs.length === 0 || awaitsSigning ? createdAtMs + retentionMs.pending : Math.min(...expiryTimesMs);
 }

@@ -30,9 +30,9 @@ export const clusterRoleAggregationController: Controller = {
       // An apply without `rules` removes them only if this field manager owns them. Otherwise send an empty
       // list.
       const omitsRules = rules.length === 0 && managedFields.some(({ manager }) => manager === fieldManager);
-      const applied = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
+      const applyPatch = { apiVersion, kind, metadata: { name, uid }, ...(omitsRules ? {} : { rules }) };
       const options = { fieldManager, force: true, ...callContext };
-      await ignoringNotFound(context.client.for(clusterRoleKind).patch({ name }, 'apply', applied, options));
+      await ignoringNotFound(context.client.for(clusterRoleKind).patch({ name }, 'apply', applyPatch, options));
       return undefined;
     };
   },

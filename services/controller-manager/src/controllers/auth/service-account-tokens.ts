@@ -62,7 +62,7 @@ async function reconcile(context: ControllerContext, secret: Secret, callContext
   const annotatedUid = metadata.annotations?.[uidAnnotation] ?? '';
   if (name === '' || metadata.deletionTimestamp !== undefined) return;
   const client = context.client.for<Secret>(secretKind);
-  const account = await accountOf(context, metadata.namespace, name);
+  const account = await findAccount(context, metadata.namespace, name);
   try {
     if (account === undefined || (annotatedUid !== '' && annotatedUid !== account.metadata.uid)) {
       const { uid } = metadata;
@@ -86,7 +86,7 @@ async function reconcile(context: ControllerContext, secret: Secret, callContext
  * Looks up a ServiceAccount. On a cache miss it queries the apiserver, so that the Secret of a newly created
  * account is not deleted by mistake.
  */
-async function accountOf(
+async function findAccount(
   context: ControllerContext,
   namespace: string | undefined,
   name: string,
@@ -110,12 +110,12 @@ function withTokenData(
   const { namespace = '', name, annotations } = secret.metadata;
   const { uid = '' } = account.metadata;
   const currentData = secret.data ?? {};
-  const base64 = (text: string) => Buffer.from(text).toString('base64');
-  const data: Record<string, string> = { ...currentData, 'ca.crt': base64(caPem) };
-  if ((currentData.namespace ?? '') === '') data.namespace = base64(namespace);
+  const toBase64 = (text: string) => Buffer.from(text).toString('base64');
+  const data: Record<string, string> = { ...currentData, 'ca.crt': toBase64(caPem) };
+  if ((currentData.namespace ?? '') === '') data.namespace = toBase64(namespace);
   const serviceAccount = { name: account.metadata.name, uid };
   if ((currentData.token ?? '') === '' && tokenKey !== undefined)
-    data.token = base64(signLegacyToken(tokenKey, { namespace, secretName: name, serviceAccount }));
+    data.token = toBase64(signLegacyToken(tokenKey, { namespace, secretName: name, serviceAccount }));
   const isComplete = Object.entries(data).every(([key, value]) => currentData[key] === value);
   if (isComplete && annotations?.[uidAnnotation] === uid) return undefined;
   return {

@@ -54,8 +54,8 @@ export async function evictFromDevices(
       dueMs.set(pod, Math.min(dueMs.get(pod) ?? never, toleratedUntilMs(device, taint)));
   }
   let requeueAfterMs = never;
-  for (const [pod, atMs] of dueMs) {
-    const remainingMs = atMs - world.clock.nowMs();
+  for (const [pod, evictAtMs] of dueMs) {
+    const remainingMs = evictAtMs - world.clock.nowMs();
     if (remainingMs > 0) requeueAfterMs = Math.min(requeueAfterMs, remainingMs);
     else if (await disrupt(context, pod, disruptionReason, callContext))
       events.record(pod, {
@@ -110,10 +110,10 @@ async function reportProgress(
   callContext: CallContext,
 ): Promise<void> {
   const taint = { ...rule.spec.taint, effect: 'NoExecute' };
-  const affected = uses.filter(
+  const affectedUses = uses.filter(
     ({ device }) => taintsDevice(rule, device) && toleratedUntilMs(device, taint) < never,
   );
-  const affectedPodCount = new Set(affected.map(({ pod }) => pod)).size;
+  const affectedPodCount = new Set(affectedUses.map(({ pod }) => pod)).size;
   const evicts = rule.spec.taint.effect === taint.effect;
   const progress = affectedPodCount > 0 ? 'PodsPendingEviction' : 'Completed';
   const condition = {

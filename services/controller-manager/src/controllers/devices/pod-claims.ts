@@ -67,11 +67,11 @@ async function createClaims(
     statuses.set(entry.name, { name: entry.name, resourceClaimName: claim.metadata.name });
   }
   const status = { resourceClaimStatuses: [...statuses.values()] };
-  const applied = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name, uid }, status };
+  const applyPatch = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name, uid }, status };
   const options = { fieldManager: 'ResourceClaimController', force: true, ...callContext };
   await context.client
     .for(podKind)
-    .patch({ namespace, name, subresource: 'status' }, 'apply', applied, options);
+    .patch({ namespace, name, subresource: 'status' }, 'apply', applyPatch, options);
 }
 
 /** Returns undefined if the template does not exist. */

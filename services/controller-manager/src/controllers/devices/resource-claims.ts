@@ -33,7 +33,7 @@ export const resourceClaimController: Controller = {
     const enqueueClaimsOf = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(`claim ${key}`);
     };
-    const claimChanged = (claim: ResourceClaim) => {
+    const onClaimChanged = (claim: ResourceClaim) => {
       queue.add(`claim ${keyOf(claim)}`);
       enqueuePods(podsByClaim.get(keyOf(claim)));
     };
@@ -41,7 +41,7 @@ export const resourceClaimController: Controller = {
       changed: (pod) => (isPodDone(pod) ? enqueueClaimsOf(pod) : enqueuePods([pod])),
       deleted: enqueueClaimsOf,
     });
-    claims.handle({ changed: claimChanged, deleted: claimChanged });
+    claims.handle({ changed: onClaimChanged, deleted: onClaimChanged });
     context
       .informer(claimTemplateKind)
       .handle({ changed: ({ metadata }) => enqueuePods(pods.inNamespace(metadata.namespace)) });

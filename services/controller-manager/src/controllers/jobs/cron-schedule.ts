@@ -92,8 +92,8 @@ function findNextRun(fields: CronFields, zone: Zone, afterMs: number): number | 
 
 /** If both day fields are restricted, it is enough that one matches (crontab(5)). */
 function matchesDay({ day, weekday }: CronFields, wall: WallClockTime): boolean {
-  const [byDay, byWeekday] = [day.values.has(wall.day), weekday.values.has(wall.weekday)];
-  return day.isAny || weekday.isAny ? byDay && byWeekday : byDay || byWeekday;
+  const [isDayMatch, isWeekdayMatch] = [day.values.has(wall.day), weekday.values.has(wall.weekday)];
+  return day.isAny || weekday.isAny ? isDayMatch && isWeekdayMatch : isDayMatch || isWeekdayMatch;
 }
 
 function nextMidnight(zone: Zone, ms: number, wall: WallClockTime): number {

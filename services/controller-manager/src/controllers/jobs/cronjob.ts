@@ -60,7 +60,7 @@ async function reconcile(
   if (cronJob?.spec === undefined) return undefined;
   const { deletionTimestamp } = cronJob.metadata;
   const jobs = await jobsOf(context, cronJob, callContext);
-  const removed = await cleanUp(context, cronJob, jobs, callContext);
+  const removed = await pruneHistory(context, cronJob, jobs, callContext);
   const { status, ended, unexpected } = computeStatus(cronJob, jobs, removed);
   for (const { metadata } of unexpected) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
@@ -234,15 +234,15 @@ export function mostRecentScheduleTime(
 function findLatestRun(schedule: Schedule, fromMs: number, nowMs: number): number {
   let latestRunMs = fromMs;
   for (let windowMs = 60_000; windowMs <= 2 * (nowMs - fromMs); windowMs *= 2) {
-    let cursor = Math.max(fromMs, nowMs - windowMs);
+    let cursorMs = Math.max(fromMs, nowMs - windowMs);
     let lastInWindowMs: number | undefined;
     for (
-      let nextRunMs = schedule.next(cursor);
+      let nextRunMs = schedule.next(cursorMs);
       nextRunMs !== undefined && nextRunMs <= nowMs;
-      nextRunMs = schedule.next(cursor)
+      nextRunMs = schedule.next(cursorMs)
     ) {
       lastInWindowMs = nextRunMs;
-      cursor = nextRunMs;
+      cursorMs = nextRunMs;
     }
     if (lastInWindowMs !== undefined) {
       latestRunMs = lastInWindowMs;
@@ -384,7 +384,7 @@ async function removeJob(
 }
 
 /** Deletes finished jobs beyond the limits, oldest first, and returns them. */
-async function cleanUp(
+async function pruneHistory(
   context: ControllerContext,
   cronJob: CronJob,
   jobs: readonly Job[],

@@ -88,9 +88,9 @@ function countIndexes(
   activePods: readonly Pod[],
 ): Pick<PodAccounting, 'status' | 'retried'> {
   const { completions = 0, backoffLimitPerIndex: limit } = job.spec ?? {};
-  const completed = parseIndexes(job.status?.completedIndexes, completions);
-  for (const pod of finished.filter(isSucceeded)) completed.add(indexOf(pod) ?? 0);
-  const status = { succeeded: completed.size, completedIndexes: formatIndexes(completed) };
+  const completedIndexes = parseIndexes(job.status?.completedIndexes, completions);
+  for (const pod of finished.filter(isSucceeded)) completedIndexes.add(indexOf(pod) ?? 0);
+  const status = { succeeded: completedIndexes.size, completedIndexes: formatIndexes(completedIndexes) };
   const retried = new Map<number, Pod>();
   if (limit === undefined) return { status, retried };
   const failedIndexes = parseIndexes(job.status?.failedIndexes, completions);
@@ -102,8 +102,8 @@ function countIndexes(
       failedIndexes.add(index);
     else retried.set(index, pod);
   }
-  for (const index of completed) failedIndexes.delete(index);
-  for (const index of [...completed, ...failedIndexes, ...activePods.flatMap((pod) => indexOf(pod) ?? [])])
+  for (const index of completedIndexes) failedIndexes.delete(index);
+  for (const index of [...completedIndexes, ...failedIndexes, ...activePods.flatMap((pod) => indexOf(pod) ?? [])])
     retried.delete(index);
   return { status: { ...status, failedIndexes: formatIndexes(failedIndexes) }, retried };
 }

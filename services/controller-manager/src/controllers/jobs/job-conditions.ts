@@ -54,16 +54,16 @@ export function outcomeOf(
   // withSuspension() resets the startTime of a job that is being resumed, so its deadline starts again.
   if ((deadlineInMs(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
     return makeFailure('DeadlineExceeded', 'Job was active longer than specified deadline');
-  const completed = parseIndexes(status.completedIndexes, completions ?? 0);
+  const completedIndexes = parseIndexes(status.completedIndexes, completions ?? 0);
   const failedIndexes = parseIndexes(status.failedIndexes, completions ?? 0);
   if (maxFailedIndexes !== undefined && failedIndexes.size > maxFailedIndexes)
     return makeFailure(
       'MaxFailedIndexesExceeded',
       'Job has exceeded the specified maximal number of failed indexes',
     );
-  if (failedIndexes.size > 0 && completed.size + failedIndexes.size >= (completions ?? 0))
+  if (failedIndexes.size > 0 && completedIndexes.size + failedIndexes.size >= (completions ?? 0))
     return makeFailure('FailedIndexes', 'Job has failed indexes');
-  const rule = meetsSuccessPolicy(job.spec, completed);
+  const rule = meetsSuccessPolicy(job.spec, completedIndexes);
   if (rule !== undefined) return success('SuccessPolicy', rule);
   if (totalOf(status, 'succeeded') < (completions ?? 1) || pods.some(isActive)) return undefined;
   return success('CompletionsReached', 'Reached expected number of succeeded pods');

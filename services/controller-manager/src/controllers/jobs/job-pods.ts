@@ -20,7 +20,7 @@ export interface PodPlan {
   readonly podsToCreate?: readonly Pod[];
   readonly remove?: readonly Pod[];
   /** Time until further pods are to be created. */
-  readonly againInMs?: number;
+  readonly requeueAfterMs?: number;
 }
 
 export interface LivePods {
@@ -32,26 +32,26 @@ export interface LivePods {
 export function planPods(
   job: Job,
   { active, terminating }: LivePods,
-  counted: PodAccounting,
+  accounting: PodAccounting,
   { nowMs, backoffEndMs }: { readonly nowMs: number; readonly backoffEndMs: number },
 ): PodPlan {
   const { parallelism = 1, completions, suspend, backoffLimitPerIndex } = job.spec ?? {};
   if (suspend === true) return { remove: active };
-  const succeeded = totalOf(counted.status, 'succeeded');
+  const succeeded = totalOf(accounting.status, 'succeeded');
   // Without a number of completions, the first success means that there is no more work.
   if (completions === undefined && succeeded > 0) return {};
   const desiredCount = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeeded));
   const remove = surplus(job, active, desiredCount).slice(0, burstMax);
-  const busy = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
-  const missingCount = Math.min(desiredCount - busy.length, burstMax);
+  const occupyingPods = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
+  const missingCount = Math.min(desiredCount - occupyingPods.length, burstMax);
   if (missingCount <= 0 || remove.length > 0) return { remove };
-  if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { againInMs: backoffEndMs - nowMs };
+  if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { requeueAfterMs: backoffEndMs - nowMs };
   if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => newPod(job)) };
-  const indexes = pendingIndexes(job, counted, busy, missingCount);
-  const waitMs = (index: number) => indexBackoffEndMs(counted.retried.get(index)) - nowMs;
+  const indexes = pendingIndexes(job, accounting, occupyingPods, missingCount);
+  const waitMs = (index: number) => indexBackoffEndMs(accounting.retried.get(index)) - nowMs;
   const due = indexes.filter((index) => waitMs(index) <= 0);
-  if (due.length === 0 && indexes.length > 0) return { againInMs: Math.min(...indexes.map(waitMs)) };
-  return { podsToCreate: due.map((index) => newPod(job, index, counted.retried.get(index))) };
+  if (due.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(waitMs)) };
+  return { podsToCreate: due.map((index) => newPod(job, index, accounting.retried.get(index))) };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
@@ -67,12 +67,12 @@ function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] 
 }
 
 /** Returns the first `count` indexes that have neither a result nor a pod. */
-function pendingIndexes(job: Job, { status }: PodAccounting, busy: readonly Pod[], count: number): number[] {
+function pendingIndexes(job: Job, { status }: PodAccounting, occupyingPods: readonly Pod[], count: number): number[] {
   const indexCount = job.spec?.completions ?? 0;
   const taken = new Set([
     ...parseIndexes(status.completedIndexes, indexCount),
     ...parseIndexes(status.failedIndexes, indexCount),
-    ...busy.map(indexOf),
+    ...occupyingPods.map(indexOf),
   ]);
   const freeIndexes: number[] = [];
   for (let index = 0; index < indexCount && freeIndexes.length < count; index += 1) if (!taken.has(index)) freeIndexes.push(index);
@@ -81,17 +81,17 @@ function pendingIndexes(job: Job, { status }: PodAccounting, busy: readonly Pod[
 
 function newPod(job: Job, index?: number, predecessor?: Pod): Pod {
   const template = job.spec?.template;
-  const base = podFromTemplate(job, jobKind, template);
-  const finalizers = isTracked(base)
-    ? base.metadata.finalizers
-    : [...(base.metadata.finalizers ?? []), trackingFinalizer];
-  const metadata = { ...base.metadata, ...(finalizers === undefined ? {} : { finalizers }) };
-  if (index === undefined || base.spec === undefined) return { ...base, metadata };
+  const basePod = podFromTemplate(job, jobKind, template);
+  const finalizers = isTracked(basePod)
+    ? basePod.metadata.finalizers
+    : [...(basePod.metadata.finalizers ?? []), trackingFinalizer];
+  const metadata = { ...basePod.metadata, ...(finalizers === undefined ? {} : { finalizers }) };
+  if (index === undefined || basePod.spec === undefined) return { ...basePod, metadata };
   const name = `${job.metadata.name}-${index}`;
   const suffix = `-${index}-`;
   const identity = { [completionIndexKey]: String(index) };
   return {
-    ...base,
+    ...basePod,
     metadata: {
       ...metadata,
       generateName: job.metadata.name.slice(0, prefixLengthMax - suffix.length) + suffix,
@@ -103,12 +103,12 @@ function newPod(job: Job, index?: number, predecessor?: Pod): Pod {
       },
     },
     spec: {
-      ...base.spec,
+      ...basePod.spec,
       hostname: name,
-      containers: base.spec.containers.map(withIndex),
-      ...(base.spec.initContainers === undefined
+      containers: basePod.spec.containers.map(withIndex),
+      ...(basePod.spec.initContainers === undefined
         ? {}
-        : { initContainers: base.spec.initContainers.map(withIndex) }),
+        : { initContainers: basePod.spec.initContainers.map(withIndex) }),
     },
   };
 }

@@ -52,11 +52,11 @@ function matchRule(rule: PodFailurePolicyRule, pod: Pod, ruleIndex: number): str
   if (onExitCodes !== undefined) {
     const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
     for (const status of statuses) {
-      const code = status.state?.terminated?.exitCode;
-      if (code === undefined || code === 0) continue;
+      const exitCode = status.state?.terminated?.exitCode;
+      if (exitCode === undefined || exitCode === 0) continue;
       if (onExitCodes.containerName !== undefined && onExitCodes.containerName !== status.name) continue;
-      if (onExitCodes.values.includes(code) === (onExitCodes.operator === 'In'))
-        return `Container ${status.name} for pod ${namespace}/${name} failed with exit code ${code} ${suffix}`;
+      if (onExitCodes.values.includes(exitCode) === (onExitCodes.operator === 'In'))
+        return `Container ${status.name} for pod ${namespace}/${name} failed with exit code ${exitCode} ${suffix}`;
     }
     return undefined;
   }
@@ -76,7 +76,7 @@ function matchRule(rule: PodFailurePolicyRule, pod: Pod, ruleIndex: number): str
  */
 export function meetsSuccessPolicy(
   spec: JobSpec | undefined,
-  completed: ReadonlySet<number>,
+  completedIndexes: ReadonlySet<number>,
 ): string | undefined {
   for (const [ruleIndex, rule] of (spec?.successPolicy?.rules ?? []).entries()) {
     const requiredIndexes =
@@ -84,7 +84,7 @@ export function meetsSuccessPolicy(
         ? undefined
         : parseIndexes(rule.succeededIndexes, spec?.completions ?? 0);
     const succeededCount =
-      requiredIndexes === undefined ? completed.size : [...requiredIndexes].filter((index) => completed.has(index)).length;
+      requiredIndexes === undefined ? completedIndexes.size : [...requiredIndexes].filter((index) => completedIndexes.has(index)).length;
     const needed = rule.succeededCount ?? requiredIndexes?.size ?? Number.POSITIVE_INFINITY;
     if (succeededCount >= needed) return `Matched rules at index ${ruleIndex}`;
   }

@@ -12,8 +12,8 @@ const causesMax = 3;
  */
 export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
   const isAlreadyReported = job.status?.conditions?.some((condition) => condition.type === 'FailureTarget');
-  const createdMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
-  const failedPods = pods.filter(hasFailed).sort((a, b) => createdMs(b) - createdMs(a));
+  const createdAtMsOf = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
+  const failedPods = pods.filter(hasFailed).sort((a, b) => createdAtMsOf(b) - createdAtMsOf(a));
   if (type !== 'FailureTarget' || isAlreadyReported || failedPods.length === 0) return undefined;
   return {
     kind: 'job.failed',

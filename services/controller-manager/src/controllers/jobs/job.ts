@@ -149,10 +149,10 @@ class JobManager {
     const terminating = pods.filter((pod) => isTerminating(pod) && !isFinished(pod));
     const nowMs = context.world.clock.nowMs();
     const snapshot = { job, pods, active: pods.filter(isActive), terminating, settled: waitMs === 0, nowMs };
-    const counted = countPods(job, pods);
-    const verdict = outcomeOf(job, pods, counted, nowMs);
+    const accounting = countPods(job, pods);
+    const verdict = outcomeOf(job, pods, accounting, nowMs);
     const failure = await (verdict === undefined
-      ? this.#syncRunningJob(snapshot, counted, callContext)
+      ? this.#syncRunningJob(snapshot, accounting, callContext)
       : this.#finish(snapshot, verdict, callContext));
     if (failure !== undefined) throw failure;
     return undefined;
@@ -161,16 +161,16 @@ class JobManager {
   /** Creates or deletes pods, and writes a status that includes these changes. */
   async #syncRunningJob(
     snapshot: JobSnapshot,
-    counted: PodAccounting,
+    accounting: PodAccounting,
     callContext: CallContext,
   ): Promise<ApiError | undefined> {
     const { job, active, terminating, settled, nowMs } = snapshot;
     const key = keyOf(job);
     const backoff = this.#backoffs.get(key) ?? new Backoff();
     this.#backoffs.set(key, backoff);
-    backoff.note(counted.ended);
+    backoff.note(accounting.ended);
     const mayChange = settled && job.metadata.deletionTimestamp === undefined;
-    const plan = mayChange ? planPods(job, snapshot, counted, { nowMs, backoffEndMs: backoff.endMs }) : {};
+    const plan = mayChange ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endMs }) : {};
     const removed = new Set(plan.remove);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removed].filter(isTracked), callContext);
@@ -184,13 +184,13 @@ class JobManager {
           terminating: terminating.length + removed.size,
         }
       : {};
-    const status = { ...withSuspension(job, counted.status, nowMs), ...counts };
+    const status = { ...withSuspension(job, accounting.status, nowMs), ...counts };
     // A suspended job counts as not started, so that its template may be changed (KEP-5440).
     if (job.spec?.suspend && hasFeature(this.#context.world, 'MutableSchedulingDirectivesForSuspendedJobs'))
       delete status.startTime;
     await this.#writeStatus(job, status, callContext);
-    await releasePods(this.#context, counted.release, callContext);
-    for (const delayMs of [plan.againInMs, deadlineInMs(job, status, nowMs)])
+    await releasePods(this.#context, accounting.release, callContext);
+    for (const delayMs of [plan.requeueAfterMs, deadlineInMs(job, status, nowMs)])
       if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
     return failure;
   }

@@ -31,10 +31,10 @@ export const ttlAfterFinishedController: Controller = {
     });
     return async (key, callContext) => {
       const job = jobs.get(key);
-      const atMs = expiresAtMs(job);
-      if (job === undefined || atMs === undefined || job.metadata.deletionTimestamp !== undefined)
+      const cachedExpiryMs = expiresAtMs(job);
+      if (job === undefined || cachedExpiryMs === undefined || job.metadata.deletionTimestamp !== undefined)
         return undefined;
-      const remainingMs = atMs - context.world.clock.nowMs();
+      const remainingMs = cachedExpiryMs - context.world.clock.nowMs();
       if (remainingMs > 0) return { requeueAfterMs: remainingMs };
       const { namespace, name, uid } = job.metadata;
       // Read the current object, because the watch may be behind and the user may have extended the TTL.

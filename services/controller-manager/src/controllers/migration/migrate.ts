@@ -14,7 +14,7 @@ import { discoverAggregated } from '../../aggregated-kinds.js';
 import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import type { ControllerContext } from '../../controller.js';
-import { customKind } from '../../custom-kinds.js';
+import { kindOfCrd } from '../../custom-kinds.js';
 import { migrationKind } from '../../kinds.js';
 
 /** How long to wait for a missing resource. A CRD may be applied together with its migration. */
@@ -45,7 +45,7 @@ export async function migrate(
   );
   const knownKinds = [...kindsOf(world), ...viewKinds, ...(await discoverAggregated(context, callContext)).kinds];
   const kind = definition
-    ? customKind(definition)
+    ? kindOfCrd(definition)
     : knownKinds.find((candidate) => qualifiedResource(candidate) === name);
   if (kind === undefined) {
     const ageMs = world.clock.nowMs() - Date.parse(migration.metadata.creationTimestamp ?? '');

@@ -15,7 +15,7 @@ import { timingsOf } from '@kubelab/world';
 import { discoverAggregated } from '../../aggregated-kinds.js';
 import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
-import { customKinds } from '../../custom-kinds.js';
+import { listCustomKinds } from '../../custom-kinds.js';
 import { apiServiceKind } from '../../kinds.js';
 import { type NamespaceContent, namespaceConditions, whilePodsRemain } from './namespace-conditions.js';
 
@@ -60,8 +60,8 @@ async function reconcile(
   const namespace = context.informer<Namespace>(namespaceKind).get(name);
   if (namespace?.metadata.deletionTimestamp === undefined) return undefined;
   if (!namespace.spec?.finalizers?.length) return undefined;
-  const aggregated = await discoverAggregated(context, callContext);
-  const nonPodKinds = [...kindsOf(context.world), ...customKinds(context), ...aggregated.kinds].filter(
+  const discovery = await discoverAggregated(context, callContext);
+  const nonPodKinds = [...kindsOf(context.world), ...listCustomKinds(context), ...discovery.kinds].filter(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
   const remainingContent: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
@@ -77,13 +77,13 @@ async function reconcile(
   const latestNamespace = await writeConditions(
     context,
     namespace,
-    { ...reported, undiscovered: aggregated.unavailableApis },
+    { ...reported, undiscovered: discovery.unavailableApis },
     callContext,
   );
   const [failure] = remainingContent.failures;
   if (failure !== undefined) throw failure;
   // An unavailable API may have objects in the namespace.
-  if (!isEmpty(remainingContent) || aggregated.unavailableApis.length > 0) {
+  if (!isEmpty(remainingContent) || discovery.unavailableApis.length > 0) {
     // Back off, so that namespaces that are stuck do not occupy all workers.
     return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, waitedMs / 10)) };
   }

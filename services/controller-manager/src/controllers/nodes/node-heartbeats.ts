@@ -58,7 +58,7 @@ export class NodeHeartbeats {
   readonly #heartbeats = new Map<string, Heartbeat>();
   /** By address, because hollow nodes share a kubelet. */
   readonly #kubelets = new Map<string, WatchedKubelet>();
-  readonly #addresses = new Map<string, string>();
+  readonly #addressesByNode = new Map<string, string>();
   #lastLeaseEventMs = 0;
   #stopped = false;
 
@@ -96,7 +96,7 @@ export class NodeHeartbeats {
    * restart.
    */
   async #backdateIfLate(name: string, heartbeat: Heartbeat): Promise<void> {
-    const watch = this.#kubelets.get(this.#addresses.get(name) ?? '')?.watch;
+    const watch = this.#kubelets.get(this.#addressesByNode.get(name) ?? '')?.watch;
     if (watch?.endedAtMs === undefined || !watch.hasResponded) return;
     const { endedAtMs } = watch;
     if (heartbeat.atMs - endedAtMs > this.#limits.restartMs) return;
@@ -143,7 +143,7 @@ export class NodeHeartbeats {
     this.#stopped = true;
     for (const { watch } of this.#kubelets.values()) watch.close();
     this.#kubelets.clear();
-    this.#addresses.clear();
+    this.#addressesByNode.clear();
   }
 
   #watch(node: Node): ProcessWatch | undefined {
@@ -157,7 +157,7 @@ export class NodeHeartbeats {
     const host = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
     const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
     const kubeletAddress = `${host}:${port}`;
-    if (this.#addresses.get(name) !== kubeletAddress) this.#unwatch(name);
+    if (this.#addressesByNode.get(name) !== kubeletAddress) this.#unwatch(name);
     const watchedKubelet = this.#kubelets.get(kubeletAddress);
     const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubelets.size < watchesMax;
     if (watchedKubelet === undefined && !canWatch) return undefined;
@@ -170,14 +170,14 @@ export class NodeHeartbeats {
     const kubelet = watchedKubelet ?? { watch, nodes: new Set() };
     kubelet.nodes.add(name);
     this.#kubelets.set(kubeletAddress, kubelet);
-    this.#addresses.set(name, kubeletAddress);
+    this.#addressesByNode.set(name, kubeletAddress);
     return watch;
   }
 
   #unwatch(name: string): void {
-    const kubeletAddress = this.#addresses.get(name) ?? '';
+    const kubeletAddress = this.#addressesByNode.get(name) ?? '';
     const kubelet = this.#kubelets.get(kubeletAddress);
-    this.#addresses.delete(name);
+    this.#addressesByNode.delete(name);
     kubelet?.nodes.delete(name);
     if (kubelet === undefined || kubelet.nodes.size > 0) return;
     kubelet.watch.close();

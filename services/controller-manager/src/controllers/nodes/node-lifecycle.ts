@@ -36,7 +36,7 @@ export const nodeLifecycleController: Controller = {
     const heartbeats = new NodeHeartbeats(context, { limits, lookEveryMs: checkEveryMs, ended });
     context.stopping.addEventListener('abort', () => heartbeats.stop(), { once: true });
     const rates = new EvictionRates(context.world);
-    const byNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
+    const podsByNode = context.informer<Pod>(podKind).index((pod) => [pod.spec?.nodeName ?? '']);
     context.informer<Node>(nodeKind).handle({
       changed: (node, oldNode, trace) => {
         if (oldNode === undefined)
@@ -77,7 +77,7 @@ export const nodeLifecycleController: Controller = {
       const updated =
         loss === undefined || statusOf(node, 'Ready') === 'Unknown'
           ? node
-          : await markUnknown({ ...context, incidents }, node, byNode.get(name), incidents.lost(name, loss, callContext));
+          : await markUnknown({ ...context, incidents }, node, podsByNode.get(name), incidents.lost(name, loss, callContext));
       await syncNode({ ...context, incidents }, updated, rates, incidents.withLossTrace(name, callContext));
       return { requeueAfterMs: checkEveryMs };
     };

@@ -25,16 +25,16 @@ export const podGarbageCollector: Controller = {
     const orphanGraceMs = timingsOf(context.world).orphanPodMs;
     const pods = context.informer<Pod>(podKind);
     const nodes = context.informer<Node>(nodeKind);
-    const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
+    const podsByNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
     const nodeOf = (pod: Pod) => nodes.get(pod.spec?.nodeName ?? '');
     const isAbandoned = (pod: Pod) =>
       pod.metadata.deletionTimestamp !== undefined && isOutOfService(nodeOf(pod));
     nodes.handle({
       changed: (node) => {
-        if (isOutOfService(node)) for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod));
+        if (isOutOfService(node)) for (const pod of podsByNode.get(node.metadata.name)) queue.add(keyOf(pod));
       },
       deleted: (node) => {
-        for (const pod of byNode.get(node.metadata.name)) queue.addAfter(keyOf(pod), orphanGraceMs);
+        for (const pod of podsByNode.get(node.metadata.name)) queue.addAfter(keyOf(pod), orphanGraceMs);
       },
     });
     pods.handle({
@@ -48,7 +48,7 @@ export const podGarbageCollector: Controller = {
     queue.add(sweepKey);
     return async (key, callContext) => {
       if (key === sweepKey) {
-        for (const pod of byNode.get('').filter(isStranded)) await failAndDelete(context, pod, false, callContext);
+        for (const pod of podsByNode.get('').filter(isStranded)) await failAndDelete(context, pod, false, callContext);
         return sweepTerminated(context, callContext);
       }
       const pod = pods.get(key);

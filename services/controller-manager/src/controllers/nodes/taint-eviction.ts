@@ -25,15 +25,15 @@ export function evictAtMs(
   taints: readonly Taint[],
   seenMs: (taint: Taint) => number,
 ): number | undefined {
-  let atMs: number | undefined;
+  let evictionAtMs: number | undefined;
   for (const taint of taints) {
     const matchingToleration = pod.spec?.tolerations?.find((toleration) => tolerates(toleration, taint));
     if (matchingToleration === undefined) return 0;
     if (matchingToleration.tolerationSeconds === undefined) continue;
     const toleratedUntilMs = seenMs(taint) + Math.max(0, matchingToleration.tolerationSeconds) * 1000;
-    atMs = Math.min(atMs ?? toleratedUntilMs, toleratedUntilMs);
+    evictionAtMs = Math.min(evictionAtMs ?? toleratedUntilMs, toleratedUntilMs);
   }
-  return atMs;
+  return evictionAtMs;
 }
 
 /** Deletes pods from nodes with NoExecute taints when their toleration ends. */
@@ -45,7 +45,7 @@ export const taintEvictionController: Controller = {
     const nodes = context.informer<Node>(nodeKind);
     // Starts tracking lost pods for incident reports.
     lostPodsOf(context);
-    const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
+    const podsByNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
     const noExecute = (node: Node | undefined) =>
       (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
     /**
@@ -54,7 +54,7 @@ export const taintEvictionController: Controller = {
     const firstSeen = new Map<string, Map<string, number>>();
     /** The keys of pods whose eviction is planned. */
     const planned = new Set<string>();
-    const cancel = (pod: Pod) =>
+    const cancelEviction = (pod: Pod) =>
       planned.delete(keyOf(pod)) && recordEvent(context, pod, 'Cancelling deletion of');
     nodes.handle({
       changed: (node, old, trace) => {
@@ -64,7 +64,7 @@ export const taintEvictionController: Controller = {
         if (taintTimes.length === 0) firstSeen.delete(node.metadata.name);
         else firstSeen.set(node.metadata.name, new Map(taintTimes));
         if (deepEqual(noExecute(node), noExecute(old))) return;
-        for (const pod of byNode.get(node.metadata.name)) queue.add(keyOf(pod), trace);
+        for (const pod of podsByNode.get(node.metadata.name)) queue.add(keyOf(pod), trace);
       },
       deleted: (node) => firstSeen.delete(node.metadata.name),
     });
@@ -75,7 +75,7 @@ export const taintEvictionController: Controller = {
           old === undefined || isMoved || !deepEqual(old.spec?.tolerations, pod.spec?.tolerations);
         if (isNew && noExecute(nodes.get(pod.spec?.nodeName ?? '')).length > 0) queue.add(keyOf(pod), trace);
       },
-      deleted: cancel,
+      deleted: cancelEviction,
     });
     return async (key, callContext) => {
       const pod = pods.get(key);
@@ -85,15 +85,15 @@ export const taintEvictionController: Controller = {
       const nodeTaintTimes = firstSeen.get(pod.spec?.nodeName ?? '');
       const seenMs = ({ key: taintKey, timeAdded }: Taint) =>
         Math.max(
-          arrivalMs(pod),
+          scheduledAtMsOf(pod),
           timeAdded === undefined ? (nodeTaintTimes?.get(taintKey) ?? nowMs) : Date.parse(timeAdded),
         );
-      const atMs = evictAtMs(pod, taints, seenMs);
-      if (atMs === undefined) cancel(pod);
-      else if (atMs > nowMs) {
+      const evictionAtMs = evictAtMs(pod, taints, seenMs);
+      if (evictionAtMs === undefined) cancelEviction(pod);
+      else if (evictionAtMs > nowMs) {
         planned.add(key);
         // The eviction continues the trace of the taint.
-        queue.addAfter(key, atMs - nowMs, callContext.trace);
+        queue.addAfter(key, evictionAtMs - nowMs, callContext.trace);
       } else {
         planned.delete(key);
         await evict(context, pod, taints, callContext);
@@ -104,7 +104,7 @@ export const taintEvictionController: Controller = {
 };
 
 /** Returns when the pod was placed on the node. Its toleration time cannot start earlier. */
-function arrivalMs({ metadata, status }: Pod): number {
+function scheduledAtMsOf({ metadata, status }: Pod): number {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   return Date.parse(scheduled?.lastTransitionTime ?? metadata.creationTimestamp ?? '');
 }

@@ -17,9 +17,9 @@ export function surplusPods(pods: readonly Pod[], threshold: number): Pod[] {
   if (threshold <= 0) return [];
   const finished = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
   const isEvicted = ({ status }: Pod) => status?.phase === 'Failed' && status.reason === 'Evicted';
-  const creationKey = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
+  const sortKeyOf = ({ metadata }: Pod) => `${metadata.creationTimestamp ?? ''}/${metadata.name}`;
   return finished
-    .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || (creationKey(a) < creationKey(b) ? -1 : 1))
+    .sort((a, b) => Number(isEvicted(b)) - Number(isEvicted(a)) || (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
     .slice(0, Math.max(0, finished.length - threshold));
 }
 

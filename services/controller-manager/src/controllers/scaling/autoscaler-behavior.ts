@@ -105,7 +105,7 @@ export function decideReplicas(
   return { replicas: stable, stabilized, limited: undefined };
 }
 
-function changeIn(changes: readonly TimedReplicas[], periodSeconds: number, nowMs: number): number {
+function sumRecentChanges(changes: readonly TimedReplicas[], periodSeconds: number, nowMs: number): number {
   return changes
     .filter(({ atMs }) => nowMs - atMs < periodSeconds * 1000)
     .reduce((sum, change) => sum + change.replicas, 0);
@@ -121,7 +121,7 @@ function upLimit(
   if (select === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? upDefault).map(({ type, value, periodSeconds }) => {
     const startOfPeriod =
-      currentReplicas - changeIn(history.ups, periodSeconds, nowMs) + changeIn(history.downs, periodSeconds, nowMs);
+      currentReplicas - sumRecentChanges(history.ups, periodSeconds, nowMs) + sumRecentChanges(history.downs, periodSeconds, nowMs);
     return type === 'Pods' ? startOfPeriod + value : Math.ceil(startOfPeriod * (1 + value / 100));
   });
   return Math.max(currentReplicas, select === 'Min' ? Math.min(...limits) : Math.max(...limits));
@@ -137,7 +137,7 @@ function downLimit(
   if (select === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? downDefault).map(({ type, value, periodSeconds }) => {
     const startOfPeriod =
-      currentReplicas + changeIn(history.downs, periodSeconds, nowMs) - changeIn(history.ups, periodSeconds, nowMs);
+      currentReplicas + sumRecentChanges(history.downs, periodSeconds, nowMs) - sumRecentChanges(history.ups, periodSeconds, nowMs);
     return type === 'Pods' ? startOfPeriod - value : Math.floor(startOfPeriod * (1 - value / 100));
   });
   return Math.min(currentReplicas, select === 'Min' ? Math.max(...limits) : Math.min(...limits));

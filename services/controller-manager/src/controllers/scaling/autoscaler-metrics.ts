@@ -118,7 +118,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
   if (averageUtilization === undefined) {
     const target = milli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
-    const replicas = replicasFor(input, groups, { used, ratioOf, busy: () => target });
+    const replicas = replicasFor(input, groups, { used, ratioOf, assumedUsageOf: () => target });
     const metricName = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
     return { replicas, status: toMetricStatus({ averageValue: averageText }), metricName };
   }
@@ -132,7 +132,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
   const replicas = replicasFor(input, groups, {
     used,
     ratioOf: (total, pods) => percentOf(total, pods) / averageUtilization,
-    busy: (pod) => (requestMilliOf(pod) * Math.max(100, averageUtilization)) / 100,
+    assumedUsageOf: (pod) => (requestMilliOf(pod) * Math.max(100, averageUtilization)) / 100,
   });
   const status = toMetricStatus({ averageUtilization: utilization, averageValue: averageText });
   const scope = container === undefined ? 'resource' : 'container resource';
@@ -178,10 +178,10 @@ function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): bool
   const condition = readyCondition(pod);
   const startedAtMs = Date.parse(pod.status?.startTime ?? '');
   if (condition === undefined || Number.isNaN(startedAtMs)) return true;
-  const changedMs = Date.parse(condition.lastTransitionTime ?? '');
+  const readinessChangedAtMs = Date.parse(condition.lastTransitionTime ?? '');
   if (startedAtMs + cpuInitializationMs > nowMs)
-    return condition.status !== 'True' || (usage?.timestampMs ?? 0) < changedMs + (usage?.windowMs ?? 0);
-  return condition.status !== 'True' && startedAtMs + initialReadinessMs > changedMs;
+    return condition.status !== 'True' || (usage?.timestampMs ?? 0) < readinessChangedAtMs + (usage?.windowMs ?? 0);
+  return condition.status !== 'True' && startedAtMs + initialReadinessMs > readinessChangedAtMs;
 }
 
 /**
@@ -232,7 +232,7 @@ interface Load {
   /** Returns the ratio to the target if these pods have this usage together. */
   readonly ratioOf: (total: number, pods: readonly Pod[]) => number;
   /** The usage that is assumed for a pod without metrics when scaling down. */
-  readonly busy: (pod: Pod) => number;
+  readonly assumedUsageOf: (pod: Pod) => number;
 }
 
 /**
@@ -242,13 +242,13 @@ interface Load {
 function replicasFor(
   { currentReplicas, tolerance }: ScalingInput,
   { measured, podsWithoutMetrics, unready }: PodGroups,
-  { used, ratioOf, busy }: Load,
+  { used, ratioOf, assumedUsageOf }: Load,
 ): number {
   const ratio = ratioOf(used, measured);
   const countedPods = [...measured, ...(ratio === 1 ? [] : podsWithoutMetrics), ...(ratio > 1 ? unready : [])];
   if (countedPods.length === measured.length)
     return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measured.length);
-  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(podsWithoutMetrics.map(busy)) : used, countedPods);
+  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(podsWithoutMetrics.map(assumedUsageOf)) : used, countedPods);
   if (
     isWithinTolerance(conservativeRatio, tolerance) ||
     (ratio < 1 && conservativeRatio > 1) ||

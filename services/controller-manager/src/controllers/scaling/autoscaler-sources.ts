@@ -47,8 +47,8 @@ export async function proposeByMetric(
   input: Omit<ScalingInput, 'usage'>,
 ): Promise<Proposal | string> {
   const source = input.spec.resource ?? input.spec.containerResource;
-  if (source === undefined) return byCustomMetric(reader, input);
-  const proposal = await byResource(reader, input, source.name);
+  if (source === undefined) return proposeByCustomMetric(reader, input);
+  const proposal = await proposeByResource(reader, input, source.name);
   const measure = source.target.averageValue === undefined ? 'utilization' : 'usage';
   return typeof proposal === 'string' ? `failed to get ${source.name} ${measure}: ${proposal}` : proposal;
 }
@@ -65,12 +65,12 @@ export function failurePrefix({ resource, containerResource, object, external }:
     return `failed to get ${name} external metric value: failed to get ${metric}: `;
   }
   if (object === undefined) return 'failed to get pods metric value: ';
-  const average =
+  const averagePrefix =
     object.target.averageValue === undefined ? '' : `failed to get ${object.metric.name} object metric: `;
-  return `failed to get object metric value: ${average}`;
+  return `failed to get object metric value: ${averagePrefix}`;
 }
 
-async function byResource(
+async function proposeByResource(
   { context, namespace, callContext }: MetricsReader,
   input: Omit<ScalingInput, 'usage'>,
   resource: string,
@@ -94,19 +94,19 @@ async function byResource(
  * Recommends a replica count for a Pods, Object or External metric
  * (https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#scaling-on-custom-metrics).
  */
-async function byCustomMetric(
+async function proposeByCustomMetric(
   reader: MetricsReader,
   input: Omit<ScalingInput, 'usage'>,
 ): Promise<Proposal | string> {
   const { pods, object, external } = input.spec;
   const { namespace } = reader;
   try {
-    if (pods !== undefined) return await byPods(reader, input, pods.metric);
+    if (pods !== undefined) return await proposeByPodsMetric(reader, input, pods.metric);
     if (object !== undefined) {
       const { metric, describedObject, target } = object;
       const path = `${objectPath(reader, describedObject)}/${encodeURIComponent(metric.name)}`;
       const [metricValue] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
-      const { replicas, current } = byTotal(input, target, metricValue?.value ?? 0);
+      const { replicas, current } = replicasForTotal(input, target, metricValue?.value ?? 0);
       const status = { type: 'Object', object: { metric, describedObject, current } };
       const metricName =
         target.averageValue === undefined
@@ -119,7 +119,7 @@ async function byCustomMetric(
       const path = `namespaces/${namespace}/${encodeURIComponent(metric.name)}`;
       const metricValues = await readMetric(reader, 'external', path, { labelSelector: selectorOf(metric) });
       const total = metricValues.reduce((sum, { value }) => sum + value, 0);
-      const { replicas, current } = byTotal(input, target, total);
+      const { replicas, current } = replicasForTotal(input, target, total);
       const status = { type: 'External', external: { metric, current } };
       return { replicas, status, metricName: describeExternalMetric(metric) };
     }
@@ -137,13 +137,13 @@ const describeExternalMetric = ({ name, selector }: MetricIdentifier): string =>
 function subjectOf({ pods, object, external }: MetricSpec, namespace: string): string {
   if (external !== undefined)
     return `external metric ${namespace}/${external.metric.name}/${formatGoSelector(external.metric.selector)}: `;
-  const about = `metric ${(pods ?? object)?.metric.name}: `;
-  if (object === undefined) return about;
+  const metricText = `metric ${(pods ?? object)?.metric.name}: `;
+  if (object === undefined) return metricText;
   const { kind, name } = object.describedObject;
-  return `${about}${kind} on ${namespace} ${name}/`;
+  return `${metricText}${kind} on ${namespace} ${name}/`;
 }
 
-async function byPods(
+async function proposeByPodsMetric(
   reader: MetricsReader,
   input: Omit<ScalingInput, 'usage'>,
   metric: MetricIdentifier,
@@ -166,7 +166,7 @@ async function byPods(
  * Computes the replicas for an Object or External metric, which has a single value. The target is a total
  * (`value`) or per pod (`averageValue`).
  */
-function byTotal(
+function replicasForTotal(
   { pods, currentReplicas, tolerance }: Omit<ScalingInput, 'usage'>,
   target: MetricTarget,
   total: number,
@@ -212,11 +212,11 @@ async function readMetric(
   const errorPrefix = `unable to fetch metrics from ${api} metrics API: `;
   const group = metricsApiGroups[api];
   const version = await preferredVersion(context, group, callContext);
-  const absent = {
+  const missingApiMessages = {
     custom: `no custom metrics API (${group}) registered`,
     external: `the server could not find the requested resource (get ${path.split('/').at(-1)}.${group})`,
   };
-  if (version === undefined) throw notFound(errorPrefix + absent[api]);
+  if (version === undefined) throw notFound(errorPrefix + missingApiMessages[api]);
   const nonEmptyQuery = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== ''));
   const list = await context.client
     .read(`/apis/${group}/${version}/${path}`, nonEmptyQuery, callContext)

@@ -155,21 +155,21 @@ class Reconciliation {
 
   async #sizeByMetrics(spec: Spec, target: ScaleTarget, selectors: Selectors): Promise<Size | undefined> {
     const pods = this.#podsOf(target, selectors);
-    const best = typeof pods === 'string' ? pods : await this.#highestProposal(spec, target, pods);
-    if (typeof best === 'string') {
-      this.#recordEvent('Warning', 'FailedComputeMetricsReplicas', best);
+    const highestProposal = typeof pods === 'string' ? pods : await this.#highestProposal(spec, target, pods);
+    if (typeof highestProposal === 'string') {
+      this.#recordEvent('Warning', 'FailedComputeMetricsReplicas', highestProposal);
       return undefined;
     }
     this.#setCondition(
       'ScalingActive',
       'True',
       'ValidMetricFound',
-      `the HPA was able to successfully calculate a replica count from ${best.metricName}`,
+      `the HPA was able to successfully calculate a replica count from ${highestProposal.metricName}`,
     );
     const currentReplicas = target.replicas;
     const { replicas, stabilized, limited } = decideReplicas(spec, this.#history, {
       currentReplicas,
-      desired: best.replicas,
+      desired: highestProposal.replicas,
       nowMs: this.#nowMs,
     });
     this.#setCondition('AbleToScale', 'True', ...(stabilized ?? readyForScale));
@@ -180,7 +180,7 @@ class Reconciliation {
     );
     return {
       replicas,
-      reason: best.replicas > currentReplicas ? `${best.metricName} above target` : 'All metrics below target',
+      reason: highestProposal.replicas > currentReplicas ? `${highestProposal.metricName} above target` : 'All metrics below target',
     };
   }
 
@@ -242,18 +242,18 @@ class Reconciliation {
       },
     };
     const failures: { spec: MetricSpec; reason: string; message: string }[] = [];
-    let best: Proposal | undefined;
+    let highestProposal: Proposal | undefined;
     for (const spec of metrics) {
       const proposal = await proposeByMetric(reader, { spec, ...input });
       this.#status.currentMetrics?.push(typeof proposal === 'string' ? { type: '' } : proposal.status);
       if (typeof proposal === 'string')
         failures.push({ spec, reason: `FailedGet${spec.type}Metric`, message: proposal });
-      else if (best === undefined || proposal.replicas > best.replicas) best = proposal;
+      else if (highestProposal === undefined || proposal.replicas > highestProposal.replicas) highestProposal = proposal;
     }
     for (const { reason, message } of failures) this.#recordEvent('Warning', reason, message);
     const [firstFailure] = failures;
-    if (firstFailure === undefined) return best ?? 'the autoscaler has no metrics';
-    if (best !== undefined && best.replicas >= target.replicas) return best;
+    if (firstFailure === undefined) return highestProposal ?? 'the autoscaler has no metrics';
+    if (highestProposal !== undefined && highestProposal.replicas >= target.replicas) return highestProposal;
     this.#setCondition(
       'ScalingActive',
       'False',

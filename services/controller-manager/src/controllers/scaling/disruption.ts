@@ -85,7 +85,7 @@ async function reconcile(
   const status =
     typeof expected === 'string'
       ? failedStatus(budget, expected, nowMs)
-      : budgetStatus(budget, { pods, disrupted, expected, nowMs });
+      : buildStatus(budget, { pods, disrupted, expected, nowMs });
   for (const pod of pods) {
     const { name, deletionTimestamp } = pod.metadata;
     const wasGranted = Object.hasOwn(budget.status?.disruptedPods ?? {}, name);
@@ -202,7 +202,7 @@ async function scaleOfOwners(
   return [...scalesByOwner.values()].reduce((sum, count) => sum + count, 0);
 }
 
-function budgetStatus(
+function buildStatus(
   budget: Budget,
   observedState: { pods: readonly Pod[]; disrupted: Record<string, string>; expected: Expected; nowMs: number },
 ): PodDisruptionBudgetStatus {
@@ -214,11 +214,11 @@ function budgetStatus(
       isReady(pod),
   ).length;
   const { expectedPods: count, desiredHealthy } = expected;
-  const allowed = count <= 0 ? 0 : Math.max(0, healthy - desiredHealthy);
+  const allowedCount = count <= 0 ? 0 : Math.max(0, healthy - desiredHealthy);
   const condition = {
     type: 'DisruptionAllowed',
-    status: allowed > 0 ? 'True' : 'False',
-    reason: allowed > 0 ? 'SufficientPods' : 'InsufficientPods',
+    status: allowedCount > 0 ? 'True' : 'False',
+    reason: allowedCount > 0 ? 'SufficientPods' : 'InsufficientPods',
     message: '',
     observedGeneration: budget.metadata.generation ?? 0,
     lastTransitionTime: '',
@@ -226,7 +226,7 @@ function budgetStatus(
   return {
     currentHealthy: healthy,
     desiredHealthy,
-    disruptionsAllowed: allowed,
+    disruptionsAllowed: allowedCount,
     expectedPods: count,
     observedGeneration: budget.metadata.generation ?? 0,
     ...(Object.keys(disrupted).length === 0 ? {} : { disruptedPods: disrupted }),

@@ -28,10 +28,10 @@ export async function resetStaleDisruption(
   callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const pod = context.informer<Pod>(podKind).get(key);
-  const atMs = pod && staleAtMs(pod);
-  if (pod === undefined || atMs === undefined) return undefined;
+  const expiresAtMs = pod && staleAtMs(pod);
+  if (pod === undefined || expiresAtMs === undefined) return undefined;
   const nowMs = context.world.clock.nowMs();
-  if (atMs > nowMs) return { requeueAfterMs: atMs - nowMs };
+  if (expiresAtMs > nowMs) return { requeueAfterMs: expiresAtMs - nowMs };
   const reset = {
     type,
     status: 'False',

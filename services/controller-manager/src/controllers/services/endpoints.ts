@@ -225,14 +225,14 @@ async function reconcileEndpoints(
     [managedBy]: controllerName,
     [headlessLabel]: headless,
   });
-  const capacity = isTruncated ? 'truncated' : undefined;
+  const overCapacityValue = isTruncated ? 'truncated' : undefined;
   // As in Kubernetes, the headless label alone causes no write.
   const storedLabels = definedEntries({ ...existingEndpoints?.metadata.labels, [headlessLabel]: headless });
   const stored = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacity]];
-  if (deepEqual(stored, [subsets, labels, capacity])) return undefined;
+  if (deepEqual(stored, [subsets, labels, overCapacityValue])) return undefined;
   const annotations = definedEntries({
     ...existingEndpoints?.metadata.annotations,
-    [overCapacity]: capacity,
+    [overCapacity]: overCapacityValue,
     [triggerTimeAnnotation]: triggerTime,
   });
   const { namespace = '', name } = service.metadata;

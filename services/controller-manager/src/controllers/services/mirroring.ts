@@ -17,7 +17,7 @@ import type { EndpointGroup } from './slices-plan.js';
 const endpointsMax = 1_000;
 const manager = 'endpointslicemirroring-controller.k8s.io';
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror';
-const appliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
+const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** Creates EndpointSlices that mirror the Endpoints that users wrote for Services without a selector. */
 export const endpointSliceMirroringController: Controller = {
@@ -37,7 +37,7 @@ export const endpointSliceMirroringController: Controller = {
         await writer.remove(key, writer.slicesOf(key), callContext);
         return undefined;
       }
-      const annotations = { ...owner.metadata.annotations, [appliedAnnotation]: undefined };
+      const annotations = { ...owner.metadata.annotations, [lastAppliedAnnotation]: undefined };
       await writer.write(
         { owner, groups: groupsOf(owner), labels: owner.metadata.labels ?? {}, annotations },
         callContext,

@@ -63,12 +63,12 @@ function isNeeded(context: ControllerContext, range: ServiceCIDR): boolean {
     .some(
       ({ metadata: { name, labels } }) =>
         labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io' &&
-        contains(range, name) &&
-        !liveRanges.some((other) => contains(other, name)),
+        containsAddress(range, name) &&
+        !liveRanges.some((other) => containsAddress(other, name)),
     );
 }
 
-function contains({ spec }: ServiceCIDR, text: string): boolean {
+function containsAddress({ spec }: ServiceCIDR, text: string): boolean {
   const address = parseIp(text);
   const cidrs = (spec?.cidrs ?? []).flatMap((cidr) => parseCidr(cidr) ?? []);
   return address !== undefined && cidrs.some((cidr) => containsIp(cidr, address));
@@ -84,12 +84,12 @@ async function setReadyCondition(
   if (currentCondition?.status === state.status && currentCondition.message === state.message) return;
   const conditions = withCondition([], { type: 'Ready', ...state }, world.clock.nowMs());
   const { name } = range.metadata;
-  const applied = {
+  const applyPatch = {
     apiVersion: range.apiVersion,
     kind: range.kind,
     metadata: { name },
     status: { conditions },
   };
   const options = { fieldManager: 'service-cidr-controller', force: true, ...callContext };
-  await ignoringNotFound(client.for(kind).patch({ name, subresource: 'status' }, 'apply', applied, options));
+  await ignoringNotFound(client.for(kind).patch({ name, subresource: 'status' }, 'apply', applyPatch, options));
 }

@@ -107,7 +107,7 @@ export class SliceWriter {
     const { namespace = '', name, deletionTimestamp } = owner.metadata;
     const key = keyOf(owner);
     const labels = definedEntries({ ...marks.labels, [serviceLabel]: name, [managedByLabel]: manager });
-    const annotationsOf = (baseAnnotations: MetadataMap | undefined, time?: string) =>
+    const withTriggerTime = (baseAnnotations: MetadataMap | undefined, time?: string) =>
       definedEntries({ ...baseAnnotations, [triggerTimeAnnotation]: time });
     const isIdle = (slice: EndpointSlice) => isEmpty(slice) && groups.every(isEmpty);
     // As in Kubernetes, the headless label alone causes no write of an empty slice.
@@ -118,7 +118,7 @@ export class SliceWriter {
     const hasDesiredMetadata = (slice: EndpointSlice) =>
       deepEqual(labelsOf(slice), labels) &&
       (marks.annotations === undefined ||
-        deepEqual(annotationsOf(slice.metadata.annotations), annotationsOf(marks.annotations)));
+        deepEqual(withTriggerTime(slice.metadata.annotations), withTriggerTime(marks.annotations)));
     const existing = this.slicesOf(key);
     // The empty slice of an earlier Service with this name is reused until there are endpoints.
     const owned = existing.filter(
@@ -135,7 +135,7 @@ export class SliceWriter {
       slice: EndpointSlice | undefined,
       { addressType, ports, endpoints }: EndpointGroup,
     ) => {
-      const annotations = annotationsOf(marks.annotations ?? slice?.metadata.annotations, triggerTime);
+      const annotations = withTriggerTime(marks.annotations ?? slice?.metadata.annotations, triggerTime);
       const metadata = { ...(slice?.metadata ?? newMetadata), labels, annotations };
       const content = { addressType, ports: inHashOrder('EndpointSlice', ports), endpoints: [...endpoints] };
       await this.#save(

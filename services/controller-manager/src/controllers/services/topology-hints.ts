@@ -100,16 +100,16 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
  */
 function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | string {
   const nodeCapacities = nodes.flatMap((node) => zoneAndCpuOf(node) ?? []);
-  const cpus = new Map<string, number>();
-  for (const { zone, cpu } of nodeCapacities) cpus.set(zone, (cpus.get(zone) ?? 0) + cpu);
-  if (cpus.size < 2 || nodeCapacities.some(({ zone, cpu }) => zone === '' || cpu === 0))
+  const cpuByZone = new Map<string, number>();
+  for (const { zone, cpu } of nodeCapacities) cpuByZone.set(zone, (cpuByZone.get(zone) ?? 0) + cpu);
+  if (cpuByZone.size < 2 || nodeCapacities.some(({ zone, cpu }) => zone === '' || cpu === 0))
     return 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes';
-  const countsText = `(${count} endpoints, ${cpus.size} zones)`;
-  if (count < cpus.size) return `Insufficient number of endpoints ${countsText}`;
+  const countsText = `(${count} endpoints, ${cpuByZone.size} zones)`;
+  if (count < cpuByZone.size) return `Insufficient number of endpoints ${countsText}`;
   const total = nodeCapacities.reduce((sum, { cpu }) => sum + cpu, 0);
   const shares = new Map<string, number>();
   let needed = 0;
-  for (const [zone, cpu] of [...cpus].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [zone, cpu] of [...cpuByZone].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const exact = (cpu / total) * count;
     const minimum = Math.ceil(exact * (1 / (1 + overloadThreshold)));
     needed += minimum;

@@ -21,8 +21,8 @@ export class TriggerTimes {
     );
     this.#readyTransitions.set(keyOf(service), now);
     if (previousTimes === undefined) return service.metadata.creationTimestamp;
-    const changed = [...now].filter(([name, time]) => time > (previousTimes.get(name) ?? ''));
-    return changed.map(([, time]) => time).sort()[0];
+    const newTransitions = [...now].filter(([name, time]) => time > (previousTimes.get(name) ?? ''));
+    return newTransitions.map(([, time]) => time).sort()[0];
   }
 
   forget(key: string): void {

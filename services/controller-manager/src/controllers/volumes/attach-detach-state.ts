@@ -48,7 +48,7 @@ export function allowsSeveralNodes({ spec }: PersistentVolume): boolean {
 /**
  * Returns the name of the attachment of a volume in a Node's status, or undefined if it is not a CSI volume.
  */
-export function attachmentOf(uniqueName: string, nodeName: string): string | undefined {
+export function attachmentNameOf(uniqueName: string, nodeName: string): string | undefined {
   const id = parseUniqueVolumeName(uniqueName);
   return id && attachmentName(id, nodeName);
 }
@@ -57,7 +57,7 @@ export function attachmentOf(uniqueName: string, nodeName: string): string | und
 export function mayDetach(attachment: string, node: Node | undefined, unwantedMs: number): boolean {
   if (node === undefined) return true;
   const inUse = node.status?.volumesInUse ?? [];
-  if (!inUse.some((name) => attachmentOf(name, node.metadata.name) === attachment)) return true;
+  if (!inUse.some((name) => attachmentNameOf(name, node.metadata.name) === attachment)) return true;
   if (node.spec?.taints?.some(({ key }) => key === outOfServiceTaint)) return true;
   return !isTrue(node.status?.conditions, 'Ready') && unwantedMs >= unmountWaitMs;
 }

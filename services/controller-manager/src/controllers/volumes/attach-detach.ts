@@ -23,7 +23,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import {
   allowsSeveralNodes,
-  attachmentOf,
+  attachmentNameOf,
   isManaged,
   mayDetach,
   formatMultiAttachError,
@@ -149,8 +149,8 @@ class AttachDetach {
       const sinceMs = unwantedSinceMs.get(name);
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
     });
-    const attached = live.filter((item) => item.status?.attached === true && !toDetach.includes(item));
-    if (node !== undefined) await this.#reportAttached(node, attached, desiredVolumes, callContext);
+    const completedAttachments = live.filter((item) => item.status?.attached === true && !toDetach.includes(item));
+    if (node !== undefined) await this.#reportAttached(node, completedAttachments, desiredVolumes, callContext);
     for (const { metadata } of toDetach) {
       const options = { preconditions: { uid: metadata.uid } };
       await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, callContext));
@@ -190,29 +190,29 @@ class AttachDetach {
   /** Writes `volumesAttached`. Rejects with a conflict if the Node has changed. */
   async #reportAttached(
     node: Node,
-    attached: readonly VolumeAttachment[],
+    completedAttachments: readonly VolumeAttachment[],
     desiredVolumes: ReadonlyMap<string, DesiredVolume>,
     callContext: CallContext,
   ): Promise<void> {
     const { client, events } = this.#context;
     const { name, resourceVersion } = node.metadata;
-    const unreportedNames = new Set(attached.map(({ metadata }) => metadata.name));
+    const unreportedNames = new Set(completedAttachments.map(({ metadata }) => metadata.name));
     const reported = node.status?.volumesAttached ?? [];
     // Keeps non-CSI entries and those that are still attached. Afterwards, `unreportedNames` holds only the attachments
     // that the Node does not list yet.
     const retainedVolumes = reported.filter((volume) => {
-      const attachment = attachmentOf(volume.name, name);
+      const attachment = attachmentNameOf(volume.name, name);
       return attachment === undefined || unreportedNames.delete(attachment);
     });
-    const added = [...unreportedNames].flatMap((attachment) => desiredVolumes.get(attachment) ?? []);
-    const updatedVolumes = [...retainedVolumes, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
+    const addedVolumes = [...unreportedNames].flatMap((attachment) => desiredVolumes.get(attachment) ?? []);
+    const updatedVolumes = [...retainedVolumes, ...addedVolumes.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
     if (deepEqual(updatedVolumes, reported)) return;
     const patch = {
       metadata: { resourceVersion },
       status: { volumesAttached: updatedVolumes.length > 0 ? updatedVolumes : null },
     };
     await client.for<Node>(nodeKind).patch({ name, subresource: 'status' }, 'merge', patch, callContext);
-    for (const { volume, pods } of added) {
+    for (const { volume, pods } of addedVolumes) {
       const message = `AttachVolume.Attach succeeded for volume "${volume.metadata.name}" `;
       for (const pod of pods)
         events.record(pod, { type: 'Normal', reason: 'SuccessfulAttachVolume', message, trace: callContext.trace });
@@ -241,7 +241,7 @@ class AttachDetach {
     for (const [name, { volume, driver, pods }] of desiredVolumes) {
       const attachment = this.#context.informer<VolumeAttachment>(volumeAttachmentKind).get(name);
       if (attachment === undefined) {
-        const holders = await this.#attach({ name, nodeName, driver }, volume, callContext);
+        const holders = await this.#tryAttach({ name, nodeName, driver }, volume, callContext);
         const users = this.#usersOf(volume).filter(
           (user) => needsVolumes(user) && holders.includes(user.spec?.nodeName ?? ''),
         );
@@ -265,7 +265,7 @@ class AttachDetach {
   }
 
   /** Creates the attachment, unless other nodes have the volume attached exclusively. Returns those nodes. */
-  async #attach(
+  async #tryAttach(
     { name, nodeName, driver }: { readonly name: string; readonly nodeName: string; readonly driver: string },
     volume: PersistentVolume,
     callContext: CallContext,

@@ -13,9 +13,9 @@ import type { CallContext } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { isActive } from '../../pods.js';
-import { boundByController, setPhase } from './binder-volumes.js';
+import { boundByControllerKey, setPhase } from './binder-volumes.js';
 import {
-  classOf,
+  storageClassNameOf,
   findVolume,
   isDefaultClass,
   isReservedFor,
@@ -26,7 +26,7 @@ import {
 import { isBuiltIn, migratedDrivers } from './volume-plugins.js';
 import { provision } from './volume-provisioner.js';
 
-const bindCompleted = 'pv.kubernetes.io/bind-completed';
+const bindCompletedAnnotation = 'pv.kubernetes.io/bind-completed';
 const legacyProvisionerAnnotation = 'volume.beta.kubernetes.io/storage-provisioner';
 
 type Claim = PersistentVolumeClaim;
@@ -34,14 +34,14 @@ type Claim = PersistentVolumeClaim;
 /** Binds a PVC to a volume, or checks its existing binding. */
 export function reconcileClaim(context: ControllerContext, claim: Claim, callContext: CallContext): Promise<void> {
   const binder = new ClaimBinder(context, claim, callContext);
-  if (claim.metadata.annotations?.[bindCompleted] !== undefined) return binder.checkBinding();
+  if (claim.metadata.annotations?.[bindCompletedAnnotation] !== undefined) return binder.checkBinding();
   return claim.spec?.volumeName ? binder.bindNamedVolume() : binder.bindAnyVolume();
 }
 
-function annotated<T extends KubeObject>(object: T, added: Readonly<Record<string, string>>): T {
+function withAnnotations<T extends KubeObject>(object: T, newAnnotations: Readonly<Record<string, string>>): T {
   return {
     ...object,
-    metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...added } },
+    metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...newAnnotations } },
   };
 }
 
@@ -60,7 +60,7 @@ class ClaimBinder {
   async bindAnyVolume(): Promise<void> {
     const claim = this.#claim;
     if (claim.metadata.deletionTimestamp !== undefined) return;
-    const className = classOf(claim);
+    const className = storageClassNameOf(claim);
     const storageClass = this.#classes.get(className ?? '');
     const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
     // With WaitForFirstConsumer, the scheduler chooses among the free volumes.
@@ -124,20 +124,20 @@ class ClaimBinder {
   async #bind(chosenVolume: PersistentVolume): Promise<void> {
     const volume = await setPhase(this.#context, await this.#reserve(chosenVolume), { phase: 'Bound' }, this.#callContext);
     const { metadata, spec } = this.#claim;
-    if (metadata.annotations?.[bindCompleted] === undefined) {
-      const claim = spec?.volumeName ? this.#claim : annotated(this.#claim, { [boundByController]: 'yes' });
+    if (metadata.annotations?.[bindCompletedAnnotation] === undefined) {
+      const claim = spec?.volumeName ? this.#claim : withAnnotations(this.#claim, { [boundByControllerKey]: 'yes' });
       await this.#update({
-        ...annotated(claim, { [bindCompleted]: 'yes' }),
+        ...withAnnotations(claim, { [bindCompletedAnnotation]: 'yes' }),
         spec: { ...spec, volumeName: volume.metadata.name },
       });
     }
-    const { accessModes = [], capacity = {}, volumeAttributesClassName: attributes } = volume.spec ?? {};
+    const { accessModes = [], capacity = {}, volumeAttributesClassName: attributesClass } = volume.spec ?? {};
     const { status } = this.#claim;
     // Later changes of size and attributes are reported by the resizer or the kubelet.
     const initial =
       status?.phase === 'Bound'
         ? {}
-        : { capacity, ...(attributes ? { currentVolumeAttributesClassName: attributes } : {}) };
+        : { capacity, ...(attributesClass ? { currentVolumeAttributesClassName: attributesClass } : {}) };
     await this.#setStatus({ ...status, ...initial, phase: 'Bound', accessModes });
   }
 
@@ -152,7 +152,7 @@ class ClaimBinder {
       uid,
       resourceVersion,
     };
-    const marked = volume.spec?.claimRef ? volume : annotated(volume, { [boundByController]: 'yes' });
+    const marked = volume.spec?.claimRef ? volume : withAnnotations(volume, { [boundByControllerKey]: 'yes' });
     return this.#context.client
       .for<PersistentVolume>(persistentVolumeKind)
       .update({ ...marked, spec: { ...volume.spec, claimRef } }, this.#callContext);
@@ -165,7 +165,7 @@ class ClaimBinder {
     const { annotations = {} } = this.#claim.metadata;
     if (annotations[provisionerAnnotation] !== provisioner)
       await this.#update(
-        annotated(this.#claim, {
+        withAnnotations(this.#claim, {
           [provisionerAnnotation]: provisioner,
           [legacyProvisionerAnnotation]: provisioner,
         }),

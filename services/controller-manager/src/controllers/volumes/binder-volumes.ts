@@ -13,7 +13,7 @@ import { deletionObstacle, hasExternalDeleter } from './volume-plugins.js';
 import { removeData } from './volume-provisioner.js';
 
 /** Marks a claimRef that the binder or the scheduler has set, as opposed to a user. */
-export const boundByController = 'pv.kubernetes.io/bound-by-controller';
+export const boundByControllerKey = 'pv.kubernetes.io/bound-by-controller';
 
 /** Updates a PV's phase from the state of its PVC, and reclaims the PV once the PVC is deleted. */
 export async function reconcileVolume(
@@ -83,7 +83,7 @@ async function findBoundClaim(context: ControllerContext, volume: PersistentVolu
  * reserved for that PVC name.
  */
 function unbound(volume: PersistentVolume): PersistentVolume {
-  const { [boundByController]: mark, ...annotations } = volume.metadata.annotations ?? {};
+  const { [boundByControllerKey]: mark, ...annotations } = volume.metadata.annotations ?? {};
   const { claimRef: { uid, ...claimRef } = {}, ...spec } = volume.spec ?? {};
   return {
     ...volume,

@@ -14,14 +14,14 @@ export const ephemeralVolumeController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const pods = context.informer<Pod>(podKind);
-    const byClaim = pods.index((pod) => volumesOf(pod).map((volume) => claimKeyOf(pod, volume)));
+    const podsByClaim = pods.index((pod) => volumesOf(pod).map((volume) => claimKeyOf(pod, volume)));
     pods.handle({
       changed: (pod, old, trace) =>
         old === undefined && volumesOf(pod).length > 0 && queue.add(keyOf(pod), trace),
     });
     context.informer(persistentVolumeClaimKind).handle({
       deleted: (claim) => {
-        for (const pod of byClaim.get(keyOf(claim))) queue.add(keyOf(pod));
+        for (const pod of podsByClaim.get(keyOf(claim))) queue.add(keyOf(pod));
       },
     });
     return async (key, callContext) => {

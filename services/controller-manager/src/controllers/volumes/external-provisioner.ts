@@ -11,7 +11,7 @@ import { type CallContext, keyOf } from '@kubelab/client';
 import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
-import { classOf, provisionerAnnotation, selectedNodeAnnotation } from './volume-match.js';
+import { storageClassNameOf, provisionerAnnotation, selectedNodeAnnotation } from './volume-match.js';
 import { provision, removeData } from './volume-provisioner.js';
 
 /** A pending PVC is retried after this time, because a node may have become ready. */
@@ -55,7 +55,7 @@ async function provisionIfRequested(
   const { annotations = {}, deletionTimestamp } = claim.metadata;
   if (annotations[provisionerAnnotation] !== localProvisioner || deletionTimestamp !== undefined)
     return false;
-  const storageClass = context.informer<StorageClass>(storageClassKind).get(classOf(claim) ?? '');
+  const storageClass = context.informer<StorageClass>(storageClassKind).get(storageClassNameOf(claim) ?? '');
   if (storageClass === undefined) return true;
   const selected = annotations[selectedNodeAnnotation];
   if (selected !== undefined || storageClass.volumeBindingMode !== 'WaitForFirstConsumer')

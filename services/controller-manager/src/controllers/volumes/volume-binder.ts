@@ -11,7 +11,7 @@ import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../../kinds.js';
 import { reconcileClaim } from './binder-claims.js';
 import { reconcileVolume } from './binder-volumes.js';
-import { claimKeyOf, classOf, findVolume, isDefaultClass } from './volume-match.js';
+import { claimKeyOf, storageClassNameOf, findVolume, isDefaultClass } from './volume-match.js';
 
 /** How often pending PVCs are rechecked, as in Kubernetes. */
 const resyncMs = 15_000;
@@ -56,9 +56,9 @@ export const volumeBinderController: Controller = {
     context.informer<StorageClass>(storageClassKind).handle({
       changed: (storageClass) =>
         enqueueUnbound((claim) =>
-          classOf(claim) === undefined
+          storageClassNameOf(claim) === undefined
             ? isDefaultClass(storageClass)
-            : classOf(claim) === storageClass.metadata.name,
+            : storageClassNameOf(claim) === storageClass.metadata.name,
         ),
     });
     // Registers the informers from which the binder later reads Nodes and pods.

@@ -14,7 +14,7 @@ export const provisionerAnnotation = 'volume.kubernetes.io/storage-provisioner';
 const legacyClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 
 /** Returns '' for a claim that must not have a class, or undefined for the default class. */
-export function classOf(claim: PersistentVolumeClaim): string | undefined {
+export function storageClassNameOf(claim: PersistentVolumeClaim): string | undefined {
   return claim.metadata.annotations?.[legacyClassAnnotation] ?? claim.spec?.storageClassName;
 }
 
@@ -48,7 +48,7 @@ export function mismatchOf(
     return 'requested PV is too small';
   if (
     !anyClass &&
-    (metadata.annotations?.[legacyClassAnnotation] ?? spec?.storageClassName ?? '') !== (classOf(claim) ?? '')
+    (metadata.annotations?.[legacyClassAnnotation] ?? spec?.storageClassName ?? '') !== (storageClassNameOf(claim) ?? '')
   )
     return 'storageClassName does not match';
   if ((spec?.volumeAttributesClassName ?? '') !== (claimSpec.volumeAttributesClassName ?? ''))

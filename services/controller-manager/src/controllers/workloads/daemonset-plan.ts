@@ -99,11 +99,11 @@ export function daemonSetState(
       (key) => labels[key] !== undefined && metadata.labels?.[key] === labels[key],
     );
   const isAvailable = (pod: Pod) => availability(pod, set.spec?.minReadySeconds ?? 0, nowMs).available;
-  const byNode = new Map<string, Pod[]>();
+  const podsByNode = new Map<string, Pod[]>();
   for (const pod of cluster.pods) {
     const name = targetOf(pod);
     if (name !== undefined && !(isFinished(pod) && isTerminating(pod)))
-      byNode.set(name, [...(byNode.get(name) ?? []), pod]);
+      podsByNode.set(name, [...(podsByNode.get(name) ?? []), pod]);
   }
   // Creation times are whole seconds. Within a second, the outdated pod is the older one.
   const order = (a: Pod, b: Pod) =>
@@ -113,12 +113,12 @@ export function daemonSetState(
   const nodes: DaemonNode[] = [];
   for (const node of cluster.nodes) {
     const { name } = node.metadata;
-    const pods = byNode.get(name)?.sort(order) ?? [];
-    byNode.delete(name);
+    const pods = podsByNode.get(name)?.sort(order) ?? [];
+    podsByNode.delete(name);
     const { shouldRun, mayStay } = nodeEligibility(template, node);
     if (shouldRun || pods.length > 0) nodes.push({ name, shouldRun, mayStay, pods });
   }
-  const stranded = [...byNode.values()].flat().filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
+  const stranded = [...podsByNode.values()].flat().filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
   return { set, nodes, stranded, isUpdated, isAvailable };
 }
 
@@ -178,7 +178,7 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   const availableCount = nodeStates.filter(hasAvailablePod).length;
   const outdated = nodeStates.filter(({ pods }) => pods.length === 1 && !pods.some(isUpdated));
   // Replacing a pod that is not available costs no availability.
-  const choose = (candidates: readonly DaemonNode[], room: number) => [
+  const chooseNodes = (candidates: readonly DaemonNode[], room: number) => [
     ...candidates.filter((node) => !hasAvailablePod(node)),
     ...candidates.filter(hasAvailablePod).slice(0, Math.max(0, room)),
   ];
@@ -186,14 +186,14 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
   if (surgeMax === 0) {
     const limit = resolvePercent(rollingUpdate?.maxUnavailable ?? 1, desired, Math.ceil);
     const room = Math.max(limit, Math.min(1, desired)) - (nodeStates.length - availableCount);
-    return { nodesNeedingPod: [], remove: choose(outdated, room).flatMap(({ pods }) => pods) };
+    return { nodesNeedingPod: [], remove: chooseNodes(outdated, room).flatMap(({ pods }) => pods) };
   }
   const surging = nodeStates.filter(({ pods }) => pods.length > 1).length;
   const eligible = outdated.filter(({ shouldRun }) => shouldRun);
   const misplaced = outdated.filter(({ shouldRun }) => !shouldRun);
   return {
-    nodesNeedingPod: choose(eligible, surgeMax - surging).map(({ name }) => name),
-    remove: choose(misplaced, availableCount - desired).flatMap(({ pods }) => pods),
+    nodesNeedingPod: chooseNodes(eligible, surgeMax - surging).map(({ name }) => name),
+    remove: chooseNodes(misplaced, availableCount - desired).flatMap(({ pods }) => pods),
   };
 }
 

@@ -13,7 +13,7 @@ const total = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) =>
  * A ReplicaSet's available pods, capped at `spec.replicas`, because the status of a ReplicaSet that has just
  * shrunk still counts the removed pods.
  */
-const available = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
+const availableCountOf = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
 
 /** Returns the sizes that the ReplicaSets should have now, which are the next steps of a rollout. Pure. */
 export function planRollout(
@@ -51,12 +51,12 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: read
       return { ...set, spec: { ...set.spec, replicas } };
     });
   };
-  const cleaned = shrink(
+  const trimmedSets = shrink(
     oldSets,
-    total(oldSets) + available(currentSet) - minAvailable,
-    (set) => sizeOf(set) - available(set),
+    total(oldSets) + availableCountOf(currentSet) - minAvailable,
+    (set) => sizeOf(set) - availableCountOf(set),
   );
-  shrink(cleaned, oldSets.reduce((sum, set) => sum + available(set), available(currentSet)) - minAvailable, sizeOf);
+  shrink(trimmedSets, oldSets.reduce((sum, set) => sum + availableCountOf(set), availableCountOf(currentSet)) - minAvailable, sizeOf);
   return steps;
 }
 
@@ -90,20 +90,20 @@ export function scaleProportionally(
       .filter((set) => set.metadata.uid !== currentSet.metadata.uid)
       .map((set) => ({ set, replicas: 0 }));
   if (deployment.spec?.strategy?.type === 'Recreate') return [];
-  const allowed = desired > 0 ? desired + surgeOf(deployment) : 0;
-  const totalDelta = allowed - total(used);
+  const allowedTotal = desired > 0 ? desired + surgeOf(deployment) : 0;
+  const totalDelta = allowedTotal - total(used);
   // When growing, prefer larger, then newer sets. When shrinking, prefer larger, then older ones.
   const tie = totalDelta > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
   const sorted = [...used].sort((a, b) => sizeOf(b) - sizeOf(a) || tie(a, b));
-  let added = 0;
+  let assignedDelta = 0;
   const steps = sorted.map((set) => {
-    const share = totalDelta === added ? 0 : proportion(deployment, set, totalDelta, added);
-    added += share;
+    const share = totalDelta === assignedDelta ? 0 : proportion(deployment, set, totalDelta, assignedDelta);
+    assignedDelta += share;
     return { set, replicas: sizeOf(set) + share };
   });
   return steps.map(({ set, replicas }, index) => ({
     set,
-    replicas: Math.max(0, index === 0 ? replicas + totalDelta - added : replicas),
+    replicas: Math.max(0, index === 0 ? replicas + totalDelta - assignedDelta : replicas),
   }));
 }
 
@@ -111,14 +111,14 @@ export function scaleProportionally(
 function isSaturated(deployment: Deployment, currentSet: ReplicaSet): boolean {
   const desired = deployment.spec?.replicas ?? 1;
   const annotatedReplicas = Number(currentSet.metadata.annotations?.[desiredAnnotation] ?? Number.NaN);
-  return sizeOf(currentSet) === desired && annotatedReplicas === desired && available(currentSet) === desired;
+  return sizeOf(currentSet) === desired && annotatedReplicas === desired && availableCountOf(currentSet) === desired;
 }
 
 /**
  * Returns a set's share of the replicas to add (or to remove, if negative), in proportion to
  * its previous part of the total.
  */
-function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number, added: number): number {
+function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number, assignedDelta: number): number {
   const desired = deployment.spec?.replicas ?? 1;
   const previousMax = Number(set.metadata.annotations?.[maxAnnotation] ?? 0) || (deployment.status?.replicas ?? 0);
   const share =
@@ -127,6 +127,6 @@ function proportion(deployment: Deployment, set: ReplicaSet, totalDelta: number,
       : previousMax === 0
         ? 0
         : Math.round((sizeOf(set) * (desired + surgeOf(deployment))) / previousMax) - sizeOf(set);
-  const remainingDelta = totalDelta - added;
+  const remainingDelta = totalDelta - assignedDelta;
   return totalDelta > 0 ? Math.min(share, remainingDelta) : Math.max(share, remainingDelta);
 }

@@ -20,7 +20,7 @@ import { withProgress } from './deployment-status.js';
 const annotationsPath = '/metadata/annotations';
 
 /** Creates the set for the current template. If that fails, it writes the Deployment's status and throws. */
-export async function createSet(
+export async function createReplicaSet(
   context: ControllerContext,
   deployment: Deployment,
   old: readonly ReplicaSet[],
@@ -125,7 +125,7 @@ function recordScaling(
 }
 
 /** Deletes empty old sets beyond revisionHistoryLimit, oldest first. */
-export async function cleanUp(
+export async function pruneOldReplicaSets(
   context: ControllerContext,
   deployment: Deployment,
   old: readonly ReplicaSet[],

@@ -15,11 +15,11 @@ export interface DeploymentReplicaSets {
 type ConditionState = Pick<DeploymentCondition, 'status' | 'reason' | 'message'>;
 
 const progressing = 'Progressing';
-const completed = 'NewReplicaSetAvailable';
+const completedReason = 'NewReplicaSetAvailable';
 const timedOut = 'ProgressDeadlineExceeded';
 const paused = { status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' };
 const resumed = { status: 'Unknown', reason: 'DeploymentResumed', message: 'Deployment is resumed' };
-const available = {
+const availableCondition = {
   type: 'Available',
   status: 'True',
   reason: 'MinimumReplicasAvailable',
@@ -34,7 +34,7 @@ const unavailable = {
 
 /** A progressDeadlineSeconds of MaxInt32 disables the deadline and the Progressing condition. */
 const hasDeadline = ({ spec }: Deployment): boolean => spec?.progressDeadlineSeconds !== 2 ** 31 - 1;
-const allOf = ({ currentSet, oldSets }: DeploymentReplicaSets): readonly ReplicaSet[] =>
+const allSetsOf = ({ currentSet, oldSets }: DeploymentReplicaSets): readonly ReplicaSet[] =>
   currentSet === undefined ? oldSets : [currentSet, ...oldSets];
 
 function findCondition(status: DeploymentStatus | undefined, type: string): DeploymentCondition | undefined {
@@ -101,8 +101,8 @@ export function withPauseAndStart(
 }
 
 /** Computes the numbers of pods and the condition Available. */
-export function countedStatus(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
-  const allSets = allOf(sets);
+export function statusWithCounts(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
+  const allSets = allSetsOf(sets);
   const sum = (count: (set: ReplicaSet) => number | undefined) =>
     allSets.reduce((total, set) => total + (count(set) ?? 0), 0);
   const availableReplicas = sum(({ status }) => status?.availableReplicas);
@@ -118,16 +118,16 @@ export function countedStatus(deployment: Deployment, sets: DeploymentReplicaSet
     unavailableReplicas: Math.max(0, sum(({ spec }) => spec?.replicas) - availableReplicas),
   };
   const isEnough = availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
-  return ensureCondition(counts, isEnough ? available : unavailable, nowMs);
+  return ensureCondition(counts, isEnough ? availableCondition : unavailable, nowMs);
 }
 
 /**
- * Like countedStatus(), but also computes ReplicaFailure, and Progressing, which `kubectl rollout status`
+ * Like statusWithCounts(), but also computes ReplicaFailure, and Progressing, which `kubectl rollout status`
  * reads.
  */
 export function rolloutStatus(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
-  const status = updateProgressing(deployment, sets.currentSet, countedStatus(deployment, sets, nowMs), nowMs);
-  const failure = allOf(sets)
+  const status = updateProgressing(deployment, sets.currentSet, statusWithCounts(deployment, sets, nowMs), nowMs);
+  const failure = allSetsOf(sets)
     .flatMap((set) => set.status?.conditions ?? [])
     .find(({ type }) => type === 'ReplicaFailure');
   return failure === undefined
@@ -139,15 +139,15 @@ export function rolloutStatus(deployment: Deployment, sets: DeploymentReplicaSet
 function updateProgressing(
   deployment: Deployment,
   current: ReplicaSet | undefined,
-  counted: DeploymentStatus,
+  newStatus: DeploymentStatus,
   nowMs: number,
 ): DeploymentStatus {
-  if (!hasDeadline(deployment)) return withoutCondition(counted, progressing);
+  if (!hasDeadline(deployment)) return withoutCondition(newStatus, progressing);
   if (
-    counted.replicas === counted.updatedReplicas &&
-    findCondition(counted, progressing)?.reason === completed
+    newStatus.replicas === newStatus.updatedReplicas &&
+    findCondition(newStatus, progressing)?.reason === completedReason
   )
-    return counted;
+    return newStatus;
   const { kind, metadata } = current ?? deployment;
   const finding = (status: string, reason: string, text: string) => ({
     type: progressing,
@@ -155,13 +155,13 @@ function updateProgressing(
     reason,
     message: `${kind} "${metadata.name}" ${text}.`,
   });
-  if (isComplete(deployment, counted))
-    return ensureCondition(counted, finding('True', completed, 'has successfully progressed'), nowMs);
-  if (hasProgressed(deployment.status ?? {}, counted))
-    return renewCondition(counted, finding('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
+  if (isComplete(deployment, newStatus))
+    return ensureCondition(newStatus, finding('True', completedReason, 'has successfully progressed'), nowMs);
+  if (hasProgressed(deployment.status ?? {}, newStatus))
+    return renewCondition(newStatus, finding('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
   if ((deadlineInMs(deployment, nowMs) ?? 0) < 0)
-    return ensureCondition(counted, finding('False', timedOut, 'has timed out progressing'), nowMs);
-  return counted;
+    return ensureCondition(newStatus, finding('False', timedOut, 'has timed out progressing'), nowMs);
+  return newStatus;
 }
 
 function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus): boolean {
@@ -175,7 +175,7 @@ function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus)
 /** Returns the time until the rollout counts as stuck, or undefined if no deadline is running. */
 export function deadlineInMs({ spec, status }: Deployment, nowMs: number): number | undefined {
   const { reason, lastUpdateTime } = findCondition(status, progressing) ?? {};
-  if (lastUpdateTime === undefined || reason === completed || reason === timedOut) return undefined;
+  if (lastUpdateTime === undefined || reason === completedReason || reason === timedOut) return undefined;
   return Date.parse(lastUpdateTime) + (spec?.progressDeadlineSeconds ?? 600) * 1000 - nowMs;
 }
 

@@ -16,9 +16,9 @@ import { isFinished } from '../../pods.js';
 import { currentSetOf, revisedMetadata } from './deployment-revisions.js';
 import { planRollback } from './deployment-rollback.js';
 import { isScaling, planRollout, scaleProportionally } from './deployment-rollout.js';
-import { cleanUp, createSet, scale, syncCurrentSet } from './deployment-sets.js';
+import { pruneOldReplicaSets, createReplicaSet, scale, syncCurrentSet } from './deployment-sets.js';
 import {
-  countedStatus,
+  statusWithCounts,
   deadlineInMs,
   isComplete,
   rolloutStatus,
@@ -79,7 +79,7 @@ async function reconcile(
     : {
         ...deployment,
         metadata: revisedMetadata(deployment, sets.currentSet),
-        status: countedStatus(deployment, sets, nowMs),
+        status: statusWithCounts(deployment, sets, nowMs),
       };
   // The revision is written with the status, because changing the annotation through the status subresource
   // does not increase the generation.
@@ -121,7 +121,7 @@ async function syncReplicas(
   const paused = deployment.spec?.paused === true;
   const steps = paused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
   for (const step of steps) await scale(context, deployment, step, callContext);
-  if (paused) await cleanUp(context, deployment, oldSets, callContext);
+  if (paused) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
   return !paused && steps.length === 0;
 }
 
@@ -138,14 +138,14 @@ async function advanceRollout(
   const nowMs = context.world.clock.nowMs();
   const isDraining = deployment.spec?.strategy?.type === 'Recreate' && mayHavePods(context, deployment, oldSets);
   if (currentSet === undefined && !isDraining) {
-    currentSet = await createSet(context, deployment, oldSets, callContext);
+    currentSet = await createReplicaSet(context, deployment, oldSets, callContext);
     const message = `Created new replica set "${currentSet.metadata.name}"`;
     deployment = withProgress(deployment, { status: 'True', reason: 'NewReplicaSetCreated', message }, nowMs);
   }
   for (const step of planRollout(deployment, currentSet, oldSets, isDraining))
     await scale(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
-  if (isComplete(deployment, deployment.status)) await cleanUp(context, deployment, oldSets, callContext);
+  if (isComplete(deployment, deployment.status)) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
   const status = rolloutStatus(deployment, { currentSet, oldSets }, nowMs);
   return { ...deployment, metadata: revisedMetadata(deployment, currentSet), status };
 }

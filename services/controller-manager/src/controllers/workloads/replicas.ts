@@ -111,13 +111,13 @@ class ReplicaManager<T extends Replicated> {
       },
       callContext,
     );
-    const adjusts = settled && set.metadata.deletionTimestamp === undefined;
-    const failure = adjusts ? await this.#manageReplicas(key, set, activePods, callContext) : undefined;
+    const mayScale = settled && set.metadata.deletionTimestamp === undefined;
+    const failure = mayScale ? await this.#manageReplicas(key, set, activePods, callContext) : undefined;
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const nowMs = world.clock.nowMs();
     const availabilities = activePods.map((pod) => availability(pod, minReadySeconds, nowMs));
     const available = availabilities.filter((state) => state.available).length;
-    await this.#writeStatus(set, { activePods, available, failure, adjusts }, callContext);
+    await this.#writeStatus(set, { activePods, available, failure, mayScale }, callContext);
     const availableInMs = availabilities.flatMap((state) => state.inMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
     if (failure !== undefined) throw failure;
@@ -172,13 +172,13 @@ class ReplicaManager<T extends Replicated> {
 
   async #writeStatus(
     set: T,
-    observedState: { activePods: readonly Pod[]; available: number; failure: ApiError | undefined; adjusts: boolean },
+    observedState: { activePods: readonly Pod[]; available: number; failure: ApiError | undefined; mayScale: boolean },
     callContext: CallContext,
   ): Promise<void> {
-    const { activePods, available, failure, adjusts } = observedState;
+    const { activePods, available, failure, mayScale } = observedState;
     const labels = Object.entries(set.spec?.template?.metadata?.labels ?? {});
     const isFullyLabeled = (pod: Pod) => labels.every(([key, value]) => pod.metadata.labels?.[key] === value);
-    const conditions = this.#conditions(set, activePods.length, failure, adjusts);
+    const conditions = this.#computeConditions(set, activePods.length, failure, mayScale);
     const status: ReplicaSetStatus = {
       replicas: activePods.length,
       fullyLabeledReplicas: activePods.filter(isFullyLabeled).length,
@@ -207,10 +207,10 @@ class ReplicaManager<T extends Replicated> {
    * that was not created, which differs each time. Writing each message would trigger another reconciliation
    * immediately, in an endless loop.
    */
-  #conditions(set: T, count: number, failure: ApiError | undefined, adjusts: boolean) {
+  #computeConditions(set: T, count: number, failure: ApiError | undefined, mayScale: boolean) {
     const currentConditions = set.status?.conditions ?? [];
     if (failure === undefined || isNamespaceTerminating(failure))
-      return adjusts ? currentConditions.filter((condition) => condition.type !== 'ReplicaFailure') : currentConditions;
+      return mayScale ? currentConditions.filter((condition) => condition.type !== 'ReplicaFailure') : currentConditions;
     if (isTrue(currentConditions, 'ReplicaFailure')) return currentConditions;
     const reason = count < (set.spec?.replicas ?? 1) ? 'FailedCreate' : 'FailedDelete';
     const failureCondition = { type: 'ReplicaFailure', status: 'True', reason, message: failure.message };

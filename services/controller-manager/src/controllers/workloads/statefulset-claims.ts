@@ -14,7 +14,7 @@ import type { ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';
 import { controllerReference } from '../../owners.js';
 
-export function claimName(set: StatefulSet, template: PersistentVolumeClaim, ordinal: number): string {
+export function claimNameFor(set: StatefulSet, template: PersistentVolumeClaim, ordinal: number): string {
   return `${template.metadata.name}-${set.metadata.name}-${ordinal}`;
 }
 
@@ -25,7 +25,7 @@ function existingClaims(
 ): PersistentVolumeClaim[] {
   const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
   return (set.spec?.volumeClaimTemplates ?? []).flatMap(
-    (template) => claims.get(`${set.metadata.namespace}/${claimName(set, template, ordinal)}`) ?? [],
+    (template) => claims.get(`${set.metadata.namespace}/${claimNameFor(set, template, ordinal)}`) ?? [],
   );
 }
 
@@ -54,7 +54,7 @@ export async function ensureClaims(
   const podName = `${set.metadata.name}-${ordinal}`;
   const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
   for (const template of set.spec?.volumeClaimTemplates ?? []) {
-    const name = claimName(set, template, ordinal);
+    const name = claimNameFor(set, template, ordinal);
     const existingClaim = claims.get(`${namespace}/${name}`);
     if (existingClaim?.metadata.deletionTimestamp !== undefined)
       throw apiError('Conflict', `pvc ${name} is being deleted`);
@@ -107,9 +107,9 @@ async function createClaim(
  * being scaled down owns its PVCs. Otherwise, with `whenDeleted: Delete`, the StatefulSet owns them. In all
  * other cases there is no owner.
  */
-function retentionOwners(set: StatefulSet, pod: Pod | undefined, condemned: boolean): OwnerReference[] {
+function retentionOwners(set: StatefulSet, pod: Pod | undefined, isScaledDown: boolean): OwnerReference[] {
   const { whenDeleted, whenScaled } = set.spec?.persistentVolumeClaimRetentionPolicy ?? {};
-  if (condemned && whenScaled === 'Delete' && pod !== undefined) return [controllerReference(podKind, pod)];
+  if (isScaledDown && whenScaled === 'Delete' && pod !== undefined) return [controllerReference(podKind, pod)];
   return whenDeleted === 'Delete' ? [controllerReference(statefulSetKind, set)] : [];
 }
 
@@ -118,7 +118,7 @@ export async function syncClaimOwners(
   context: ControllerContext,
   set: StatefulSet,
   { pod, ordinal }: { readonly pod: Pod; readonly ordinal: number },
-  condemned: boolean,
+  isScaledDown: boolean,
   callContext: CallContext,
 ): Promise<boolean> {
   const { namespace, uid: setUid } = set.metadata;
@@ -133,7 +133,7 @@ export async function syncClaimOwners(
     // An object has at most one controller, so the policy does not apply to another controller's claim.
     const desiredOwners = otherOwners.some(({ controller }) => controller === true)
       ? []
-      : retentionOwners(set, pod, condemned);
+      : retentionOwners(set, pod, isScaledDown);
     if (deepEqual(managed, desiredOwners)) continue;
     const { name, uid, resourceVersion } = claim.metadata;
     const patch = { metadata: { uid, resourceVersion, ownerReferences: [...otherOwners, ...desiredOwners] } };

@@ -25,26 +25,26 @@ export interface Layout {
   /** One slot per wanted replica, beginning with the start ordinal. */
   readonly slots: readonly Slot[];
   /** Surplus pods, highest ordinal first. They are deleted in this order. */
-  readonly condemned: readonly FilledSlot[];
+  readonly condemnedSlots: readonly FilledSlot[];
 }
 
 export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
   const startOrdinal = set.spec?.ordinals?.start ?? 0;
   const endOrdinal = startOrdinal + (set.spec?.replicas ?? 1);
-  const byOrdinal = new Map<number, Pod>();
+  const podsByOrdinal = new Map<number, Pod>();
   for (const pod of pods) {
     const ordinal = ordinalOf(set, pod.metadata.name);
-    if (ordinal !== undefined) byOrdinal.set(ordinal, pod);
+    if (ordinal !== undefined) podsByOrdinal.set(ordinal, pod);
   }
   const slots = Array.from({ length: endOrdinal - startOrdinal }, (_, offset) => ({
     ordinal: startOrdinal + offset,
-    pod: byOrdinal.get(startOrdinal + offset),
+    pod: podsByOrdinal.get(startOrdinal + offset),
   }));
-  const condemned = [...byOrdinal]
+  const condemnedSlots = [...podsByOrdinal]
     .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= endOrdinal)
     .sort(([a], [b]) => b - a)
     .map(([ordinal, pod]) => ({ ordinal, pod }));
-  return { slots, condemned };
+  return { slots, condemnedSlots };
 }
 
 export type Step =
@@ -75,10 +75,10 @@ export function planStatefulSet(
     else if (isAvailable(set, pod, nowMs)) continue;
     if (ordered) return steps;
   }
-  const firstUnhealthy = [...layout.slots, ...[...layout.condemned].reverse()].find(
+  const firstUnhealthy = [...layout.slots, ...[...layout.condemnedSlots].reverse()].find(
     ({ pod }) => pod !== undefined && !isAvailable(set, pod, nowMs),
   )?.pod;
-  for (const { pod } of layout.condemned) {
+  for (const { pod } of layout.condemnedSlots) {
     if (isTerminating(pod)) {
       if (ordered) return steps;
       continue;

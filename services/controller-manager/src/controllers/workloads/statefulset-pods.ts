@@ -5,7 +5,7 @@ import { podFromTemplate } from '../../common/pod-control.js';
 import { revisionHashLabel } from '../../common/revisions.js';
 import type { ControllerContext } from '../../controller.js';
 import { statefulSetKind } from '../../kinds.js';
-import { claimName, ensureClaims, syncClaimOwners } from './statefulset-claims.js';
+import { claimNameFor, ensureClaims, syncClaimOwners } from './statefulset-claims.js';
 import type { FilledSlot } from './statefulset-plan.js';
 
 const podNameLabel = 'statefulset.kubernetes.io/pod-name';
@@ -21,7 +21,7 @@ export function podOfOrdinal(
   const pod = podFromTemplate(set, statefulSetKind, revision.template, name);
   const claimVolumes = (set.spec?.volumeClaimTemplates ?? []).map((template) => ({
     name: template.metadata.name,
-    persistentVolumeClaim: { claimName: claimName(set, template, ordinal), readOnly: false },
+    persistentVolumeClaim: { claimName: claimNameFor(set, template, ordinal), readOnly: false },
   }));
   const otherVolumes = (pod.spec?.volumes ?? []).filter(
     (volume) => !claimVolumes.some((claim) => claim.name === volume.name),

@@ -137,7 +137,7 @@ async function repair(
     if (set.spec?.podManagementPolicy !== 'Parallel' && !isAvailable(set, pod, nowMs)) return;
     if (pod !== undefined) await repairStatefulPod(context, set, { pod, ordinal }, callContext);
   }
-  for (const slot of layout.condemned) await syncClaimOwners(context, set, slot, true, callContext);
+  for (const slot of layout.condemnedSlots) await syncClaimOwners(context, set, slot, true, callContext);
 }
 
 async function applySteps(
@@ -164,7 +164,7 @@ async function applySteps(
   const deleted = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
   expectations.expect(key, steps.length - deleted.length, deleted, context.world.clock.monotonicMs());
   // Count the pods here: status.currentReplicas may still include a pod that the update has deleted.
-  const currentReplicas = countOfRevision(pods, current.metadata.name);
+  const currentReplicas = countPodsAtRevision(pods, current.metadata.name);
   for (const step of steps) {
     if (step.do === 'delete') {
       await deleteStatefulPod(context, set, step.pod, callContext);
@@ -178,7 +178,7 @@ async function applySteps(
   }
 }
 
-function countOfRevision(pods: readonly Pod[], name: string): number {
+function countPodsAtRevision(pods: readonly Pod[], name: string): number {
   return pods.filter((pod) => !isTerminating(pod) && pod.metadata.labels?.[revisionHashLabel] === name)
     .length;
 }
@@ -194,7 +194,7 @@ async function writeStatus(
   const { replicas = 1, minReadySeconds = 0, updateStrategy } = set.spec ?? {};
   const nowMs = context.world.clock.nowMs();
   const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
-  const updated = countOfRevision(pods, updateRevision);
+  const updated = countPodsAtRevision(pods, updateRevision);
   const mayComplete =
     updateStrategy?.type !== 'OnDelete' || hasFeature(context.world, 'OnDeleteCurrentRevision');
   // The update becomes the current revision when all pods have it and are ready.
@@ -205,7 +205,7 @@ async function writeStatus(
     replicas: pods.length,
     readyReplicas: ready.length,
     availableReplicas: ready.filter((pod) => availability(pod, minReadySeconds, nowMs).available).length,
-    currentReplicas: isUpdateComplete ? updated : countOfRevision(pods, currentRevision),
+    currentReplicas: isUpdateComplete ? updated : countPodsAtRevision(pods, currentRevision),
     updatedReplicas: updated,
     currentRevision: isUpdateComplete ? updateRevision : currentRevision,
     updateRevision,

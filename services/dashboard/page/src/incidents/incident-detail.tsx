@@ -31,7 +31,7 @@ export function IncidentDetail({ id }: { readonly id: string }) {
   );
   if (data !== undefined)
     return (
-      <IncidentReport incident={data} address={id}>
+      <IncidentReport incident={data} routeId={id}>
         <FreshnessBanner freshness={data.freshness} receivedMs={receivedMs} error={error?.message} />
         {data.requestedId === undefined || data.requestedId === data.id ? null : (
           <p class="banner banner-warn">Incident {data.requestedId} was merged into this one.</p>
@@ -53,16 +53,16 @@ export function IncidentDetail({ id }: { readonly id: string }) {
 
 function IncidentReport(props: {
   readonly incident: Incident;
-  readonly address: string;
+  readonly routeId: string;
   readonly children: ComponentChild;
 }) {
-  const { incident, address, children } = props;
+  const { incident, routeId, children } = props;
   const { query } = route.value;
   const showAll = query.has('all');
   const selectedStep = Number(query.get('step'));
   useEffect(() => document.getElementById(`step-${selectedStep}`)?.scrollIntoView({ block: 'nearest' }), [selectedStep]);
   const folded = timelineRows(incident, { all: false });
-  const stepLink = (stepNumber: number) => `${link('/incidents', address)}?${showAll ? 'all=1&' : ''}step=${stepNumber}`;
+  const stepLink = (stepNumber: number) => `${link('/incidents', routeId)}?${showAll ? 'all=1&' : ''}step=${stepNumber}`;
   const rows = showAll ? timelineRows(incident, { all: showAll }) : folded;
   return (
     <article class="story incident">
@@ -94,7 +94,7 @@ function IncidentReport(props: {
         incidentMarkup(incident, rows, {
           step: stepLink,
           selectedStep,
-          beside: linksOf,
+          related: linksOf,
           incident: (id) => link('/incidents', String(id)),
         }),
       )}

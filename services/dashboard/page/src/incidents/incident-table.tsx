@@ -7,7 +7,7 @@ import { FreshnessBanner } from './freshness-banner.js';
 import { useHistoryQuery } from './use-history-query.js';
 
 const refreshMs = 1_500;
-const badges = {
+const badgeClasses = {
   ongoing: 'badge-bad',
   recovered: 'badge-warn',
   resolved: 'badge-good',
@@ -77,7 +77,7 @@ function IncidentRow({ incident }: { readonly incident: IncidentSummary }) {
         )}
       </td>
       <td>
-        <span class={`badge ${badges[state]}`}>{state}</span>
+        <span class={`badge ${badgeClasses[state]}`}>{state}</span>
       </td>
       <td class="number">{recoveryText(incident) ?? '–'}</td>
       <td class="number">{stepCount}</td>

@@ -28,7 +28,7 @@ export default function ChapterGuide() {
       chapterName === undefined ? go('#/course') : turnTo(link('/course', chapterName, String(pageNumber)));
   const foot = (
     <Pager
-      back={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}
+      onBack={page > 1 ? show(name, page - 1) : show(previous?.name, previous?.sections.length)}
       onNext={isLast ? show(following?.name) : show(name, page + 1)}
       nextLabel={!isLast ? 'Next' : following === undefined ? 'All chapters' : 'Next chapter'}
     >
@@ -38,7 +38,7 @@ export default function ChapterGuide() {
   return (
     <Slide
       key={name}
-      above={page > 1 ? chapter.title : undefined}
+      overline={page > 1 ? chapter.title : undefined}
       title={section.title}
       page={page}
       foot={foot}

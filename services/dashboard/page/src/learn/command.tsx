@@ -14,7 +14,7 @@ import {
   tools,
 } from './steps.js';
 
-const actions: Readonly<Record<StepState, string>> = {
+const actionLabels: Readonly<Record<StepState, string>> = {
   open: 'Run',
   running: 'Running…',
   done: '✓ Done',
@@ -37,7 +37,7 @@ export function Command(props: {
 }
 
 function CopyButton({ text }: { readonly text: string }) {
-  const [action, setAction] = useState('Copy');
+  const [actionLabel, setAction] = useState('Copy');
   const copy = async (button: HTMLElement) => {
     if (await copyText(splitComment(text).line)) return setAction('Copied');
     getSelection()?.selectAllChildren(button.querySelector('span') ?? button);
@@ -45,7 +45,7 @@ function CopyButton({ text }: { readonly text: string }) {
   };
   return (
     <button type="button" class="command" onClick={(event) => void copy(event.currentTarget)}>
-      <Label text={text} action={action} />
+      <Label text={text} actionLabel={actionLabel} />
     </button>
   );
 }
@@ -84,7 +84,7 @@ function RunButton({ page, text }: Step) {
         disabled={tools.value === undefined}
         onClick={runCommand}
       >
-        <Label text={text} action={actions[state]} />
+        <Label text={text} actionLabel={actionLabels[state]} />
       </button>
       {latest === undefined || latest.output.length === 0 ? null : (
         <pre class="command-output" ref={output}>
@@ -95,7 +95,7 @@ function RunButton({ page, text }: Step) {
   );
 }
 
-function Label({ text, action }: { readonly text: string; readonly action: string }) {
+function Label({ text, actionLabel }: { readonly text: string; readonly actionLabel: string }) {
   const { line, comment } = splitComment(text);
   return (
     <>
@@ -104,7 +104,7 @@ function Label({ text, action }: { readonly text: string; readonly action: strin
         {comment === '' ? null : <span class="command-comment">{comment}</span>}
       </code>
       <span class="command-action" aria-live="polite">
-        {action}
+        {actionLabel}
       </span>
     </>
   );

@@ -15,8 +15,8 @@ import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
 import { Paragraphs, formatTopicAndLevel, WithCode } from './exercise-text.js';
 import {
-  activity,
-  checking,
+  activityLabel,
+  checkingLabel,
   type ExerciseAction,
   easiestFirst,
   actionError,
@@ -65,16 +65,16 @@ function ExerciseSlide(props: {
   const { exercise } = props;
   useStage(exercise.topic === 'First steps' ? { show: ['pods', 'nodes', 'services'] } : {}, exercise.name);
   return (
-    <Slide key={exercise.name} above={formatTopicAndLevel(exercise)} title={exercise.title} page={0} foot={props.foot}>
+    <Slide key={exercise.name} overline={formatTopicAndLevel(exercise)} title={exercise.title} page={0} foot={props.foot}>
       <blockquote class="callout callout-plain" aria-label="A user reports">
         <Paragraphs text={exercise.symptom} />
       </blockquote>
       {props.children}
-      {activity.value === '' ? null : (
+      {activityLabel.value === '' ? null : (
         <Callout>
           <p class="lab-step lab-running">
             <span class="lab-mark" aria-hidden="true" />
-            {activity.value} {clockSpeed.value === 0 ? '(the cluster is paused)' : '…'}
+            {activityLabel.value} {clockSpeed.value === 0 ? '(the cluster is paused)' : '…'}
           </p>
         </Callout>
       )}
@@ -92,7 +92,7 @@ function ActionButton(props: {
   readonly children: ComponentChildren;
 }) {
   const [, name = ''] = guidePathSegments.value;
-  const act = () => {
+  const runAction = () => {
     // Resume first, because a paused cluster would not respond.
     void tab.value?.resume();
     void perform(props.action, name);
@@ -101,8 +101,8 @@ function ActionButton(props: {
     <button
       type="button"
       class={`button ${props.class ?? ''}`}
-      disabled={props.disabled === true || activity.value !== ''}
-      onClick={act}
+      disabled={props.disabled === true || activityLabel.value !== ''}
+      onClick={runAction}
     >
       {props.children}
     </button>
@@ -172,7 +172,7 @@ function StartedExercise(props: {
       )}
     </>
   );
-  const commands = solution?.map((command, index) => <Command key={index} text={command} />);
+  const solutionCommands = solution?.map((command, index) => <Command key={index} text={command} />);
   if (isRepaired)
     return (
       <ExerciseSlide key="repaired" exercise={exercise} foot={foot}>
@@ -180,7 +180,7 @@ function StartedExercise(props: {
         <h3>Explanation</h3>
         <Paragraphs text={explanation} />
         <h3>One solution</h3>
-        {commands}
+        {solutionCommands}
       </ExerciseSlide>
     );
   return (
@@ -198,11 +198,11 @@ function StartedExercise(props: {
       {solution === undefined ? null : (
         <Callout class="callout-plain exercise-solution">
           <strong>Solution</strong>
-          {commands}
+          {solutionCommands}
           <Paragraphs text={explanation} />
         </Callout>
       )}
-      {check === undefined || activity.value === checking ? null : <CheckResult check={check} />}
+      {check === undefined || activityLabel.value === checkingLabel ? null : <CheckResult check={check} />}
     </ExerciseSlide>
   );
 }

@@ -11,7 +11,7 @@ export function WithCode(props: {
   readonly prose?: (words: string) => ComponentChildren;
 }) {
   const { text, run, prose = (words) => words } = props;
-  const codeOf = (code: string) =>
+  const renderCode = (code: string) =>
     run !== undefined && /^kube(ctl|lab)\s/.test(code) ? (
       <button type="button" class="command-inline" title="Run" onClick={() => run(code)}>
         <code>{code}</code>
@@ -24,7 +24,7 @@ export function WithCode(props: {
       {text
         .replaceAll('\n', ' ')
         .split(/`([^`]+)`/)
-        .map((part, index) => (index % 2 === 0 ? prose(part) : codeOf(part)))}
+        .map((part, index) => (index % 2 === 0 ? prose(part) : renderCode(part)))}
     </>
   );
 }

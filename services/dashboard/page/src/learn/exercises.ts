@@ -19,8 +19,8 @@ const retryMs = 2_000;
 /** The exercise that is set up in the cluster, even if it was started from the command line. */
 export const activeExercise = signal<OpenExercise | undefined>(undefined);
 /** The label of the action in progress, or '' when idle. */
-export const activity = signal('');
-export const checking = 'Checking';
+export const activityLabel = signal('');
+export const checkingLabel = 'Checking';
 /** Why the last action has failed. */
 export const actionError = signal<{ readonly name: string; readonly message: string } | undefined>(undefined);
 
@@ -58,18 +58,18 @@ export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary)
   return needsCommandLine ? 'must be started from the command line' : undefined;
 }
 
-const caller: ExerciseCaller = {
+const exerciseCaller: ExerciseCaller = {
   call: (method, params) => callComponent(engine, method, params),
   stream: latestMessages,
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
   onStep: (step, stepCount) => {
-    activity.value = step === 0 ? 'Cleaning up' : `Breaking the cluster: step ${step} of ${stepCount}`;
+    activityLabel.value = step === 0 ? 'Cleaning up' : `Breaking the cluster: step ${step} of ${stepCount}`;
   },
 };
 
 const actions = {
-  start: { text: 'Breaking the cluster', run: (name: string) => startExercise(caller, { name }) },
-  check: { text: checking, run: () => callComponent(engine, exerciseMethods.check) },
+  start: { text: 'Breaking the cluster', run: (name: string) => startExercise(exerciseCaller, { name }) },
+  check: { text: checkingLabel, run: () => callComponent(engine, exerciseMethods.check) },
   hint: { text: 'Fetching a hint', run: () => callComponent(engine, exerciseMethods.hint) },
   solve: { text: 'Fetching the solution', run: () => callComponent(engine, exerciseMethods.solve) },
   // This stream sends no messages, so next() resolves when the stream closes.
@@ -80,7 +80,7 @@ export type ExerciseAction = keyof typeof actions;
 
 /** Runs an action on the named exercise. The result is published in `activeExercise` or `actionError`. */
 export async function perform(action: ExerciseAction, name: string): Promise<void> {
-  activity.value = actions[action].text;
+  activityLabel.value = actions[action].text;
   actionError.value = undefined;
   try {
     await actions[action].run(name);
@@ -88,7 +88,7 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
     if (!(error instanceof Error)) throw error;
     actionError.value = { name, message: error.message };
   } finally {
-    activity.value = '';
+    activityLabel.value = '';
   }
 }
 
@@ -103,7 +103,7 @@ async function* latestMessages<Message>(method: string, params: object): AsyncGe
     Object.assign(inbox, update);
     wake();
   };
-  const close = follow<Message>(engine, method, params, {
+  const closeStream = follow<Message>(engine, method, params, {
     message: (latest) => receive({ latest }),
     closed: (error) => receive({ end: { error } }),
   });
@@ -119,7 +119,7 @@ async function* latestMessages<Message>(method: string, params: object): AsyncGe
     }
     if (inbox.end.error !== undefined) throw new Error(inbox.end.error);
   } finally {
-    close();
+    closeStream();
   }
 }
 

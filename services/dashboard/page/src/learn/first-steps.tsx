@@ -20,10 +20,10 @@ export default function FirstSteps() {
   const { title = '', blocks = [], stage = {} } = sections[page] ?? {};
   useStage(stage, String(page));
   const isLast = page === sections.length - 1;
-  const turnPageBy = (by: number) => () => turnTo(link('/start', String(page + by)));
+  const turnPageBy = (offset: number) => () => turnTo(link('/start', String(page + offset)));
   const foot = (
     <Pager
-      back={page === 0 ? undefined : turnPageBy(-1)}
+      onBack={page === 0 ? undefined : turnPageBy(-1)}
       onNext={isLast ? () => go('#/course') : turnPageBy(1)}
       nextLabel={isLast ? 'The course' : 'Next'}
     >

@@ -45,7 +45,7 @@ function LabIntro({ lab }: { readonly lab: LabSummary }) {
   const otherLab = runningLab.value;
   const createStartHandler = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
   const foot = (
-    <Pager back={() => go('#/labs')} onNext={createStartHandler(true)} nextLabel="Step by step">
+    <Pager onBack={() => go('#/labs')} onNext={createStartHandler(true)} nextLabel="Step by step">
       <button type="button" class="button button-quiet" disabled={otherLab !== undefined} onClick={createStartHandler(false)}>
         Run all steps
       </button>
@@ -80,9 +80,9 @@ function RunningLab({ run }: { readonly run: LabRun }) {
     void proceed(expected.trim());
     setExpected('');
   };
-  const turn = (by: number) => (slides[page + by] === undefined ? undefined : () => (labPage.value += by));
+  const turn = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labPage.value += offset));
   const foot = (
-    <Pager back={turn(-1)} onNext={isAsking ? submitPrediction : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
+    <Pager onBack={turn(-1)} onNext={isAsking ? submitPrediction : turn(1)} nextLabel={isAsking ? 'Continue' : 'Next'}>
       <button type="button" class="button button-quiet" onClick={stopLab}>
         {run.result === undefined ? 'Stop the lab' : 'Start over'}
       </button>
@@ -138,16 +138,16 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
         <LabSteps stepNumbers={slide.steps} run={run} />
       </>
     );
-  const { explain, ask, answer, look = [] } = slide.lesson;
+  const { explain, ask: question, answer, look = [] } = slide.lesson;
   if (slide.kind === 'question')
     return (
       <>
         <p>
           <LabText text={explain} />
         </p>
-        {ask === undefined ? null : (
+        {question === undefined ? null : (
           <p class="callout lab-question">
-            <WithCode text={ask} />
+            <WithCode text={question} />
           </p>
         )}
       </>

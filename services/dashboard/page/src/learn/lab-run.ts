@@ -45,7 +45,7 @@ function fail(error: string): void {
   updateRun((run) => (run.result === undefined ? { ...run, result: 'failed', error } : run));
 }
 
-function abandon(error: unknown): void {
+function abortLab(error: unknown): void {
   fail(requestErrorMessage(error));
   endStream();
 }
@@ -54,7 +54,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
   stopLab();
   labRun.value = { lab, steps: new Map(), lessons: [] };
   let isStopped = false;
-  const close = follow<ScenarioEvent>(
+  const closeStream = follow<ScenarioEvent>(
     'chaos-0',
     'scenario.run',
     { lab: lab.name, step: stepwise },
@@ -63,7 +63,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
         if (isStopped) return;
         updateRun((run) => withEvent(run, event));
         if ('loan' in event && event.loan !== undefined)
-          grantTemporarily(grantor, event.loan).catch((error: unknown) => isStopped || abandon(error));
+          grantTemporarily(grantor, event.loan).catch((error: unknown) => isStopped || abortLab(error));
         if ('lesson' in event && labRun.value?.lessons.length === 1) labPage.value = 1;
         if (resumedPage > 0) restorePage();
         if (labRun.value?.result === 'passed') markCompleted('lab', lab.name);
@@ -76,7 +76,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
   );
   endStream = () => {
     isStopped = true;
-    close();
+    closeStream();
   };
 }
 
@@ -101,7 +101,7 @@ export async function proceed(expected: string): Promise<void> {
   try {
     await callComponent('chaos-0', 'scenario.proceed');
   } catch (error) {
-    abandon(error);
+    abortLab(error);
   }
 }
 

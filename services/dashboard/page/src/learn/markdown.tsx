@@ -1,4 +1,4 @@
-import { courseLink } from '@kubelab/chaos';
+import { parseCourseLink } from '@kubelab/chaos';
 import type { Token, Tokens } from 'marked';
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useState } from 'preact/hooks';
@@ -116,7 +116,7 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
 
 function Link({ href, children }: { readonly href: string; readonly children: string }) {
   const findChapter = useContext(LinkedChapters);
-  const target = courseLink(href);
+  const target = parseCourseLink(href);
   if (target.to === 'file')
     return (
       <>

@@ -3,18 +3,18 @@ import { storedList } from '../ui/stored.js';
 /** The learner's progress, stored in localStorage. */
 type ProgressKind = 'lab' | 'chapter' | 'exercise';
 
-const achievementsMax = 2_000;
-const completed = storedList(localStorage, 'kubelab-progress');
+const completedItemsMax = 2_000;
+const completedItems = storedList(localStorage, 'kubelab-progress');
 
 export function isCompleted(kind: ProgressKind, name: string): boolean {
-  return completed.value.includes(`${kind}/${name}`);
+  return completedItems.value.includes(`${kind}/${name}`);
 }
 
 export function markCompleted(kind: ProgressKind, name: string): void {
   if (!isCompleted(kind, name))
-    completed.value = [...completed.value, `${kind}/${name}`].slice(-achievementsMax);
+    completedItems.value = [...completedItems.value, `${kind}/${name}`].slice(-completedItemsMax);
 }
 
 export function resetProgress(kind: ProgressKind): void {
-  completed.value = completed.value.filter((entry) => !entry.startsWith(`${kind}/`));
+  completedItems.value = completedItems.value.filter((entry) => !entry.startsWith(`${kind}/`));
 }

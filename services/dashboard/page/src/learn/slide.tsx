@@ -7,7 +7,7 @@ import { pendingSteps } from './steps.js';
 export function Slide(props: {
   readonly title: string;
   /** A small line above the title. */
-  readonly above?: string | undefined;
+  readonly overline?: string | undefined;
   /** The text scrolls back to the top when this changes. */
   readonly page: number;
   readonly children: ComponentChildren;
@@ -18,7 +18,7 @@ export function Slide(props: {
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys. */}
       <article class="slide prose" key={props.page} tabIndex={0}>
         <h2>
-          {props.above === undefined ? null : <span class="slide-above">{props.above}</span>}
+          {props.overline === undefined ? null : <span class="slide-above">{props.overline}</span>}
           {props.title}
         </h2>
         {props.children}
@@ -44,21 +44,21 @@ export function PageIndicator({ page, pages }: { readonly page: number; readonly
  * send.
  */
 export function Pager(props: {
-  readonly back: (() => void) | undefined;
+  readonly onBack: (() => void) | undefined;
   readonly onNext: (() => void) | undefined;
   readonly nextLabel?: string;
   readonly children?: ComponentChildren;
 }) {
-  const { back, onNext, nextLabel = 'Next' } = props;
-  useKeys({ ArrowLeft: back, PageUp: back, ArrowRight: onNext, PageDown: onNext });
+  const { onBack, onNext, nextLabel = 'Next' } = props;
+  useKeys({ ArrowLeft: onBack, PageUp: onBack, ArrowRight: onNext, PageDown: onNext });
   return (
     <>
       <button
         type="button"
         class="button"
         title="Left arrow or Page Up"
-        disabled={back === undefined}
-        onClick={back}
+        disabled={onBack === undefined}
+        onClick={onBack}
       >
         <span aria-hidden="true">←</span> Back
       </button>
@@ -81,12 +81,12 @@ export function Pager(props: {
  * it.
  */
 export function Callout(props: { readonly class?: string; readonly children: ComponentChildren }) {
-  const box = useRef<HTMLDivElement>(null);
+  const boxRef = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    box.current?.scrollIntoView({ block: 'nearest' });
+    boxRef.current?.scrollIntoView({ block: 'nearest' });
   }, []);
   return (
-    <div class={`callout ${props.class ?? ''}`} role="status" ref={box}>
+    <div class={`callout ${props.class ?? ''}`} role="status" ref={boxRef}>
       {props.children}
     </div>
   );

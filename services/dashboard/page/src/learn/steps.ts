@@ -33,14 +33,14 @@ export const clickedSteps = new Set<Step>();
  * Each entry ties a command of the transcript to its step, because several steps may have the same command
  * line.
  */
-const attempts = storedList(sessionStorage, 'kubelab-steps');
+const attemptKeys = storedList(sessionStorage, 'kubelab-steps');
 
 function attemptKey({ page, text }: Step, { id, line }: CommandRun): string {
   return [id, line, page, text].join('\n');
 }
 
 export function runsOf(step: Step): CommandRun[] {
-  return tools.value?.transcript.value.filter((run) => attempts.value.includes(attemptKey(step, run))) ?? [];
+  return tools.value?.transcript.value.filter((run) => attemptKeys.value.includes(attemptKey(step, run))) ?? [];
 }
 
 export function outputOf({ output }: CommandRun): string {
@@ -61,9 +61,9 @@ export const pendingSteps = computed(() => shownSteps.value.filter((step) => sta
 function evaluateRun(step: Step, run: CommandRun): StepState {
   // A watch command runs until it is interrupted, so treat it as successful once it has written to stdout.
   const isWatching = isEndless(run.line) && run.output.some(({ stream }) => stream === 'stdout');
-  const result = { code: isWatching ? 0 : run.code, output: outputOf(run) };
+  const result = { code: isWatching ? 0 : run.exitCode, output: outputOf(run) };
   if (hasExpectedResult(splitComment(step.text).comment, result)) return 'done';
-  return run.code === undefined ? 'running' : 'missed';
+  return run.exitCode === undefined ? 'running' : 'missed';
 }
 
 /**
@@ -74,7 +74,7 @@ export function registerTools(offered: Tools): () => void {
   tools.value = offered;
   let lastId = offered.transcript.peek().at(-1)?.id ?? -1;
   // Drop attempts that a cluster rewind has undone, because new commands will reuse their IDs.
-  attempts.value = attempts.value.filter((attempt) => Number.parseInt(attempt, 10) <= lastId);
+  attemptKeys.value = attemptKeys.value.filter((attempt) => Number.parseInt(attempt, 10) <= lastId);
   const unsubscribe = offered.transcript.subscribe((runs) => {
     const run = runs.at(-1);
     if (run === undefined || run.id <= lastId) return;
@@ -83,7 +83,7 @@ export function registerTools(offered: Tools): () => void {
     const step = candidates.find(({ text }) => splitComment(text).line === run.line);
     if (step === undefined) return;
     clickedSteps.delete(step);
-    attempts.value = [...attempts.value, attemptKey(step, run)].slice(-commandsMax);
+    attemptKeys.value = [...attemptKeys.value, attemptKey(step, run)].slice(-commandsMax);
   });
   return () => {
     unsubscribe();

@@ -3,7 +3,7 @@ import { quorumAt } from '../model/quorum.js';
 import { nowMs } from '../objects/clock.js';
 import { tab } from '../tab/tab.js';
 import { Banner } from '../ui/banner.js';
-import { connection, statesAtMs } from './live.js';
+import { socketState, statesAtMs } from './live.js';
 import { memberStates, raftChanges, raftHistory, raftNowMs } from './raft/history.js';
 
 /** Component states older than this count as stale. The server normally sends them every second. */
@@ -12,7 +12,7 @@ const outdatedMs = 10_000;
 /** A banner above every view that warns when etcd has lost quorum or the dashboard's data is stale. */
 export function ClusterBanner() {
   const ageMs = nowMs.value - (statesAtMs ?? nowMs.value);
-  const isClosed = connection.value === 'closed';
+  const isClosed = socketState.value === 'closed';
   if (tab.value === undefined && statesAtMs !== undefined && (isClosed || ageMs > outdatedMs))
     return (
       <Banner
@@ -26,20 +26,20 @@ export function ClusterBanner() {
   void raftChanges.value;
   const members = memberStates.value;
   const { state, voters, needed, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
-  const absent = members
+  const outageDescriptions = members
     .filter(
       (member) => missingVoters.includes(member.name) && (member.state === 'down' || member.state === 'silent'),
     )
     .map((member) => `${member.name} is ${member.state === 'down' ? 'down' : 'not responding'}`);
-  if (state === 'unknown' && absent.length > 0 && absent.length === voters)
+  if (state === 'unknown' && outageDescriptions.length > 0 && outageDescriptions.length === voters)
     return (
       <Banner tone="warn" title="Quorum unknown.">
-        {absent.join(', ')}.
+        {outageDescriptions.join(', ')}.
       </Banner>
     );
   if (state !== 'lost') return null;
   const reasons =
-    voters - absent.length < needed ? absent : [...absent, 'the running members cannot elect a leader'];
+    voters - outageDescriptions.length < needed ? outageDescriptions : [...outageDescriptions, 'the running members cannot elect a leader'];
   return (
     <Banner tone="bad" title="Quorum lost.">
       etcd needs {needed} of {voters} members to accept writes: {reasons.join(', ')}.

@@ -49,5 +49,5 @@ export function addConnections(reported: readonly Connection[]): void {
 
 /** Returns the new connections per second of each Service. */
 export function connectionRates(): Map<string, number> {
-  return new Map(rates.list(clusterNowMs()).map(({ b, perSecond }) => [b, perSecond]));
+  return new Map(rates.list(clusterNowMs()).map(({ b: service, perSecond }) => [service, perSecond]));
 }

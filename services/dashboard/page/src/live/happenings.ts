@@ -11,17 +11,17 @@ import { components, onRaft } from './live.js';
  */
 export const activityEntries = signal<readonly ActivityEntry[]>([]);
 
-let activity = new ActivityLog();
+let activityLog = new ActivityLog();
 
-export function updateActivity(applyChange: (activity: ActivityLog) => void): void {
-  applyChange(activity);
-  activityEntries.value = activity.entries;
+export function updateActivity(applyChange: (activityLog: ActivityLog) => void): void {
+  applyChange(activityLog);
+  activityEntries.value = activityLog.entries;
 }
 
-components.subscribe((states) => updateActivity((activity) => activity.look(states, clusterNowMs())));
-onRaft(({ members, atMs }) => updateActivity((activity) => activity.raft(members, atMs)));
+components.subscribe((states) => updateActivity((activityLog) => activityLog.look(states, clusterNowMs())));
+onRaft(({ members, atMs }) => updateActivity((activityLog) => activityLog.raft(members, atMs)));
 
 onRewind(() => {
-  activity = new ActivityLog();
+  activityLog = new ActivityLog();
   activityEntries.value = [];
 });

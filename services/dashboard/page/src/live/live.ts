@@ -49,7 +49,7 @@ interface Frame {
 
 const reconnectMs = 1_000;
 
-export const connection = signal<'connecting' | 'open' | 'closed'>('connecting');
+export const socketState = signal<'connecting' | 'open' | 'closed'>('connecting');
 export const components = signal<readonly ComponentState[]>([]);
 /** When the latest states arrived. */
 export let statesAtMs: number | undefined;
@@ -113,13 +113,13 @@ export function startLive(): void {
   socket = newSocket;
   reader = new FlowReader();
   newSocket.addEventListener('open', () => {
-    connection.value = 'open';
+    socketState.value = 'open';
     if (watched !== undefined || wantsContents) sendSubscription();
   });
   newSocket.addEventListener('message', ({ data }: MessageEvent<string>) => handleFrame(JSON.parse(data)));
   newSocket.addEventListener('close', () => {
     socket = undefined;
-    connection.value = 'closed';
+    socketState.value = 'closed';
     setTimeout(startLive, reconnectMs);
   });
 }

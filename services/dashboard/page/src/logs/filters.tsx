@@ -10,7 +10,7 @@ import { grepOf, kindOfSources, type LogViewState, plainTextOf } from './model/a
 import { momentText } from './times.js';
 
 interface Props {
-  readonly address: LogViewState;
+  readonly viewState: LogViewState;
   readonly onChange: (changes: LogViewState) => void;
 }
 
@@ -28,7 +28,7 @@ const podFields = [
 ] as const;
 
 /** Searches for a text ignoring case, or for a regular expression. */
-export function Search({ address: { grep }, onChange }: Props) {
+export function Search({ viewState: { grep }, onChange }: Props) {
   const [wantsPattern, setWantsPattern] = useState(false);
   const plain = wantsPattern ? undefined : plainTextOf(grep);
   const text = plain ?? grep ?? '';
@@ -74,8 +74,8 @@ export function Periods({ onChange }: Pick<Props, 'onChange'>) {
   );
 }
 
-export function Sources({ address, onChange }: Props) {
-  const kind = kindOfSources(address);
+export function Sources({ viewState, onChange }: Props) {
+  const kind = kindOfSources(viewState);
   return (
     <div class="o-bar l-sources">
       {session.value?.operator === true ? (
@@ -88,12 +88,12 @@ export function Sources({ address, onChange }: Props) {
         </fieldset>
       ) : null}
       {kind === 'components' && session.value?.operator === true ? (
-        <ComponentField address={address} onChange={onChange} />
+        <ComponentField viewState={viewState} onChange={onChange} />
       ) : (
         <>
           <NamespaceField
             allowsAll
-            value={address.namespace ?? ''}
+            value={viewState.namespace ?? ''}
             onChange={(namespace) => onChange({ namespace })}
           />
           {podFields.map(([name, label, example]) => (
@@ -101,7 +101,7 @@ export function Sources({ address, onChange }: Props) {
             <label class="o-inline" key={name}>
               <span>{label}</span>
               <DraftInput
-                value={address[name] ?? ''}
+                value={viewState[name] ?? ''}
                 placeholder={example}
                 onChange={(text) => onChange({ [name]: text })}
               />
@@ -109,12 +109,12 @@ export function Sources({ address, onChange }: Props) {
           ))}
         </>
       )}
-      <Conditions address={address} onChange={onChange} />
+      <ConditionBadges viewState={viewState} onChange={onChange} />
     </div>
   );
 }
 
-function ComponentField({ address: { component = '' }, onChange }: Props) {
+function ComponentField({ viewState: { component = '' }, onChange }: Props) {
   const kinds = components.value.map(({ component: kind }) => kind);
   const instances = components.value.map(({ name }) => name);
   const optionNames = [...new Set([...kinds, ...instances, 'supervisor', component])].filter((name) => name !== '');
@@ -138,7 +138,7 @@ function ComponentField({ address: { component = '' }, onChange }: Props) {
 }
 
 /** Shows the filter conditions that have no input field. Clicking a condition removes it. */
-function Conditions({ address: { container, node, traceId, sinceMs, untilMs }, onChange }: Props) {
+function ConditionBadges({ viewState: { container, node, traceId, sinceMs, untilMs }, onChange }: Props) {
   const conditions = {
     container: container && `Container ${container}`,
     node: node && `Node ${node}`,

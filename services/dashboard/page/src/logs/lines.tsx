@@ -7,7 +7,7 @@ import { podLink } from '../objects/places.js';
 import { link } from '../router.js';
 import { session } from '../session.js';
 import { useSize } from '../ui/use-size.js';
-import { changed, type LogViewState, logsLink, plainTextOf } from './model/address.js';
+import { applyViewChanges, type LogViewState, logsLink, plainTextOf } from './model/address.js';
 import { formatLogLine, type LogRows } from './model/rows.js';
 
 /** The height of `.o-log-line`. */
@@ -25,22 +25,22 @@ const sourceNameOf = ({ component, namespace, pod }: LogLine) => component ?? `$
  * A virtualized list of log lines. The list stays scrolled to the newest line unless the user has scrolled
  * up.
  */
-export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly address: LogViewState }) {
-  const { rows, firstNumber, address } = props;
-  const box = useRef<HTMLDivElement>(null);
-  const { height } = useSize(box);
+export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly viewState: LogViewState }) {
+  const { rows, firstNumber, viewState } = props;
+  const listRef = useRef<HTMLDivElement>(null);
+  const { height } = useSize(listRef);
   const drawn = useRef({ firstNumber, top: 0, isAtEnd: true });
   const [top, setTop] = useState(Number.POSITIVE_INFINITY);
   const [opened, setOpened] = useState<LogLine | undefined>(undefined);
   useLayoutEffect(() => {
-    const element = box.current;
+    const element = listRef.current;
     if (element === null) return;
-    const addedAbove = drawn.current.firstNumber - firstNumber;
+    const rowsAddedAbove = drawn.current.firstNumber - firstNumber;
     // After older lines were loaded, scroll so that the newest of them are visible.
-    const shift = addedAbove * linePixels - (addedAbove > 0 ? height / 2 : 0);
-    const staysAtEnd = drawn.current.isAtEnd && addedAbove <= 0 && opened === undefined;
+    const shift = rowsAddedAbove * linePixels - (rowsAddedAbove > 0 ? height / 2 : 0);
+    const staysAtEnd = drawn.current.isAtEnd && rowsAddedAbove <= 0 && opened === undefined;
     if (staysAtEnd) element.scrollTop = element.scrollHeight;
-    else if (addedAbove !== 0) element.scrollTop = addedAbove > 0 ? shift : drawn.current.top + shift;
+    else if (rowsAddedAbove !== 0) element.scrollTop = rowsAddedAbove > 0 ? shift : drawn.current.top + shift;
     drawn.current = { firstNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
     setTop(element.scrollTop);
   }, [rows, height]);
@@ -55,7 +55,7 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
         aria-live="off"
         // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys.
         tabIndex={0}
-        ref={box}
+        ref={listRef}
         onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
           drawn.current.top = scrollTop;
           drawn.current.isAtEnd = scrollTop + clientHeight >= scrollHeight - linePixels;
@@ -73,7 +73,7 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
                 <Row
                   key={firstNumber + firstRendered + index}
                   line={row.line}
-                  address={address}
+                  viewState={viewState}
                   isOpen={row.line === opened}
                   onOpen={setOpened}
                 />
@@ -89,11 +89,11 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
 
 function Row(props: {
   readonly line: LogLine;
-  readonly address: LogViewState;
+  readonly viewState: LogViewState;
   readonly isOpen: boolean;
   readonly onOpen: (line: LogLine | undefined) => void;
 }) {
-  const { line, address, isOpen } = props;
+  const { line, viewState, isOpen } = props;
   const { level, text } = formatLogLine(line);
   const preview = text.split('\n', 2).join(' ').slice(0, rowCharactersMax);
   return (
@@ -109,10 +109,10 @@ function Row(props: {
       </button>{' '}
       <a
         class="l-source"
-        href={logsLink(changed(address, sourceOf(line)))}
+        href={logsLink(applyViewChanges(viewState, sourceOf(line)))}
         title={`Only lines of ${sourceNameOf(line)}`}
       >
-        {line.component ?? (address.pod === undefined ? line.pod : line.container)}
+        {line.component ?? (viewState.pod === undefined ? line.pod : line.container)}
       </a>{' '}
       {line.traceId === undefined ? null : (
         <a class="l-trace" href={traceLink(line.traceId)} title="Show the trace">
@@ -121,7 +121,7 @@ function Row(props: {
       )}
       <span class="l-text">
         {level === 'warn' || level === 'error' ? `${level}: ` : ''}
-        {splitAtMatches(preview, plainTextOf(address.grep) ?? '').map((piece, index) =>
+        {splitAtMatches(preview, plainTextOf(viewState.grep) ?? '').map((piece, index) =>
           index % 2 === 1 ? <mark key={index}>{piece}</mark> : piece,
         )}
         {preview.length < text.length ? ' …' : ''}

@@ -10,7 +10,7 @@ import { Notice } from '../ui/notice.js';
 import { Periods, Search, Sources } from './filters.js';
 import { Histogram } from './histogram.js';
 import { LogLineList } from './lines.js';
-import { changed, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
+import { applyViewChanges, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
 import { useLog } from './use-log.js';
 
 const followsLog = ({ paused, untilMs }: LogViewState) => paused === undefined && untilMs === undefined;
@@ -20,41 +20,41 @@ const followsLog = ({ paused, untilMs }: LogViewState) => paused === undefined &
  * location.hash instead of the route, because two changes may happen before the view is redrawn.
  */
 function updateViewState(changes: LogViewState): void {
-  go(logsLink(changed(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
+  go(logsLink(applyViewChanges(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
 }
 
 /** Serves `#/logs`: the pod and component logs that the history service has stored. */
 export default function LogsView() {
-  const address = parseLogViewState(route.value.query);
+  const viewState = parseLogViewState(route.value.query);
   return (
     <div class="l-view">
       <header class="view-head">
         <h1>Logs</h1>
-        <CollapsibleFilters values={Object.values(address)}>
-          <Search address={address} onChange={updateViewState} />
+        <CollapsibleFilters values={Object.values(viewState)}>
+          <Search viewState={viewState} onChange={updateViewState} />
           <span class="spacer" />
           <Periods onChange={updateViewState} />
           <label class="o-inline o-check">
             <input
               type="checkbox"
-              checked={followsLog(address)}
+              checked={followsLog(viewState)}
               onChange={({ currentTarget: { checked } }) =>
                 updateViewState(checked ? { paused: undefined, untilMs: undefined } : { paused: true })
               }
             />
             <span>Follow</span>
           </label>
-          <Sources address={address} onChange={updateViewState} />
+          <Sources viewState={viewState} onChange={updateViewState} />
         </CollapsibleFilters>
       </header>
-      <Results key={logsLink({ ...address, paused: undefined })} address={address} />
+      <Results key={logsLink({ ...viewState, paused: undefined })} viewState={viewState} />
     </div>
   );
 }
 
-function Results({ address }: { readonly address: LogViewState }) {
-  const { paused: _, ...filter } = address;
-  const { log, histogram, error, readOlder } = useLog(filter, followsLog(address));
+function Results({ viewState }: { readonly viewState: LogViewState }) {
+  const { paused: _, ...filter } = viewState;
+  const { log, histogram, error, readOlder } = useLog(filter, followsLog(viewState));
   const [isReading, setReading] = useState(false);
   if (log === undefined)
     return error === undefined ? <Spinner subject="the logs" /> : <ErrorNotice error={error} subject="The logs" />;
@@ -99,20 +99,20 @@ function Results({ address }: { readonly address: LogViewState }) {
         )}
       </div>
       {log.rows.length === 0 ? (
-        <NoLines address={address} />
+        <NoLines viewState={viewState} />
       ) : (
-        <LogLineList rows={log.rows} firstNumber={log.firstNumber} address={address} />
+        <LogLineList rows={log.rows} firstNumber={log.firstNumber} viewState={viewState} />
       )}
     </>
   );
 }
 
-function NoLines({ address }: { readonly address: LogViewState }) {
-  const allTimesLink = logsLink({ ...address, sinceMs: undefined, untilMs: undefined });
+function NoLines({ viewState }: { readonly viewState: LogViewState }) {
+  const allTimesLink = logsLink({ ...viewState, sinceMs: undefined, untilMs: undefined });
   return (
     <Notice title="No line matches">
-      {followsLog(address) ? <p>New lines appear here.</p> : null}
-      {kindOfSources(address) !== 'pods' && address.grep?.includes('=') ? (
+      {followsLog(viewState) ? <p>New lines appear here.</p> : null}
+      {kindOfSources(viewState) !== 'pods' && viewState.grep?.includes('=') ? (
         <p>
           Components write JSON, so search for <code>"name":"value"</code> instead of <code>name=value</code>.
         </p>
@@ -122,7 +122,7 @@ function NoLines({ address }: { readonly address: LogViewState }) {
           You see only the pods whose <code>pods/log</code> you may read.
         </p>
       )}
-      {allTimesLink === logsLink(address) ? (
+      {allTimesLink === logsLink(viewState) ? (
         <a href="#/logs">Show all lines</a>
       ) : (
         <a href={allTimesLink}>Search all times</a>

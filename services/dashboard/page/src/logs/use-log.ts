@@ -23,7 +23,7 @@ export function useLog(filter: LogFilter, follows: boolean) {
   const isFollowing = useRef(follows);
   isFollowing.current = follows;
   const draw = () => setVersion((version) => version + 1);
-  const attempt = async (work: () => Promise<void>): Promise<Error | undefined> => {
+  const runAndRecordError = async (work: () => Promise<void>): Promise<Error | undefined> => {
     const failure = await work().then(
       () => undefined,
       (cause: unknown) => (cause instanceof Error ? cause : new Error(String(cause))),
@@ -31,7 +31,7 @@ export function useLog(filter: LogFilter, follows: boolean) {
     if (!unmounted.signal.aborted) setError(failure);
     return failure;
   };
-  const catchUp = async () => {
+  const loadNewData = async () => {
     if (reader.log === undefined) await reader.readFirst().then(draw);
     if (reader.histogram === undefined) await reader.readHistogram(clusterNowMs()).then(draw);
     else if (await reader.readNewer()) draw();
@@ -40,7 +40,7 @@ export function useLog(filter: LogFilter, follows: boolean) {
     let hasPermanentError = false;
     const stop = poll(async () => {
       if (hasPermanentError || (reader.histogram !== undefined && !isFollowing.current)) return;
-      const failure = await attempt(catchUp);
+      const failure = await runAndRecordError(loadNewData);
       hasPermanentError = failure instanceof ApiError && [400, 401, 403].includes(failure.code);
     }, pollMs);
     return () => {
@@ -48,6 +48,6 @@ export function useLog(filter: LogFilter, follows: boolean) {
       unmounted.abort();
     };
   }, []);
-  const readOlder = () => attempt(() => reader.readOlder().then(draw));
+  const readOlder = () => runAndRecordError(() => reader.readOlder().then(draw));
   return { log: reader.log, histogram: reader.histogram, error, readOlder };
 }

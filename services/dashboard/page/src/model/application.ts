@@ -95,7 +95,7 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
   const isShown = (header: RowHeader) => shows(show, partsOfHeader(header));
   const system: readonly string[] = Object.values(systemServices);
   const ingresses = application.ingresses.map((ingress): RowHeader => ({ kind: 'ingress', ...ingress }));
-  const byLabel = indexByLabelValue(application.pods);
+  const podsByLabelValue = indexByLabelValue(application.pods);
   const services = application.services
     .filter(({ key }) => !system.includes(key))
     .map(
@@ -103,7 +103,7 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
         kind: 'service',
         key: service.key,
         ...(service.selector.length > 0
-          ? { pods: selectedPods(service, byLabel) }
+          ? { pods: selectedPods(service, podsByLabelValue) }
           : endpointsOf(service, application)),
       }),
     );
@@ -128,21 +128,21 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
  * Indexes pods by the values of their labels, so that matching a Service selector does not scan every pod.
  */
 function indexByLabelValue(pods: readonly PodCell[]): Map<string, PodCell[]> {
-  const byLabel = new Map<string, PodCell[]>();
+  const podsByLabelValue = new Map<string, PodCell[]>();
   for (const pod of pods)
     for (const value of Object.values(pod.labels)) {
-      const podsWithValue = byLabel.get(value);
-      if (podsWithValue === undefined) byLabel.set(value, [pod]);
+      const podsWithValue = podsByLabelValue.get(value);
+      if (podsWithValue === undefined) podsByLabelValue.set(value, [pod]);
       else if (podsWithValue.at(-1) !== pod) podsWithValue.push(pod);
     }
-  return byLabel;
+  return podsByLabelValue;
 }
 
 function selectedPods(
   { namespace, selector }: ServiceCard,
-  byLabel: ReadonlyMap<string, readonly PodCell[]>,
+  podsByLabelValue: ReadonlyMap<string, readonly PodCell[]>,
 ): PodCell[] | undefined {
-  const [fewest] = selector.map(([, value]) => byLabel.get(value) ?? []).sort((a, b) => a.length - b.length);
+  const [fewest] = selector.map(([, value]) => podsByLabelValue.get(value) ?? []).sort((a, b) => a.length - b.length);
   return fewest?.filter(
     (pod) => pod.namespace === namespace && selector.every(([name, value]) => pod.labels[name] === value),
   );

@@ -9,10 +9,10 @@ export function arrowheadOf(line: Route): string {
   const previousPoint = line.findLast(({ x, y }) => x !== tip?.x || y !== tip.y);
   if (tip === undefined || previousPoint === undefined) return '';
   const angle = Math.atan2(tip.y - previousPoint.y, tip.x - previousPoint.x);
-  const corner = (back: number, aside: number) => {
-    const x = tip.x - back * Math.cos(angle) - aside * Math.sin(angle);
-    const y = tip.y - back * Math.sin(angle) + aside * Math.cos(angle);
+  const formatCorner = (backOffset: number, sideOffset: number) => {
+    const x = tip.x - backOffset * Math.cos(angle) - sideOffset * Math.sin(angle);
+    const y = tip.y - backOffset * Math.sin(angle) + sideOffset * Math.cos(angle);
     return `${x.toFixed(1)} ${y.toFixed(1)}`;
   };
-  return `M${corner(0, 0)}L${corner(length, halfWidth)}L${corner(length, -halfWidth)}Z`;
+  return `M${formatCorner(0, 0)}L${formatCorner(length, halfWidth)}L${formatCorner(length, -halfWidth)}Z`;
 }

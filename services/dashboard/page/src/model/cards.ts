@@ -46,7 +46,7 @@ const unavailableStates: Readonly<Record<string, CardStatus>> = {
 };
 
 /** `state` is undefined for the clients, and in a recording before a component's first status. */
-export function cardOf(
+export function buildCard(
   name: string,
   report: ComponentReport | undefined,
   members: readonly MemberMoment[],
@@ -65,8 +65,8 @@ function cardStatusOf(
   members: readonly MemberMoment[],
 ): CardStatus {
   if (report === undefined) return { look: 'starting', statusText: 'no status yet' };
-  const absence = unavailableStates[report.state];
-  if (absence !== undefined) return absence;
+  const unavailableStatus = unavailableStates[report.state];
+  if (unavailableStatus !== undefined) return unavailableStatus;
   // A component has a role once it has started.
   if (report.role === '' && !report.ready) return { look: 'starting', statusText: 'starting' };
   const description = parseInstanceName(name)?.description;

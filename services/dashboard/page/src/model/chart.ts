@@ -40,7 +40,7 @@ export function shapeOf({ headers, pods }: Row, machineOf: MachineOf, hasContain
   return { heads: headers.length, counts: podsPerMachine, containers: containersMax };
 }
 
-export function chartOf(
+export function buildChart(
   layout: Layout,
   rows: readonly Row[],
   machineOf: MachineOf,

@@ -62,13 +62,13 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   };
   for (const hop of hops) {
     const hopStop =
-      hop.role === 'ingress' ? findHeaderStop(chart, 'ingress', hop.ingress) : cardStop(chart, hop.by);
+      hop.role === 'ingress' ? findHeaderStop(chart, 'ingress', hop.ingress) : findCardStop(chart, hop.by);
     stops.push(hopStop);
     if (!hasNextHop(hop) && (hop.role === 'ingress' || !places.has(hop.by))) stops.push(head);
     for (const attempt of hop.attempts) {
       const isLast = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
       const isFailed = attempt.result !== 'connected' || (isLast && isBroken);
-      const end = backendStop(chart, hop, attempt);
+      const end = findBackendStop(chart, hop, attempt);
       // If the pod is no longer drawn, a failed attempt ends at the Service's card, and a successful attempt
       // gets no line.
       if (isFailed) addRoute(end ?? (stops.includes(head) ? undefined : head), true);
@@ -96,15 +96,15 @@ function findHeaderStop({ heads }: Chart, kind: string, key = ''): Stop | undefi
   return box && { kind: 'head', box };
 }
 
-function cardStop({ layout }: Chart, name: string): Stop | undefined {
+function findCardStop({ layout }: Chart, name: string): Stop | undefined {
   const box = layout.places.get(name);
   if (box?.zone !== 'machine') return undefined;
   const machine = layout.machines.findLast(({ x, y }) => x < box.x && y < box.y);
   return machine === undefined ? { kind: 'entrance', box } : { kind: 'proxy', box, machine };
 }
 
-function backendStop(chart: Chart, { role, service }: Hop, { name }: Attempt): Stop | undefined {
-  if (role === 'load-balancer') return cardStop(chart, name.replace('node-', 'kube-proxy-'));
+function findBackendStop(chart: Chart, { role, service }: Hop, { name }: Attempt): Stop | undefined {
+  if (role === 'load-balancer') return findCardStop(chart, name.replace('node-', 'kube-proxy-'));
   return podStop(chart, `${service.split('/')[0]}/${name}`);
 }
 
@@ -119,12 +119,12 @@ const laneOver = (machine: Machine) => machine.y - gap / 2;
 function detourAround(machines: readonly Machine[], corners: readonly Point[]): Point[] {
   return corners.flatMap((to, index) => {
     const from = corners[index - 1] ?? to;
-    const crossed = machines.filter(
+    const crossedMachines = machines.filter(
       ({ x, y, width, height }) =>
         y < to.y && to.y < y + height && Math.min(from.x, to.x) < x && x + width < Math.max(from.x, to.x),
     );
-    const [firstCrossed] = crossed;
-    const lastCrossed = crossed.at(-1);
+    const [firstCrossed] = crossedMachines;
+    const lastCrossed = crossedMachines.at(-1);
     if (firstCrossed === undefined || lastCrossed === undefined) return [to];
     const left = firstCrossed.x - gap / 2;
     const right = lastCrossed.x + lastCrossed.width + gap / 2;

@@ -5,7 +5,7 @@ import type { Point } from './routes.js';
  * The size of an etcd member's card in the Raft election diagram and the minimum space around it, in units of
  * the font size.
  */
-const card = { width: 14.4, height: 7 };
+const cardSize = { width: 14.4, height: 7 };
 const spacing = { edge: 0.5, between: 2.4 };
 const fontPixels = { min: 11, max: 22 };
 /** The font size is chosen so that two cards take at most this fraction of the frame's width. */
@@ -21,13 +21,13 @@ export interface ElectionLayout {
 /** Places the members clockwise on an ellipse, so that three members form a triangle. */
 export function electionLayout(memberCount: number, frame: Size): ElectionLayout {
   const rowCount = Math.ceil(memberCount / 2);
-  const heightUnits = rowCount * card.height + (rowCount - 1) * spacing.between + 2 * spacing.edge;
+  const heightUnits = rowCount * cardSize.height + (rowCount - 1) * spacing.between + 2 * spacing.edge;
   const fitting = Math.min(
-    (widthShareMax * frame.width) / (2 * card.width),
+    (widthShareMax * frame.width) / (2 * cardSize.width),
     frame.height / (heightUnits + 4),
   );
   const font = Math.max(fontPixels.min, Math.min(fontPixels.max, Math.floor(fitting)));
-  const size = { width: card.width * font, height: card.height * font };
+  const size = { width: cardSize.width * font, height: cardSize.height * font };
   const height = Math.max(frame.height, heightUnits * font);
   const spread = {
     x: Math.min(frame.width - size.width - 2 * spacing.edge * font, 1.9 * size.width),

@@ -32,7 +32,7 @@ export function rateText(perSecond: number): string {
 }
 
 /** `1 restart`, `2 restarts` */
-export function counted(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 

@@ -14,7 +14,7 @@ const lagMsMax = 3_000;
  * An etcd member that keeps requesting pre-votes this long counts as partitioned. A member that merely lost
  * an election or restarted hears from the leader sooner.
  */
-const cutOffMs = 1_500;
+const partitionedAfterMs = 1_500;
 const replacementsMs = 10_000;
 /** A stop at most this long before a component's removal counts as part of the removal. */
 const removalMs = 10_000;
@@ -48,7 +48,7 @@ export class ActivityLog {
   #term = 0;
   readonly #members = new Map<string, Member>();
   readonly #preVotingSinceMs = new Map<string, number>();
-  readonly #cutOff = new Set<string>();
+  readonly #partitionedMembers = new Set<string>();
   /** The latest line about replaced pods, by the node that lost them. */
   readonly #replacements = new Map<
     string,
@@ -73,8 +73,8 @@ export class ActivityLog {
 
   /** Compares the states of all components with the previous ones. */
   look(snapshots: readonly ComponentSnapshot[], atMs: number): void {
-    if (this.#snapshots.size > 0) this.#compareNames(snapshots, atMs);
-    for (const snapshot of snapshots) this.#compare(this.#snapshots.get(snapshot.name), snapshot);
+    if (this.#snapshots.size > 0) this.#recordMembership(snapshots, atMs);
+    for (const snapshot of snapshots) this.#recordStateChange(this.#snapshots.get(snapshot.name), snapshot);
     this.#snapshots = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]));
     const kindOf = (name: string) => name.replace(/-\d+$/, '');
     this.#findCutOff(atMs);
@@ -169,8 +169,8 @@ export class ActivityLog {
   }
 
   /** Replaces the times at which the dashboard saw changes with those that the components recorded. */
-  correct(steps: readonly IncidentStep[]): void {
-    const corrected = this.#entries.map((happening) => {
+  correctTimes(steps: readonly IncidentStep[]): void {
+    const correctedEntries = this.#entries.map((happening) => {
       const { name, step, atMs } = happening;
       const matchingStep = steps.findLast(
         ({ kind, instance, timeMs }) =>
@@ -178,7 +178,7 @@ export class ActivityLog {
       );
       return matchingStep === undefined ? happening : { ...happening, atMs: matchingStep.timeMs };
     });
-    this.#setEntries(corrected);
+    this.#setEntries(correctedEntries);
   }
 
   #setEntries(entries: readonly ActivityEntry[]): void {
@@ -196,17 +196,17 @@ export class ActivityLog {
       const preVotingMs = this.#preVotingSinceMs.get(name) ?? atMs;
       if (role === 'preCandidate' && hasMajority) {
         this.#preVotingSinceMs.set(name, preVotingMs);
-        if (atMs - preVotingMs < cutOffMs || this.#cutOff.has(name)) continue;
-        this.#cutOff.add(name);
+        if (atMs - preVotingMs < partitionedAfterMs || this.#partitionedMembers.has(name)) continue;
+        this.#partitionedMembers.add(name);
         this.add({ atMs: preVotingMs, name, text: 'is cut off from the leader', tone: 'warn' });
       } else if (followed !== '') {
         this.#preVotingSinceMs.delete(name);
-        if (this.#cutOff.delete(name)) this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
+        if (this.#partitionedMembers.delete(name)) this.add({ atMs, name, text: 'has a leader again', tone: 'good' });
       }
     }
   }
 
-  #compareNames(snapshots: readonly ComponentSnapshot[], atMs: number): void {
+  #recordMembership(snapshots: readonly ComponentSnapshot[], atMs: number): void {
     for (const { name } of snapshots)
       if (!this.#snapshots.has(name))
         this.add({ atMs, name, text: 'was added to the cluster', tone: 'good' });
@@ -216,13 +216,13 @@ export class ActivityLog {
       // The component's stop was part of its removal, not a failure.
       if (outage !== undefined && atMs - outage.atMs < removalMs)
         this.#entries = this.#entries.filter((other) => other !== outage);
-      for (const collection of [this.#outages, this.#members, this.#preVotingSinceMs, this.#cutOff])
+      for (const collection of [this.#outages, this.#members, this.#preVotingSinceMs, this.#partitionedMembers])
         collection.delete(name);
       this.add({ atMs, name, text: 'was removed from the cluster', tone: 'accent' });
     }
   }
 
-  #compare(before: ComponentSnapshot | undefined, after: ComponentSnapshot): void {
+  #recordStateChange(before: ComponentSnapshot | undefined, after: ComponentSnapshot): void {
     const { name, state, sinceMs } = after;
     const outage = this.#outages.get(name);
     if (state === 'down' || state === 'silent') {

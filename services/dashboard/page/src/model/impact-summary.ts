@@ -12,7 +12,7 @@ export function impactSummary({
 }: Pick<Effect, 'noWrites' | 'services'>): string | undefined {
   const formatLabel = (name: string, outages: readonly Interval[]) =>
     outages.some(({ toMs }) => toMs === undefined) ? `${name} (still failing)` : name;
-  const affected = [
+  const affectedLabels = [
     ...(noWrites.length === 0 ? [] : [formatLabel('API writes', noWrites)]),
     ...services
       .slice(0, servicesMax)
@@ -21,5 +21,5 @@ export function impactSummary({
       ),
     ...(services.length > servicesMax ? [`${services.length - servicesMax} more`] : []),
   ];
-  return affected.length === 0 ? undefined : `Affected: ${affected.join(', ')}`;
+  return affectedLabels.length === 0 ? undefined : `Affected: ${affectedLabels.join(', ')}`;
 }

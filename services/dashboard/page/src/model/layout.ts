@@ -70,13 +70,13 @@ const firstRows = { count: 3, scaleMin: 0.8 };
 const largeShareMin = 0.9;
 /** The diagram does not shrink further to fit a short frame. It scrolls instead. */
 const scaleMin = 0.62;
-const compact = { widthMax: 600, scaleMin: 0.35 };
+const compactLimits = { widthMax: 600, scaleMin: 0.35 };
 const phoneWidthMax = 440;
 const scaleStep = 0.02;
 /** The wide layout is preferred if its scale is at least this fraction of the narrow layout's scale. */
 const wideShareMin = 0.85;
 
-const columns: readonly (readonly (readonly [Appearance['zone'], string])[])[] = [
+const sideColumns: readonly (readonly (readonly [Appearance['zone'], string])[])[] = [
   [
     ['clients', 'Entry points'],
     ['controllers', 'Controllers'],
@@ -100,7 +100,7 @@ interface Parts extends MachineContents {
  */
 export function fittedLayout(contents: Contents, frame: Size): { layout: Layout; scale: number } {
   const isCompact =
-    frame.width < compact.widthMax &&
+    frame.width < compactLimits.widthMax &&
     contents.show !== undefined &&
     (contents.rows?.length ?? 0) <= firstRows.count;
   const parts = { ...partsOf(contents), isCompact };
@@ -108,7 +108,7 @@ export function fittedLayout(contents: Contents, frame: Size): { layout: Layout;
     { ...parts, rows: parts.rows?.slice(0, firstRows.count) },
     frame,
     // On a phone, the width already makes the text small, so a tall diagram scrolls.
-    isCompact ? compact.scaleMin : frame.width < phoneWidthMax ? 1 : scaleMin,
+    isCompact ? compactLimits.scaleMin : frame.width < phoneWidthMax ? 1 : scaleMin,
   );
   const minScale = Math.min(firstRowsFit.scale, firstRows.scaleMin);
   const plain = fitToFrame(parts, frame, minScale);
@@ -132,11 +132,11 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
     }
   };
   const maxScale =
-    parts.hasControlPlane || !parts.cardsOf.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
+    parts.hasControlPlane || !parts.cardsByMachine.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
   // On a phone the machines are stacked, because side by side their text would be too small to read.
   const sideBySide = frame.width < phoneWidthMax && !parts.isCompact ? 1 : 2;
   const inOneTier = frame.width / machinesWidth(parts, 3);
-  const best = shrunk(
+  const bestFit = shrunk(
     Math.min(
       maxScale,
       frame.width / widthMin(parts, sideBySide),
@@ -144,8 +144,8 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
     ),
   );
   const wideScale = frame.width / (wideWidthMin(parts) + 1);
-  const prefersWide = wideScale < best.scale && wideScale > Math.max(scaleMin, wideShareMin * best.scale);
-  return prefersWide ? shrunk(wideScale) : best;
+  const prefersWide = wideScale < bestFit.scale && wideScale > Math.max(scaleMin, wideShareMin * bestFit.scale);
+  return prefersWide ? shrunk(wideScale) : bestFit;
 }
 
 /** Machines fill the available space. The layout is taller than `room` if the contents do not fit. */
@@ -156,18 +156,18 @@ function layoutOf(parts: Parts, room: Size): Layout {
   const store = placeEtcdMembers(parts.inZone('store'), width / 2, centreWidth);
   const storeBottom = store.length === 0 ? -margin : bottomOf(store);
   const sideLayout = placeSideColumns(parts, width, margin - 4, isWide);
-  const lanes = parts.sideCards + (isWide ? 0 : [...parts.cardsOf.values()].flat().length);
+  const lanes = parts.sideCards + (isWide ? 0 : [...parts.cardsByMachine.values()].flat().length);
   const busHeight = Math.min(busHeightMax, lanes * busLaneHeight);
   const lowestApiY = bottomOf(sideLayout.places) - cardHeight - margin - busHeight;
   const apiY = Math.max(storeBottom + 40, isWide ? Math.min(storeBottom + 96, lowestApiY) : 0);
-  const apis = placeApiservers(parts.inZone('api'), { middle: width / 2, y: apiY }, centreWidth);
-  const bus = { y: bottomOf([...store, ...apis]) + margin, height: busHeight };
+  const apiserverCards = placeApiservers(parts.inZone('api'), { middle: width / 2, y: apiY }, centreWidth);
+  const bus = { y: bottomOf([...store, ...apiserverCards]) + margin, height: busHeight };
   const sides = isWide ? sideLayout : placeSideColumns(parts, width, bus.y + bus.height, isWide);
   const top = parts.hasControlPlane
     ? Math.max(bus.y + bus.height, bottomOf(sides.places))
     : margin - channelHeight;
   const lower = machineLayout(parts, top, room);
-  const places = [...store, ...apis, ...sides.places, ...lower.places];
+  const places = [...store, ...apiserverCards, ...sides.places, ...lower.places];
   const storeCaption = { text: 'etcd', x: store[0]?.x ?? 0, y: margin - 4 };
   return {
     ...lower,
@@ -193,7 +193,7 @@ function partsOf({
   foreignNodes = [],
 }: Contents): Omit<Parts, 'isCompact'> {
   const visibleNames = [clientName, ...names].filter((name) => shows(show, partsOfComponent(name)));
-  const cardsOf = new Map<string, string[]>();
+  const cardsByMachine = new Map<string, string[]>();
   if (showsNodes(show)) {
     // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
     const ordered = names.toSorted((a, b) => Number(isGuest(a)) - Number(isGuest(b)));
@@ -204,30 +204,30 @@ function partsOf({
       hasOtherNodes ? otherNodes : undefined,
     ]))
       if (machine !== undefined)
-        cardsOf.set(
+        cardsByMachine.set(
           machine,
           visibleNames.filter((name) => homes.get(name) === machine),
         );
   }
-  if (cardsOf.size === 0 && rows?.length) cardsOf.set(noMachine, []);
+  if (cardsByMachine.size === 0 && rows?.length) cardsByMachine.set(noMachine, []);
   const balancer = hasVisitors && visibleNames.includes(balancerName) ? balancerName : undefined;
-  const below = new Set([balancer, ...[...cardsOf.values()].flat()]);
+  const lowerNames = new Set([balancer, ...[...cardsByMachine.values()].flat()]);
   // Without the apiservers, an idle load balancer would be alone in the upper part.
-  const above = visibleNames.filter(
-    (name) => !below.has(name) && (name !== balancerName || shows(show, ['apiserver'])),
+  const upperNames = visibleNames.filter(
+    (name) => !lowerNames.has(name) && (name !== balancerName || shows(show, ['apiserver'])),
   );
-  const zones = above.map((name) =>
+  const zones = upperNames.map((name) =>
     name === clientName ? 'clients' : (parseInstanceName(name)?.description.page.zone ?? 'others'),
   );
   return {
-    cardsOf,
+    cardsByMachine,
     rows,
     hasVisitors,
     balancer,
     hasLargePods: false,
-    inZone: (zone) => above.filter((_name, index) => zones[index] === zone),
+    inZone: (zone) => upperNames.filter((_name, index) => zones[index] === zone),
     sideCards: zones.filter((zone) => zone !== 'store' && zone !== 'api').length,
-    hasControlPlane: above.length > 0,
+    hasControlPlane: upperNames.length > 0,
   };
 }
 
@@ -256,8 +256,8 @@ function stepsOf(cards: number): number {
 
 function centreWidthMin({ inZone }: Parts): number {
   const store = stepsOf(inZone('store').length) * (memberWidth.min + gap);
-  const apis = inZone('api').length;
-  return Math.max(store, stepsOf(apis) * ((apis > inOneRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
+  const apiserverCount = inZone('api').length;
+  return Math.max(store, stepsOf(apiserverCount) * ((apiserverCount > inOneRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
 }
 
 function wideWidthMin(parts: Parts): number {
@@ -311,7 +311,7 @@ function placeSideColumns({ inZone }: Parts, width: number, top: number, isWide:
   const captions: Caption[] = [];
   const cardWidth = isWide ? sideWidth : Math.min(sideWidth + 40, (width - middleRoom) / 2 - margin);
   const inset = isWide ? margin : (width - middleRoom) / 2 - cardWidth;
-  columns.forEach((groups, column) => {
+  sideColumns.forEach((groups, column) => {
     const x = column === 0 ? inset : width - inset - cardWidth;
     const railX = column === 0 ? x + cardWidth + railRoom / 2 : x - railRoom / 2;
     let y = top;

@@ -37,7 +37,7 @@ export interface Band extends Box {
 
 export interface MachineContents {
   /** The components in each machine. */
-  readonly cardsOf: ReadonlyMap<string, readonly string[]>;
+  readonly cardsByMachine: ReadonlyMap<string, readonly string[]>;
   /** Undefined in a recording, which has no pods. */
   readonly rows: readonly RowShape[] | undefined;
   /** Whether the card for external clients is drawn. */
@@ -97,27 +97,27 @@ const machineWidthMin = 2 * (cardWidthMin + padding) + gap;
 
 const gutterOf = ({ rows }: MachineContents) => (rows?.some(({ heads }) => heads > 0) ? gutterWidth : 0);
 
-function widthMinOf({ isCompact, hasLargePods, cardsOf, rows = [] }: MachineContents): number {
+function widthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
   const needsRoom =
     hasLargePods ||
     rows.some(({ containers }) => containers > 0) ||
-    [...cardsOf.values()].some(({ length }) => length > 1);
+    [...cardsByMachine.values()].some(({ length }) => length > 1);
   return isCompact && !needsRoom ? railWidth + podSizes.wide.width + gap : machineWidthMin;
 }
 
 /** Returns the width that the gutter and up to `machinesMax` machines need. */
 export function machinesWidth(contents: MachineContents, machinesMax: number): number {
-  const count = Math.max(1, Math.min(machinesMax, contents.cardsOf.size));
+  const count = Math.max(1, Math.min(machinesMax, contents.cardsByMachine.size));
   return 2 * margin + gutterOf(contents) + count * (widthMinOf(contents) + gap);
 }
 
 /** Lays out the machines in the space below `top`. */
 export function machineLayout(contents: MachineContents, top: number, room: Size): MachineLayout {
-  const { cardsOf, rows, hasVisitors, balancer } = contents;
-  const { left, width, perTier } = columnsOf(contents, room.width);
-  const allMachines = [...cardsOf].map(([name, cards]) => ({ name, cards: cardsInMachine(cards, width) }));
+  const { cardsByMachine, rows, hasVisitors, balancer } = contents;
+  const { left, width, perTier } = layOutColumns(contents, room.width);
+  const allMachines = [...cardsByMachine].map(([name, cards]) => ({ name, cards: placeCards(cards, width) }));
   const tiers = Math.ceil(allMachines.length / perTier);
-  const isBare = cardsOf.has(noMachine);
+  const isBare = cardsByMachine.has(noMachine);
   const spare = rows === undefined || isBare ? 0 : (room.height - margin - top) / tiers - channelHeight;
   const entrance = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
   const visitors = hasVisitors
@@ -131,9 +131,9 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
     const tierNodes = allMachines.slice(tier * perTier, (tier + 1) * perTier);
     const y = (tier === 0 ? top : bottomOf(machines)) + channelHeight;
     const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
-    const belowVisitors = visitors === undefined ? 0 : bottomOf([visitors]) + (isBare ? 24 : 6);
-    const bandsY = Math.max(isBare ? y : y + cardsHeight + titleHeight, belowVisitors);
-    const shapes = bandShapes(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
+    const belowClientsY = visitors === undefined ? 0 : bottomOf([visitors]) + (isBare ? 24 : 6);
+    const bandsY = Math.max(isBare ? y : y + cardsHeight + titleHeight, belowClientsY);
+    const shapes = layOutBands(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
     const bandBottoms = shapes.map((shape) => shape.y + shape.height + (isBare ? 0 : padding));
     const height =
       Math.max(bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
@@ -149,8 +149,8 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
   return { places, machines, bands, visitors };
 }
 
-function columnsOf(contents: MachineContents, roomWidth: number) {
-  const count = Math.max(1, contents.cardsOf.size);
+function layOutColumns(contents: MachineContents, roomWidth: number) {
+  const count = Math.max(1, contents.cardsByMachine.size);
   const widthFrom = (left: number) => roomWidth - left - gutterOf(contents) - margin + gap;
   const fitting = (left: number) =>
     Math.max(1, Math.floor(widthFrom(left) / (widthMinOf(contents) + gap) + 1e-6));
@@ -158,7 +158,7 @@ function columnsOf(contents: MachineContents, roomWidth: number) {
   const left = count <= fitting(margin) ? margin : margin + gap;
   const perTier = Math.ceil(count / Math.ceil(count / fitting(left)));
   const width = widthFrom(left) / perTier - gap;
-  if (!contents.cardsOf.has(noMachine)) return { left, width, perTier };
+  if (!contents.cardsByMachine.has(noMachine)) return { left, width, perTier };
   const lengths = (contents.rows ?? []).map((row) => {
     const pods = row.counts[noMachine] ?? 0;
     const { pod } = podStyleOf(row, { pods, width, isLarge: contents.hasLargePods });
@@ -172,7 +172,7 @@ function columnsOf(contents: MachineContents, roomWidth: number) {
  * Lays out the bands of one tier. The first tier also shows rows without pods. Later tiers show only rows
  * that have pods in that tier.
  */
-function bandShapes(
+function layOutBands(
   { rows = [], hasLargePods }: MachineContents,
   { names, width, y, tier }: { names: readonly string[]; width: number; y: number; tier: number },
 ) {
@@ -241,7 +241,7 @@ export function isGuest(name: string): boolean {
  * Places cards relative to their box, with kube-proxy above the rail. A guest that does not fit next to the
  * others goes below them, where links reach it through the gap between the kube-proxy and the kubelet.
  */
-function cardsInMachine(names: readonly string[], boxWidth: number): Placed[] {
+function placeCards(names: readonly string[], boxWidth: number): Placed[] {
   const innerWidth = boxWidth - 2 * padding;
   const [nodeComponents, guests] = [names.filter((name) => !isGuest(name)).sort(), names.filter(isGuest)];
   const guestsWidth = guests.length * (sideWidth + gap);

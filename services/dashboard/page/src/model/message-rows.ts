@@ -39,12 +39,12 @@ export function filterMessages(messages: readonly ListedMessage[], filter: strin
     .slice(0, rowsMax);
 }
 
-const apiPath = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/ ]+)(?:\/([^/ ]+)(\/\w+)?)?/;
+const apiPathPattern = /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/ ]+)(?:\/([^/ ]+)(\/\w+)?)?/;
 
 /** Shortens a request for a narrow row: `POST pods/binding` and `default/web`. */
 export function formatRow(message: ListedMessage): { readonly title: string; readonly subject: string } {
   const path = subjectOf(message);
-  const [, namespace, resource, name, subresource = ''] = apiPath.exec(path) ?? [];
+  const [, namespace, resource, name, subresource = ''] = apiPathPattern.exec(path) ?? [];
   if (resource === undefined) return { title: message.kind, subject: message.key };
   const [method, ...otherWords] = message.kind.split(' ').filter((word) => word !== path);
   return {

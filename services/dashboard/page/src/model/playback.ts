@@ -16,7 +16,7 @@ export interface TimedNote {
 }
 
 /** The states in which a component responds. */
-const alive: ReadonlySet<string> = new Set(['running', 'starting']);
+const responsiveStates: ReadonlySet<string> = new Set(['running', 'starting']);
 
 type Timed<T> = { readonly t: number; readonly value: T };
 
@@ -51,17 +51,17 @@ export class Playback {
       ({ t, value }) => ({ t, text: value }),
     );
     for (const entry of entries) {
-      const atMs = this.clock(entry.t);
+      const atMs = this.wallClockMs(entry.t);
       if ('raft' in entry) for (const member of entry.raft) this.raft.add(atMs, member.name, member);
       if ('status' in entry)
         for (const { name, state } of entry.status)
-          if (!alive.has(state) && (this.raft.memberNames.includes(name) || name.startsWith('etcd-raft-')))
+          if (!responsiveStates.has(state) && (this.raft.memberNames.includes(name) || name.startsWith('etcd-raft-')))
             this.raft.add(atMs, name, undefined);
     }
     this.lengthMs = Math.max(1, entries.at(-1)?.t ?? 1);
   }
 
-  clock(t: number): number {
+  wallClockMs(t: number): number {
     return this.recording.header.startedAtMs + t;
   }
 
@@ -71,8 +71,8 @@ export class Playback {
 
   /** Returns the etcd leader and the active instances at a wall-clock time. */
   elected(atMs: number): string[] {
-    return this.statesAt(atMs - this.clock(0))
-      .filter(({ role, state }) => alive.has(state) && (role === 'leader' || role === 'active'))
+    return this.statesAt(atMs - this.wallClockMs(0))
+      .filter(({ role, state }) => responsiveStates.has(state) && (role === 'leader' || role === 'active'))
       .map(({ name }) => name);
   }
 

@@ -56,11 +56,11 @@ function curveBetween(a: Box, b: Box): Curve {
 
 function pointOn([start, firstControl, secondControl, end]: Curve, position: number): Point {
   const complement = 1 - position;
-  const along = (axis: 'x' | 'y') =>
+  const coordinateOn = (axis: 'x' | 'y') =>
     complement ** 3 * start[axis] +
     3 * complement * position * (complement * firstControl[axis] + position * secondControl[axis]) +
     position ** 3 * end[axis];
-  return { x: along('x'), y: along('y') };
+  return { x: coordinateOn('x'), y: coordinateOn('y') };
 }
 
 function labelAt({ x, y }: Point): Box {

@@ -33,7 +33,7 @@ const podsOf = ({ client, server }: PodFlow) =>
  * Returns the fault that blocks a flow. A flow that still carries traffic is not shown as cut, even if a
  * fault should block it.
  */
-function cutOf(flow: PodFlow, cuts: readonly PodCut[]): PodCut | undefined {
+function findBlockingFault(flow: PodFlow, cuts: readonly PodCut[]): PodCut | undefined {
   const [client, server] = podsOf(flow);
   if (client === undefined || server === undefined) return undefined;
   if (flow.stalled === 0 && flow.receivedBytesPerSecond > 0) return undefined;
@@ -53,7 +53,7 @@ export function podProblemsOf(
     flows.filter((flow) => flow.stalled < flow.connections && rateOf(flow) > 0).flatMap(podsOf),
   );
   const stalled = flows.filter(
-    (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && cutOf(flow, cuts) === undefined,
+    (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && findBlockingFault(flow, cuts) === undefined,
   );
   const problems = new Map<string, PodProblem>();
   for (const key of [...stalled.flatMap(podsOf), ...unresponsive]) {
@@ -84,7 +84,7 @@ export function podLinksOf(allFlows: readonly PodFlow[], cuts: readonly PodCut[]
     pairs.set(key, { from, to, flows: [...(pairs.get(key)?.flows ?? []), flow] });
   }
   const links = [...pairs].map(([key, { from, to, flows }]) => {
-    const cut = flows.map((flow) => cutOf(flow, cuts)).find((candidate) => candidate !== undefined);
+    const cut = flows.map((flow) => findBlockingFault(flow, cuts)).find((candidate) => candidate !== undefined);
     const bytesPerSecond = flows.reduce((sum, flow) => sum + rateOf(flow), 0);
     return {
       key,

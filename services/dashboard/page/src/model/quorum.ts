@@ -1,5 +1,5 @@
 import type { ComponentReport } from './cards.js';
-import { counted } from './format.js';
+import { pluralize } from './format.js';
 import type { RaftHistory, RaftMoment } from './raft-history.js';
 
 /** Members that can reach each other elect a leader within this time, even after a split vote. */
@@ -18,8 +18,8 @@ export interface Quorum {
 }
 
 /** Adds the members that have never reported: those that are configured, or that others list as voters. */
-export function addUnreportedMembers(moments: readonly RaftMoment[], configured: readonly MemberState[]): RaftMoment[] {
-  const names = new Set([...moments, ...configured].map(({ name }) => name).concat(votersOf(moments)));
+export function addUnreportedMembers(moments: readonly RaftMoment[], configuredMembers: readonly MemberState[]): RaftMoment[] {
+  const names = new Set([...moments, ...configuredMembers].map(({ name }) => name).concat(votersOf(moments)));
   return [...names]
     .sort()
     .map((name) => moments.find((moment) => moment.name === name) ?? { name, status: undefined });
@@ -39,21 +39,21 @@ function votersOf(moments: readonly RaftMoment[]): readonly string[] {
 
 /**
  * Decides whether etcd has a quorum. Missing reports alone do not mean that quorum is lost. That requires a
- * majority known to be down, or responding members that report no leader. `configured` is empty when `atMs`
+ * majority known to be down, or responding members that report no leader. `configuredMembers` is empty when `atMs`
  * is in the past.
  */
-export function quorumAt(history: RaftHistory, atMs: number, configured: readonly MemberState[]): Quorum {
-  const members = addUnreportedMembers(history.membersAt(atMs), configured);
+export function quorumAt(history: RaftHistory, atMs: number, configuredMembers: readonly MemberState[]): Quorum {
+  const members = addUnreportedMembers(history.membersAt(atMs), configuredMembers);
   const statuses = members.flatMap(({ status }) => status ?? []);
   const voters = votersOf(members);
   const needed = Math.floor(voters.length / 2) + 1;
   const missingVoters = voters.filter((voter) => !statuses.some(({ name }) => name === voter));
-  const down = configured.filter(({ name, state }) => state === 'down' && voters.includes(name));
+  const down = configuredMembers.filter(({ name, state }) => state === 'down' && voters.includes(name));
   const learners = statuses.filter(({ role }) => role === 'learner').length;
   const counts = { voters: voters.length, needed, learners, missingVoters };
   if (down.length > 0 && voters.length - down.length < needed) return { state: 'lost', ...counts };
   const hasMajority = voters.length - missingVoters.length >= needed;
-  const isAwaited = configured.some(({ name, state }) => state === 'running' && missingVoters.includes(name));
+  const isAwaited = configuredMembers.some(({ name, state }) => state === 'running' && missingVoters.includes(name));
   if (statuses.length === 0 || (isAwaited && !hasMajority)) return { state: 'unknown', ...counts };
   if (statuses.some(({ leader }) => leader !== ''))
     return { state: hasMajority ? 'held' : 'unknown', ...counts };
@@ -66,6 +66,6 @@ export function quorumAt(history: RaftHistory, atMs: number, configured: readonl
 /** `quorum lost: 1 of 3 voters responding, 2 needed` */
 export function quorumText({ state, voters, needed, learners, missingVoters }: Quorum): string {
   const verdict = state === 'lost' || state === 'unknown' ? `quorum ${state}: ` : '';
-  const responding = `${voters - missingVoters.length} of ${counted(voters, 'voter')} responding`;
-  return `${verdict}${responding}, ${needed} needed${learners === 0 ? '' : `, ${counted(learners, 'learner')}`}`;
+  const responding = `${voters - missingVoters.length} of ${pluralize(voters, 'voter')} responding`;
+  return `${verdict}${responding}, ${needed} needed${learners === 0 ? '' : `, ${pluralize(learners, 'learner')}`}`;
 }

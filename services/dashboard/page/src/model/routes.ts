@@ -45,7 +45,7 @@ export function plannedLinks(names: readonly string[]): Set<string> {
 /** Returns the route from `a` to `b`. */
 export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
   if (rank[a.zone] > rank[b.zone]) return routeOf(b, a, layout).toReversed();
-  if (b.zone === 'store') return betweenMembers(a, b, layout);
+  if (b.zone === 'store') return routeBetweenMembers(a, b, layout);
   if (a.zone === 'store' && b.zone === 'api') return toApiserver(a, b, layout);
   const lane = laneOf(b, layout);
   if (a.zone === 'api' && b.zone !== 'api') {
@@ -90,8 +90,8 @@ function laneOf(card: Placed, layout: Layout): Lane {
     sides.filter(({ x, railX }) => railX > x),
     sides.filter(({ x, railX }) => railX < x),
   ];
-  const below = inZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
-  const allClients = [...leftCards, ...below, ...right.toReversed()];
+  const machineCards = inZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
+  const allClients = [...leftCards, ...machineCards, ...right.toReversed()];
   const positionIn = (cards: readonly Placed[]) =>
     Math.max(0, cards.indexOf(card) + 0.5) / Math.max(1, cards.length);
   const depthIn = (cards: readonly Placed[]) => {
@@ -105,7 +105,7 @@ function laneOf(card: Placed, layout: Layout): Lane {
     isWide && card.zone === 'side'
       ? card.railX + inwards * (railRoom - 8)
       : width / 2 + share * (middleRoom - 12);
-  return { x, y, share, depth: depthIn(below) };
+  return { x, y, share, depth: depthIn(machineCards) };
 }
 
 /** Returns the corners of the route from a card to the bus. */
@@ -138,16 +138,16 @@ function toBus(card: Placed, lane: Lane, layout: Layout): Point[] {
 function fromMachine(card: Placed, lane: Lane, { machines }: Layout): Point[] {
   const channelY = (top: number) => top - channelHeight + 4 + lane.depth * (channelHeight - 6);
   const tops = machines.map(({ y }) => y);
-  const cardChannel = channelY(Math.max(...tops.filter((y) => y < card.y)));
+  const cardChannelY = channelY(Math.max(...tops.filter((y) => y < card.y)));
   const topChannelY = channelY(Math.min(...tops));
   const alongEdge = [
-    { x: edgeX + lane.share * gapLanesWidth, y: cardChannel },
+    { x: edgeX + lane.share * gapLanesWidth, y: cardChannelY },
     { x: edgeX + lane.share * gapLanesWidth, y: topChannelY },
   ];
   return [
     { x: card.railX, y: card.y },
-    { x: card.railX, y: cardChannel },
-    ...(cardChannel === topChannelY ? [] : alongEdge),
+    { x: card.railX, y: cardChannelY },
+    ...(cardChannelY === topChannelY ? [] : alongEdge),
     { x: lane.x, y: topChannelY },
     { x: lane.x, y: lane.y },
   ];
@@ -172,11 +172,11 @@ function fromMember(member: Placed, end: Point, layout: Layout, startX: number):
   const lowest = Math.max(...inZone(layout, 'store').map(({ y, height }) => y + height));
   const start = { x: bottom === lowest ? startX : member.railX, y: lowest };
   const middle = (start.y + end.y) / 2;
-  const descent = curve(start, { x: start.x, y: middle }, { x: end.x, y: middle }, end);
+  const descent = sampleBezier(start, { x: start.x, y: middle }, { x: end.x, y: middle }, end);
   return bottom === lowest ? descent : [{ x: start.x, y: bottom }, ...descent];
 }
 
-function betweenMembers(a: Placed, b: Placed, layout: Layout): Route {
+function routeBetweenMembers(a: Placed, b: Placed, layout: Layout): Route {
   const members = inZone(layout, 'store');
   const [upperY, lowerY] = [Math.min(...members.map(({ y }) => y)), Math.max(...members.map(({ y }) => y))];
   if (upperY !== lowerY) {
@@ -213,12 +213,12 @@ export function rounded(corners: Route): Route {
       const share = Math.min(0.5, cornerRadius / Math.hypot(x - corner.x, y - corner.y));
       return { x: corner.x + (x - corner.x) * share, y: corner.y + (y - corner.y) * share };
     };
-    return curve(towards(before), corner, corner, towards(after), cornerSegments);
+    return sampleBezier(towards(before), corner, corner, towards(after), cornerSegments);
   });
 }
 
 /** Returns the points of a cubic Bézier curve. */
-function curve(start: Point, firstControl: Point, secondControl: Point, end: Point, steps = curveSegments): Route {
+function sampleBezier(start: Point, firstControl: Point, secondControl: Point, end: Point, steps = curveSegments): Route {
   return Array.from({ length: steps + 1 }, (_, index) => {
     const t = index / steps;
     const [a, b, c, d] = [(1 - t) ** 3, 3 * (1 - t) ** 2 * t, 3 * (1 - t) * t ** 2, t ** 3];

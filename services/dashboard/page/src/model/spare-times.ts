@@ -17,8 +17,8 @@ const strideMs = 30_000;
  * user is idle, near the current time.
  */
 export function spareTimes(inputs: readonly InputMark[], nowMs: number): number[] {
-  const actions = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);
-  const [lastMs, previousMs] = new Set(actions.toReversed());
+  const actionTimesMs = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);
+  const [lastMs, previousMs] = new Set(actionTimesMs.toReversed());
   const recentMs = nowMs - (nowMs % strideMs);
   return [lastMs, recentMs - (lastMs ?? 0) >= strideMs ? recentMs : previousMs]
     .filter((timeMs) => timeMs !== undefined)

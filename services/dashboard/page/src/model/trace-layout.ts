@@ -52,14 +52,14 @@ function depthOf({ children }: TraceNode): number {
   return 1 + Math.max(0, ...children.map(depthOf));
 }
 
-/** Returns the rows of the tree, without those below `closed` spans. */
-export function flattenTree(nodes: readonly TraceNode[], closed: ReadonlySet<string>): TraceRow[] {
+/** Returns the rows of the tree, without those below `collapsedIds` spans. */
+export function flattenTree(nodes: readonly TraceNode[], collapsedIds: ReadonlySet<string>): TraceRow[] {
   const rows: TraceRow[] = [];
   const visit = (siblings: readonly TraceNode[], depth: number, guides: readonly boolean[]) => {
     siblings.forEach(({ span, children }, index) => {
       const isLast = index === siblings.length - 1;
       rows.push({ span, depth, hasChildren: children.length > 0, guides, isLast });
-      if (!closed.has(span.spanId)) visit(children, depth + 1, depth === 0 ? [] : [...guides, !isLast]);
+      if (!collapsedIds.has(span.spanId)) visit(children, depth + 1, depth === 0 ? [] : [...guides, !isLast]);
     });
   };
   visit(nodes, 0, []);
@@ -71,7 +71,7 @@ export interface SequenceArrow {
   readonly to: string;
   readonly span: SpanRecord;
   /** The span of the arrow that caused this one, or '' for the first. */
-  readonly cause: string;
+  readonly causeSpanId: string;
 }
 
 /**
@@ -83,13 +83,13 @@ export function sequenceOf(nodes: readonly TimelineNode[]): {
   readonly arrows: SequenceArrow[];
 } {
   const arrows: SequenceArrow[] = [];
-  const visit = (node: TimelineNode, from: string, cause: string) => {
+  const visit = (node: TimelineNode, from: string, causeSpanId: string) => {
     const { span, children, member } = node;
     // A write goes to the store, which then notifies the watchers.
     const to = member ?? span.instance;
     const hasArrow = from !== to || children.length === 0;
-    if (hasArrow) arrows.push({ from, to, span, cause });
-    for (const child of children) visit(child, to, hasArrow ? span.spanId : cause);
+    if (hasArrow) arrows.push({ from, to, span, causeSpanId });
+    for (const child of children) visit(child, to, hasArrow ? span.spanId : causeSpanId);
   };
   for (const node of nodes) visit(node, 'client', '');
   arrows.sort((a, b) => a.span.startMs - b.span.startMs);

@@ -31,18 +31,18 @@ export function trackOf(route: Route): Track {
 }
 
 /**
- * Writes the position after `distance` into `out`, shifted by `aside` to the right of the direction of
+ * Writes the position after `distance` into `out`, shifted by `sideOffset` to the right of the direction of
  * travel. It does not allocate memory, because it is called thousands of times per frame. A reversed position
  * is measured from the end of the track.
  */
 export function moveAlong(
   { points, length }: Track,
-  position: { readonly distance: number; readonly back: boolean; readonly aside: number },
+  position: { readonly distance: number; readonly isReversed: boolean; readonly sideOffset: number },
   out: { x: number; y: number },
 ): void {
   const distance = Math.max(
     0,
-    Math.min(length, position.back ? length - position.distance : position.distance),
+    Math.min(length, position.isReversed ? length - position.distance : position.distance),
   );
   const index = Math.min(points.length - 2, Math.floor(distance / spacing));
   const [from, to] = [points[index], points[index + 1]];
@@ -50,7 +50,7 @@ export function moveAlong(
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const segmentLength = Math.hypot(dx, dy) || 1;
   const remainder = Math.min(segmentLength, distance - index * spacing);
-  const aside = position.back ? -position.aside : position.aside;
-  out.x = from.x + (dx * remainder - dy * aside) / segmentLength;
-  out.y = from.y + (dy * remainder + dx * aside) / segmentLength;
+  const sideOffset = position.isReversed ? -position.sideOffset : position.sideOffset;
+  out.x = from.x + (dx * remainder - dy * sideOffset) / segmentLength;
+  out.y = from.y + (dy * remainder + dx * sideOffset) / segmentLength;
 }

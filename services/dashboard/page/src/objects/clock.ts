@@ -23,15 +23,15 @@ export function later(work: () => void, delayMs: number): () => void {
  */
 export function poll(work: () => Promise<void>, periodMs: number): () => void {
   let isStopped = false;
-  let cancel = () => {};
+  let cancelTimer = () => {};
   const runOnce = async () => {
     if (!document.hidden) await work();
-    if (!isStopped) cancel = later(() => void runOnce(), periodMs);
+    if (!isStopped) cancelTimer = later(() => void runOnce(), periodMs);
   };
   void runOnce();
   return () => {
     isStopped = true;
-    cancel();
+    cancelTimer();
   };
 }
 

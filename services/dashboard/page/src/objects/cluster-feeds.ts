@@ -131,7 +131,7 @@ export function useNodeMetrics(): NodeUsage {
     const refresh = async () => {
       try {
         const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, unmounted.signal);
-        const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, amountsOf(usage)]));
+        const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, parseUsage(usage)]));
         setUse({ byNode, unavailableReason: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
       } catch (error) {
         if (unmounted.signal.aborted) return;
@@ -152,7 +152,7 @@ export function useNodeMetrics(): NodeUsage {
   return use;
 }
 
-function amountsOf(usage: unknown): Amounts {
+function parseUsage(usage: unknown): Amounts {
   const { cpu, memory } = isObject(usage) ? usage : {};
   return { cpu: quantityValue(String(cpu)), memoryBytes: quantityValue(String(memory)) };
 }

@@ -4,7 +4,7 @@ import { json } from '../api.js';
 import { apiState } from './api-health.js';
 import { type Kind, kindsOf } from './model/kinds.js';
 
-const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
+const aggregatedDiscoveryMediaType = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 /** All kinds that can be listed, including custom ones. Undefined until the apiserver has responded. */
 export const kinds = signal<readonly Kind[] | undefined>(undefined);
@@ -13,9 +13,9 @@ export const kindsError = signal('');
 /** Loads the kinds when a view opens, because CRDs may change, and when the API fails or recovers. */
 export function useKinds(): void {
   useEffect(() => {
-    const closed = new AbortController();
-    void loadKinds(closed.signal);
-    return () => closed.abort();
+    const abortController = new AbortController();
+    void loadKinds(abortController.signal);
+    return () => abortController.abort();
   }, [apiState.value]);
 }
 
@@ -23,7 +23,7 @@ async function readKinds(signal: AbortSignal): Promise<readonly Kind[]> {
   if (apiState.peek() === 'unreachable')
     return kinds.peek() ?? (await json<{ kinds: Kind[] }>('/dashboard/last-known/kinds', { signal })).kinds;
   const documents = await Promise.all(
-    ['/api', '/apis'].map((path) => json<unknown>(path, { accept: aggregated, signal })),
+    ['/api', '/apis'].map((path) => json<unknown>(path, { accept: aggregatedDiscoveryMediaType, signal })),
   );
   return documents.flatMap(kindsOf);
 }

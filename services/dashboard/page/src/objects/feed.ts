@@ -21,7 +21,7 @@ const pollMs = 10_000;
  * The timeout of a list request while etcd is down. The request hangs if the apiserver has not cached that
  * kind yet.
  */
-const cachedReadMs = 1_000;
+const cachedReadTimeoutMs = 1_000;
 /** If a list request takes longer than this, the last known objects are shown until it completes. */
 const slowReadMs = 3_000;
 /** Limits concurrent list requests, so that a slow API cannot occupy all six of the browser's connections. */
@@ -63,10 +63,10 @@ export class Feed<Item extends { readonly key: string }> {
   readonly #version: Signal<number> = signal(0);
   readonly #unsubscribe: () => void;
   /** Aborts the current requests and watch. Replaced when a change of `apiState` restarts the feed. */
-  #attempt = new AbortController();
+  #abortController = new AbortController();
   #revision = '';
   #socket: Socket | undefined;
-  #cancel = () => {};
+  #cancelTimer = () => {};
   #retryMs = retryMinMs;
 
   constructor(options: FeedOptions<Item>) {
@@ -75,9 +75,9 @@ export class Feed<Item extends { readonly key: string }> {
       // Do not restart an open watch: it resumes after the outage, and already has the last known objects.
       if (this.#socket?.readyState === WebSocket.OPEN) return;
       this.#stop();
-      this.#attempt = new AbortController();
+      this.#abortController = new AbortController();
       this.#retryMs = retryMinMs;
-      if (options.watchable === false) this.#cancel = poll(() => this.#readOnce(), pollMs);
+      if (options.watchable === false) this.#cancelTimer = poll(() => this.#readOnce(), pollMs);
       else void this.#listAndWatch();
     });
   }
@@ -102,13 +102,13 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   #stop(): void {
-    this.#attempt.abort();
-    this.#cancel();
+    this.#abortController.abort();
+    this.#cancelTimer();
     this.#socket?.close();
   }
 
   async #listAndWatch(): Promise<void> {
-    const { signal } = this.#attempt;
+    const { signal } = this.#abortController;
     const isListedByApi = await this.#loadList(signal);
     if (signal.aborted) return;
     if (isListedByApi) this.#watch();
@@ -116,7 +116,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   async #readOnce(): Promise<void> {
-    await this.#loadList(this.#attempt.signal);
+    await this.#loadList(this.#abortController.signal);
   }
 
   /** Returns whether an apiserver has sent the list. */
@@ -152,7 +152,7 @@ export class Feed<Item extends { readonly key: string }> {
     const state = apiState.peek();
     if (state === 'unreachable') return false;
     // Wait longer after a failure: if history-0 is unavailable too, a slow apiserver is the only source left.
-    const timeoutMs = this.#state.peek().kind === 'broken' ? retryMaxMs : cachedReadMs;
+    const timeoutMs = this.#state.peek().kind === 'broken' ? retryMaxMs : cachedReadTimeoutMs;
     try {
       if (state === 'current') await this.#readPages(signal, undefined);
       else await this.#readPages(AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]), '0');
@@ -169,7 +169,7 @@ export class Feed<Item extends { readonly key: string }> {
     let continueToken: string | undefined;
     do {
       const query = { ...this.#query(), resourceVersion, limit: pageSize, continue: continueToken };
-      const table = this.#collect(
+      const table = this.#appendRows(
         await listSlots.run(() => json(this.#options.path, { query, accept: tableMediaType, signal })),
         items,
       );
@@ -188,7 +188,7 @@ export class Feed<Item extends { readonly key: string }> {
 
   #showLastKnown(table: LastKnownFacts): void {
     const items: Item[] = [];
-    this.#collect(table, items);
+    this.#appendRows(table, items);
     // An incomplete list must not remove objects that the dashboard already knows.
     this.#show(table.isComplete ? items : [...this.items.items(), ...items], {
       asOfMs: table.asOfMs,
@@ -197,7 +197,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   /** Parses a table, and appends its rows to `items`. */
-  #collect(value: unknown, items: Item[]): Table {
+  #appendRows(value: unknown, items: Item[]): Table {
     const table = parseTable(value);
     if (table === undefined) throw new Error('the apiserver sent no table');
     const columns = this.#updateColumns(table);
@@ -213,7 +213,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   #watch(): void {
-    const { signal } = this.#attempt;
+    const { signal } = this.#abortController;
     const query = {
       ...this.#query(),
       watch: 'true',
@@ -273,7 +273,7 @@ export class Feed<Item extends { readonly key: string }> {
   }
 
   #retryLater(work: () => void): void {
-    this.#cancel = later(work, this.#retryMs);
+    this.#cancelTimer = later(work, this.#retryMs);
     this.#retryMs = Math.min(retryMaxMs, 2 * this.#retryMs);
   }
 

@@ -22,7 +22,7 @@ import { Age, ErrorNotice, FeedBanner, PodCells, Spinner, ToneLegend } from './p
 import { objectLink } from './places.js';
 
 /** Sorts `node-2` before `node-10`. */
-const byName = new Intl.Collator('en', { numeric: true });
+const nameCollator = new Intl.Collator('en', { numeric: true });
 /** At most this many nodes are shown. The search field finds the remaining nodes. */
 const cardsMax = 200;
 
@@ -69,7 +69,7 @@ function NodeGrid(props: {
     () =>
       nodeLoads(nodes.items.items(), pods.items.items(), byNode)
         .filter(({ node }) => matches(node, searchText))
-        .sort((a, b) => byTaints(a.node, b.node) || byName.compare(a.node.name, b.node.name)),
+        .sort((a, b) => compareByTaints(a.node, b.node) || nameCollator.compare(a.node.name, b.node.name)),
     [versions, byNode, searchText],
   );
   const state = nodes.state.value;
@@ -108,7 +108,7 @@ function NodeGrid(props: {
 }
 
 /** Sorts nodes without taints before those with taints. */
-function byTaints(a: NodeCard, b: NodeCard): number {
+function compareByTaints(a: NodeCard, b: NodeCard): number {
   return Number(a.taints.length > 0) - Number(b.taints.length > 0);
 }
 
@@ -176,7 +176,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
 
 /** Shows taints and problematic conditions. */
 function NodeBadges({ node }: { readonly node: NodeCard }) {
-  const bad = node.conditions.filter(isBad);
+  const unhealthyConditions = node.conditions.filter(isBad);
   const notes = node.conditions.filter(
     ({ type, status }) => missingFeatureNotes.has(type) && status !== 'True',
   );
@@ -185,7 +185,7 @@ function NodeBadges({ node }: { readonly node: NodeCard }) {
     .map(({ type }) => type);
   return (
     <ul class="o-signs">
-      {bad.map(({ type, status, message }) => (
+      {unhealthyConditions.map(({ type, status, message }) => (
         <li key={type} class="badge badge-bad" title={message}>
           {type} {status}
         </li>
@@ -206,14 +206,14 @@ function NodeBadges({ node }: { readonly node: NodeCard }) {
       ))}
       {healthy.length === 0 ? null : (
         <li class="o-faint" title={healthy.join(', ')}>
-          {bad.length === 0 ? 'No pressure' : `${healthy.length} other conditions are fine`}
+          {unhealthyConditions.length === 0 ? 'No pressure' : `${healthy.length} other conditions are fine`}
         </li>
       )}
     </ul>
   );
 }
 
-interface Amount {
+interface MeterAmounts {
   readonly requested: number;
   readonly limit: number;
   readonly used: number | undefined;
@@ -224,7 +224,7 @@ interface Amount {
 /** Two bars, relative to the allocatable amount: requests above, use below. */
 function Meter(props: {
   readonly title: string;
-  readonly amounts: Amount;
+  readonly amounts: MeterAmounts;
   readonly format: (amount: number) => string;
 }) {
   const { title, amounts, format } = props;

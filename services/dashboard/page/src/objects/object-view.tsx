@@ -149,7 +149,7 @@ function DeleteDialog(props: {
   return (
     <Dialog
       title={`Delete ${kind.kind} ${name}?`}
-      action="Delete"
+      actionLabel="Delete"
       danger
       onAction={deleteObject}
       onClose={props.onClose}

@@ -5,7 +5,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ApiError, list } from '../api.js';
-import { counted } from '../model/format.js';
+import { pluralize } from '../model/format.js';
 import { DraftInput } from '../ui/draft-input.js';
 import { Notice } from '../ui/notice.js';
 import { apiState } from './api-health.js';
@@ -108,7 +108,7 @@ export function NamespaceField(props: {
 export function Dialog(props: {
   readonly title: string;
   readonly children: ComponentChildren;
-  readonly action: string;
+  readonly actionLabel: string;
   readonly danger?: boolean;
   readonly disabled?: boolean;
   readonly onAction: () => Promise<void> | void;
@@ -117,12 +117,12 @@ export function Dialog(props: {
   const dialog = useRef<HTMLDialogElement>(null);
   const title = useId();
   const [error, setError] = useState('');
-  const [busy, setBusy] = useState(false);
+  const [isBusy, setBusy] = useState(false);
   // useEffect would wait for the next frame, and keys pressed until then would miss the dialog.
   useLayoutEffect(() => {
     dialog.current?.showModal();
   }, []);
-  const act = async () => {
+  const runAction = async () => {
     setBusy(true);
     try {
       await props.onAction();
@@ -149,10 +149,10 @@ export function Dialog(props: {
         <button
           type="button"
           class={`button ${props.danger === true ? 'o-button-bad' : 'button-primary'}`}
-          disabled={busy || props.disabled === true}
-          onClick={() => void act()}
+          disabled={isBusy || props.disabled === true}
+          onClick={() => void runAction()}
         >
-          {props.action}
+          {props.actionLabel}
         </button>
       </div>
     </dialog>
@@ -176,7 +176,7 @@ export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[
     () => (
       <ul class="o-cells">
         {drawn.slice(0, max).map((pod) => {
-          const label = `${pod.name}: ${pod.status}${pod.restarts > 0 ? `, ${counted(pod.restarts, 'restart')}` : ''}`;
+          const label = `${pod.name}: ${pod.status}${pod.restarts > 0 ? `, ${pluralize(pod.restarts, 'restart')}` : ''}`;
           const className = `o-cell o-tone-${pod.tone}`;
           return (
             <li key={pod.key}>

@@ -2,7 +2,7 @@ import { link } from '../router.js';
 import { type Kind, kindKey } from './model/kinds.js';
 
 /** Builds the dashboard URLs of API objects and their lists. */
-const clusterScope = '-';
+const clusterScopeSegment = '-';
 
 /** Returns `#/objects/pods/default/web` or `#/objects/nodes/-/node-1`. */
 export function objectLink(
@@ -11,7 +11,7 @@ export function objectLink(
   name: string,
   tab?: string,
 ): string {
-  const target = link('/objects', kindKey(kind), namespace === '' ? clusterScope : namespace, name);
+  const target = link('/objects', kindKey(kind), namespace === '' ? clusterScopeSegment : namespace, name);
   return tab === undefined ? target : `${target}?tab=${tab}`;
 }
 
@@ -29,5 +29,5 @@ export function podLink(namespace: string, name: string, tab?: string): string {
 }
 
 export function namespaceOf(segment: string): string {
-  return segment === clusterScope ? '' : segment;
+  return segment === clusterScopeSegment ? '' : segment;
 }

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks';
-import { counted } from '../model/format.js';
+import { pluralize } from '../model/format.js';
 import { diffLines, fold } from './model/line-diff.js';
 
 /** Splits a YAML line into its indentation, its key with the colon, and its value. */
@@ -46,24 +46,24 @@ function valueClass(value: string): string {
 export function DiffText(props: {
   readonly before: string;
   readonly after: string;
-  readonly around?: number;
+  readonly contextLines?: number;
 }) {
-  const { before, after, around = 3 } = props;
-  const lines = useMemo(() => fold(diffLines(before, after), around), [before, after, around]);
-  const added = lines.filter(({ kind }) => kind === 'added').length;
+  const { before, after, contextLines = 3 } = props;
+  const lines = useMemo(() => fold(diffLines(before, after), contextLines), [before, after, contextLines]);
+  const addedCount = lines.filter(({ kind }) => kind === 'added').length;
   const removed = lines.filter(({ kind }) => kind === 'removed').length;
-  if (added + removed === 0) return <p class="o-note">There is no difference.</p>;
+  if (addedCount + removed === 0) return <p class="o-note">There is no difference.</p>;
   return (
     <figure class="o-diff">
       <figcaption>
-        <span class="o-good">{added} added</span>, <span class="o-bad">{removed} removed</span>
+        <span class="o-good">{addedCount} added</span>, <span class="o-bad">{removed} removed</span>
       </figcaption>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys. */}
       <section class="o-yaml mono" tabIndex={0} aria-label="Differences, line by line">
         {lines.map((line, index) =>
           line.kind === 'folded' ? (
             <div key={index} class="o-folded">
-              {counted(line.lines, 'equal line')}
+              {pluralize(line.lines, 'equal line')}
             </div>
           ) : (
             <div key={index} class={`o-line o-line-${line.kind}`}>

@@ -25,11 +25,11 @@ export interface VirtualTableProps {
  * opens it.
  */
 export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: VirtualTableProps) {
-  const body = useRef<HTMLDivElement>(null);
+  const bodyRef = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ top: 0, height: 600 });
   const [activeKey, setActive] = useState('');
   useLayoutEffect(() => {
-    const element = body.current;
+    const element = bodyRef.current;
     if (element === null) return;
     const measure = () => setView({ top: element.scrollTop, height: element.clientHeight });
     measure();
@@ -53,10 +53,10 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
     event.preventDefault();
     setActive(row.key);
     const top = nextIndex * rowPixels;
-    if (body.current === null) return;
-    if (top < body.current.scrollTop) body.current.scrollTop = top;
-    else if (top + rowPixels > body.current.scrollTop + view.height)
-      body.current.scrollTop = top + rowPixels - view.height;
+    if (bodyRef.current === null) return;
+    if (top < bodyRef.current.scrollTop) bodyRef.current.scrollTop = top;
+    else if (top + rowPixels > bodyRef.current.scrollTop + view.height)
+      bodyRef.current.scrollTop = top + rowPixels - view.height;
   };
   return (
     <div
@@ -77,7 +77,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
       <div
         class="o-grid-body"
         role="presentation"
-        ref={body}
+        ref={bodyRef}
         onScroll={(event) =>
           setView({ top: event.currentTarget.scrollTop, height: event.currentTarget.clientHeight })
         }
@@ -126,8 +126,8 @@ function GridRow(props: {
         location.hash = href.slice(1);
       }}
     >
-      {columns.map((column, cell) => {
-        const text = cellText(row, column, cell, now);
+      {columns.map((column, columnIndex) => {
+        const text = cellText(row, column, columnIndex, now);
         return (
           <div role="gridcell" key={column.name} class={cellClass(column, text)} title={text}>
             {column.name === 'Name' ? (
@@ -181,7 +181,7 @@ function rowIndexAfterKey(key: string, index: number, count: number, page: numbe
 }
 
 const good = /^(Running|Ready|Active|Bound|Completed|Complete|Available|True|Established|Succeeded)$/;
-const bad = /BackOff|Err|Fail|Error|NotReady|Evicted|OOM|Lost|Unknown/;
+const failedStatus = /BackOff|Err|Fail|Error|NotReady|Evicted|OOM|Lost|Unknown/;
 const waitingStatus =
   /^(Pending|ContainerCreating|PodInitializing|Terminating|Init:.*|.*SchedulingDisabled.*|Released)$/;
 
@@ -189,7 +189,7 @@ const waitingStatus =
 function cellClass(column: Column, text: string): string {
   if (column.type === 'integer' || column.type === 'number') return 'number';
   if (!/^(Status|State|Phase)$/.test(column.name)) return column.name === 'Name' ? 'o-name' : '';
-  if (bad.test(text)) return 'o-bad';
+  if (failedStatus.test(text)) return 'o-bad';
   if (waitingStatus.test(text)) return 'o-warn';
   return good.test(text) ? 'o-good' : '';
 }
@@ -199,9 +199,9 @@ function cellClass(column: Column, text: string): string {
  * if the columns change or if there are many more rows.
  */
 function useTemplate(columns: readonly Column[], rows: readonly Row[], now: number): string {
-  const cached = useRef({ columns, rows: -1, template: '' });
-  const isGrown = rows.length > 2 * cached.current.rows;
-  if (cached.current.columns !== columns || cached.current.rows <= 0 || isGrown) {
+  const cache = useRef({ columns, rows: -1, template: '' });
+  const isGrown = rows.length > 2 * cache.current.rows;
+  if (cache.current.columns !== columns || cache.current.rows <= 0 || isGrown) {
     const sample = rows.slice(0, sampleRows);
     const widths = columns.map((column, index) =>
       sample.reduce(
@@ -209,9 +209,9 @@ function useTemplate(columns: readonly Column[], rows: readonly Row[], now: numb
         column.name.length + 2,
       ),
     );
-    const bounded = widths.map((width) => Math.max(charactersMin, Math.min(charactersMax, width)));
-    const template = bounded.map((width) => `minmax(${Math.min(width, 24)}ch, ${width}fr)`).join(' ');
-    cached.current = { columns, rows: rows.length, template };
+    const clampedWidths = widths.map((width) => Math.max(charactersMin, Math.min(charactersMax, width)));
+    const template = clampedWidths.map((width) => `minmax(${Math.min(width, 24)}ch, ${width}fr)`).join(' ');
+    cache.current = { columns, rows: rows.length, template };
   }
-  return cached.current.template;
+  return cache.current.template;
 }

@@ -218,7 +218,7 @@ function placementText(node: string | undefined, isHypothetical: boolean): strin
 
 function Matrix({ decision }: { readonly decision: Decision }) {
   const { columns, rows, unnamedRejections } = buildDecisionMatrix(decision);
-  const best = Math.max(
+  const highestScore = Math.max(
     1,
     ...rows.flatMap(({ cells }) => cells.map((cell) => (cell.kind === 'score' ? cell.weighted : 0))),
   );
@@ -259,7 +259,7 @@ function Matrix({ decision }: { readonly decision: Decision }) {
                   </th>
                   <td class="number o-total">{row.total ?? ''}</td>
                   {columns.map(({ plugin }, index) => (
-                    <Cell key={plugin} cell={row.cells[index] ?? { kind: 'none' }} best={best} />
+                    <Cell key={plugin} cell={row.cells[index] ?? { kind: 'none' }} highestScore={highestScore} />
                   ))}
                 </tr>
               ))}
@@ -271,7 +271,7 @@ function Matrix({ decision }: { readonly decision: Decision }) {
   );
 }
 
-function Cell({ cell, best }: { readonly cell: MatrixCell; readonly best: number }) {
+function Cell({ cell, highestScore }: { readonly cell: MatrixCell; readonly highestScore: number }) {
   if (cell.kind === 'none') return <td class="o-cell-none" aria-label="nothing" />;
   if (cell.kind === 'refused')
     return (
@@ -283,7 +283,7 @@ function Cell({ cell, best }: { readonly cell: MatrixCell; readonly best: number
     <td class="number o-cell-score" title={`Score ${cell.score}, weighted score ${cell.weighted}`}>
       <span
         class="o-score"
-        style={{ width: `${Math.round((cell.weighted / best) * 100)}%` }}
+        style={{ width: `${Math.round((cell.weighted / highestScore) * 100)}%` }}
         aria-hidden="true"
       />
       <span>{cell.weighted}</span>

@@ -54,14 +54,14 @@ export function WorkloadActions(props: {
         </a>
       )}
       {kind === 'Deployment' || kind === 'StatefulSet' ? (
-        <Action text="Scale" workload={workload} onClick={() => setOpen('scale')} />
+        <ActionButton text="Scale" workload={workload} onClick={() => setOpen('scale')} />
       ) : null}
       {kind === 'Job' ? null : (
-        <Action text="Restart" workload={workload} onClick={() => setOpen('restart')} />
+        <ActionButton text="Restart" workload={workload} onClick={() => setOpen('restart')} />
       )}
-      {kind === 'Job' ? null : <Action text="Undo" workload={workload} onClick={() => setOpen('undo')} />}
+      {kind === 'Job' ? null : <ActionButton text="Undo" workload={workload} onClick={() => setOpen('undo')} />}
       {(kind === 'Deployment' || kind === 'Job') && canPause(workload) ? (
-        <Action
+        <ActionButton
           text={pauseLabel(kind, paused)}
           workload={workload}
           onClick={() => sendNow(pausePatch(kind, !paused))}
@@ -77,7 +77,7 @@ export function WorkloadActions(props: {
       {openDialog === 'restart' ? (
         <Dialog
           title={`Restart ${workload.name}?`}
-          action="Restart"
+          actionLabel="Restart"
           onClose={close}
           onAction={() => send(restartPatch(clusterNowMs()))}
         >
@@ -94,7 +94,7 @@ function pauseLabel(kind: 'Deployment' | 'Job', paused: boolean): string {
   return paused ? 'Resume' : 'Pause';
 }
 
-function Action(props: { readonly text: string; readonly workload: Workload; readonly onClick: () => void }) {
+function ActionButton(props: { readonly text: string; readonly workload: Workload; readonly onClick: () => void }) {
   return (
     <button
       type="button"
@@ -123,7 +123,7 @@ function ScaleDialog(props: {
   return (
     <Dialog
       title={`Scale ${workload.name}`}
-      action={`Scale to ${isValid ? count : '...'}`}
+      actionLabel={`Scale to ${isValid ? count : '...'}`}
       disabled={!isValid}
       onAction={() => props.send(count)}
       onClose={props.onClose}
@@ -171,7 +171,7 @@ function UndoDialog(props: {
     );
   }, []);
   const revision = revisions?.find(({ number }) => number === selectedRevision);
-  const act = async () => {
+  const rollBack = async () => {
     const patch = undoPatch(revision?.object);
     if (patch === undefined) throw new Error('the revision has no template');
     await send(patch);
@@ -179,9 +179,9 @@ function UndoDialog(props: {
   return (
     <Dialog
       title={`Undo the last change of ${workload.name}?`}
-      action="Undo"
+      actionLabel="Undo"
       disabled={revision === undefined}
-      onAction={act}
+      onAction={rollBack}
       onClose={onClose}
     >
       {error === '' ? null : <p class="o-error">{error}</p>}

@@ -83,10 +83,10 @@ function WorkloadList(props: {
     [versions, searchText],
   );
   const states = [...feeds, replicaSets, pods].map(({ state }) => state.value);
-  const broken = states.find((state) => state.kind === 'broken');
+  const errorState = states.find((state) => state.kind === 'broken');
   if (states.some(({ kind }) => kind === 'loading')) return <Spinner subject="workloads" />;
-  if (broken !== undefined && workloads.length === 0)
-    return <ErrorNotice error={broken.error} subject="Workloads" />;
+  if (errorState !== undefined && workloads.length === 0)
+    return <ErrorNotice error={errorState.error} subject="Workloads" />;
   if (workloads.length === 0)
     return (
       <Notice title={searchText === '' ? 'There are no workloads yet' : 'No workload has this name'}>
@@ -103,7 +103,7 @@ function WorkloadList(props: {
     );
   return (
     <>
-      {broken === undefined ? null : <FeedBanner state={broken} />}
+      {errorState === undefined ? null : <FeedBanner state={errorState} />}
       <ul class="o-workloads">
         {workloads.map((workload) => (
           <WorkloadCard

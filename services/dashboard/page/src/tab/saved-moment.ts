@@ -18,7 +18,7 @@ let isLeaving = false;
  * cluster.
  */
 export function chooseInitialState(): {
-  readonly beginning: InitialState;
+  readonly initialState: InitialState;
   readonly handover?: Handover | undefined;
 } {
   const handover = stored<Handover>(handoverKey);
@@ -27,10 +27,10 @@ export function chooseInitialState(): {
   ignoreStorageErrors(() => sessionStorage.removeItem(handoverKey));
   const { query } = route.peek();
   const moment = query.get('moment');
-  if (moment !== null) return { beginning: { moment, paused: true, speed: 1 } };
+  if (moment !== null) return { initialState: { moment, paused: true, speed: 1 } };
   const seed = query.get('seed') ?? '';
-  if (/^\d{1,9}$/.test(seed)) return { beginning: { seed: Number(seed) } };
-  return { beginning: stored<InitialState>(storageKey) ?? newCluster(), handover };
+  if (/^\d{1,9}$/.test(seed)) return { initialState: { seed: Number(seed) } };
+  return { initialState: stored<InitialState>(storageKey) ?? newCluster(), handover };
 }
 
 function newCluster(): InitialState {
@@ -38,8 +38,8 @@ function newCluster(): InitialState {
 }
 
 /** Saves the state for a reload. */
-export function save(beginning: InitialState): void {
-  store(storageKey, beginning);
+export function save(initialState: InitialState): void {
+  store(storageKey, initialState);
 }
 
 export function saveHandover(handover: Handover): void {

@@ -17,12 +17,12 @@ const inputs = signal<readonly InputMark[]>([]);
 let transcript = new Transcript();
 
 /**
- * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `build` is the hash
+ * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `buildHash` is the hash
  * in the names of the site's asset files.
  */
-export function startTab(build: string): Promise<void> {
-  const { beginning, handover } = chooseInitialState();
-  const site = loadSite(build).catch((error: unknown) =>
+export function startTab(buildHash: string): Promise<void> {
+  const { initialState, handover } = chooseInitialState();
+  const site = loadSite(buildHash).catch((error: unknown) =>
     fail(`The labs could not be loaded: ${String(error)}`),
   );
   const withSite = (send: (loaded: Site) => void) => void site.then((loaded) => loaded && send(loaded));
@@ -34,20 +34,20 @@ export function startTab(build: string): Promise<void> {
     const spareTimesMs = spareTimes(inputs.peek(), message.time.elapsedMs);
     withSite((loaded) => workers.trail(loaded, message.moment, spareTimesMs));
   };
-  const workers: Workers = new Workers(`assets/worker-${build}.js`, listener, handover);
+  const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
   // both.
   const reportVisibility = () => void Promise.allSettled([transport.remote('setHidden')(document.hidden)]);
-  const begin = (initialState: InitialState) =>
+  const startCluster = (initialState: InitialState) =>
     withSite((loaded) => workers.active.post({ type: 'begin', site: loaded, beginning: initialState }));
   const rewind = async (toMs: number) => {
     const moment = await transport.remote('moment')(toMs);
     workers.rewind(toMs);
-    begin({ moment, paused: true, speed: time.peek().speed });
+    startCluster({ moment, paused: true, speed: time.peek().speed });
     forgetRun(transport, toMs);
     reportVisibility();
   };
-  begin(beginning);
+  startCluster(initialState);
   reportVisibility();
   replaceTransport(transport);
   tab.value = tabOf(transport, rewind);
@@ -80,8 +80,8 @@ function forgetRun(transport: WorkerTransport, toMs: number): void {
   announceRewind();
 }
 
-async function loadSite(build: string): Promise<Site> {
-  const response = await fetch(`assets/site-${build}.json`);
+async function loadSite(buildHash: string): Promise<Site> {
+  const response = await fetch(`assets/site-${buildHash}.json`);
   if (!response.ok) throw new Error(`the server responded with ${response.status}`);
   return response.json();
 }

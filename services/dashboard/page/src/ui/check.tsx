@@ -1,6 +1,6 @@
 import './check.css';
 
-export function Check(props: {
+export function Checkbox(props: {
   readonly label: string;
   readonly isOn: boolean;
   readonly onChange: (isOn: boolean) => void;

@@ -5,7 +5,7 @@ export function UntilField(props: {
   readonly untilMs: number | undefined;
   readonly onChange: (until: string) => void;
 }) {
-  const choose = (text: string) => props.onChange(text === '' ? '' : String(new Date(text).getTime()));
+  const handleChange = (text: string) => props.onChange(text === '' ? '' : String(new Date(text).getTime()));
   return (
     <label class="until-field">
       Until
@@ -14,7 +14,7 @@ export function UntilField(props: {
         type="datetime-local"
         step={1}
         value={formatLocalDateTime(new Date(props.untilMs ?? Number.NaN))}
-        onChange={(event) => choose(event.currentTarget.value)}
+        onChange={(event) => handleChange(event.currentTarget.value)}
       />
     </label>
   );

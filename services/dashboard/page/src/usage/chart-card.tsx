@@ -7,7 +7,7 @@ import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
 import type { Period } from './model/address.js';
 import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
-import { axisOf, createPlot, dataOf, swatchOf } from './plot.js';
+import { timeRangeOf, createPlot, dataOf, swatchOf } from './plot.js';
 
 /** The cursor's tooltip shows this many of the highest values. */
 const tooltipValuesMax = 8;
@@ -34,7 +34,7 @@ function pointOf({ startMs, stepMs, points }: UsageResponse, timeMs: number): nu
 
 /** Returns the position of a time on the axis, from 0 to 100. */
 function percentOf(response: UsageResponse, timeMs: number): number {
-  const { sinceMs, untilMs } = axisOf(response);
+  const { sinceMs, untilMs } = timeRangeOf(response);
   return Math.min(100, Math.max(0, (100 * (timeMs - sinceMs)) / (untilMs - sinceMs)));
 }
 

@@ -16,7 +16,7 @@ import {
 } from './model/address.js';
 
 interface Props {
-  readonly address: UsageViewState;
+  readonly viewState: UsageViewState;
 }
 
 const titles = { nodes: 'Nodes', pods: 'Pods', components: 'Components' } as const;
@@ -47,7 +47,7 @@ export function visit(changes: QueryChanges): void {
   go(linkWith(route.peek().query, changes));
 }
 
-export function Scopes({ address }: Props) {
+export function Scopes({ viewState }: Props) {
   const scopes = usageScopes.filter((scope) => scope !== 'components' || session.value?.operator === true);
   return (
     <fieldset class="segments" aria-label="Usage of">
@@ -55,7 +55,7 @@ export function Scopes({ address }: Props) {
         <button
           type="button"
           key={scope}
-          aria-pressed={address.scope === scope}
+          aria-pressed={viewState.scope === scope}
           onClick={() => visit({ of: scope })}
         >
           {titles[scope]}
@@ -65,8 +65,8 @@ export function Scopes({ address }: Props) {
   );
 }
 
-export function Periods({ address }: Props) {
-  const isLatest = address.sinceMs === undefined && address.untilMs === undefined;
+export function Periods({ viewState }: Props) {
+  const isLatest = viewState.sinceMs === undefined && viewState.untilMs === undefined;
   return (
     <>
       <fieldset class="segments" aria-label="Show the last">
@@ -74,7 +74,7 @@ export function Periods({ address }: Props) {
           <button
             type="button"
             key={preset}
-            aria-pressed={isLatest && address.last === preset}
+            aria-pressed={isLatest && viewState.last === preset}
             onClick={() => visit({ last: preset, sinceMs: undefined, untilMs: undefined })}
           >
             {preset.replace('m', 'min').replace(/\d+/, '$& ')}
@@ -89,7 +89,7 @@ export function Periods({ address }: Props) {
             aria-label={label}
             title={label}
             onClick={() =>
-              visit(periodChanges(shiftPeriod(periodOf(address, clusterNowMs()), shifts), clusterNowMs()))
+              visit(periodChanges(shiftPeriod(periodOf(viewState, clusterNowMs()), shifts), clusterNowMs()))
             }
           >
             {sign}
@@ -100,8 +100,8 @@ export function Periods({ address }: Props) {
   );
 }
 
-export function Filters({ address }: Props) {
-  const { scope } = address;
+export function Filters({ viewState }: Props) {
+  const { scope } = viewState;
   return (
     <search class="g-filters">
       {filterFieldsByScope[scope].map(([name, label]) => (
@@ -109,7 +109,7 @@ export function Filters({ address }: Props) {
         <label class="field" key={name}>
           {label}
           <DraftInput
-            value={address[name]}
+            value={viewState[name]}
             placeholder="All"
             onChange={(text) => setQuery({ of: scope, [name]: text })}
           />
@@ -120,18 +120,18 @@ export function Filters({ address }: Props) {
           <label class="field">
             Group by
             <select
-              value={address.by}
+              value={viewState.by}
               onChange={({ currentTarget }) => setQuery({ by: currentTarget.value })}
             >
-              {podGroupings.map((by) => (
-                <option key={by}>{by}</option>
+              {podGroupings.map((grouping) => (
+                <option key={grouping}>{grouping}</option>
               ))}
             </select>
           </label>
           <label class="field">
             Top ten by
             <select
-              value={address.top}
+              value={viewState.top}
               onChange={({ currentTarget }) => setQuery({ top: currentTarget.value })}
             >
               {rankings.map((metric) => (

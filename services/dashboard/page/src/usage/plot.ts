@@ -6,7 +6,7 @@ import { type Chart, isolatedPoints, valueText } from './model/charts.js';
 
 /** usage.css places the marks and the cursor with the same sizes. */
 const size = { height: 150, left: 72, right: 26, top: 12, bottom: 24 };
-const colours = 10;
+const colourCount = 10;
 /** Series that share a colour differ in their dashes. */
 const dashes = [[], [6, 4], [2, 3]];
 
@@ -15,10 +15,10 @@ const wholeSteps = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * po
 
 /** Returns the CSS classes of a series' colour swatch in a legend. */
 export function swatchOf(series: number): string {
-  return `g-swatch g-colour-${series % colours} g-dash-${Math.floor(series / colours) % dashes.length}`;
+  return `g-swatch g-colour-${series % colourCount} g-dash-${Math.floor(series / colourCount) % dashes.length}`;
 }
 
-export function axisOf({ startMs, stepMs, points }: UsageResponse): Period {
+export function timeRangeOf({ startMs, stepMs, points }: UsageResponse): Period {
   return { sinceMs: startMs, untilMs: startMs + points * stepMs };
 }
 
@@ -43,14 +43,14 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
   const style = getComputedStyle(element);
   const variable = (name: string) => style.getPropertyValue(name).trim();
   const metric = usageMetrics[chart.figure];
-  const axis: uPlot.Axis = {
+  const axisStyle: uPlot.Axis = {
     stroke: variable('--ink-3'),
     font: `11px ${variable('--font')}`,
     grid: { stroke: variable('--line'), width: 1 },
     ticks: { show: false },
   };
   const series = chart.lines.map(({ series: seriesIndex, label }): uPlot.Series => {
-    const stroke = variable(`--g-colour-${seriesIndex % colours}`);
+    const stroke = variable(`--g-colour-${seriesIndex % colourCount}`);
     const filter: uPlot.Series.Points.Filter = (plot, index) =>
       isolatedPoints(
         Array.from<number | null | undefined, number | null>(
@@ -58,7 +58,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
           (value) => value ?? null,
         ),
       );
-    const dash = dashes[Math.floor(seriesIndex / colours) % dashes.length] ?? [];
+    const dash = dashes[Math.floor(seriesIndex / colourCount) % dashes.length] ?? [];
     return { label, stroke, dash, width: 1.5, points: { show: false, filter, size: 5, fill: stroke } };
   });
   const timeAt = (plot: uPlot, left: number) => plot.posToVal(left, 'x');
@@ -77,7 +77,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
       focus: { alpha: 0.15 },
       cursor: { x: false, y: false, points: { show: false }, drag: { x: true, y: false, setScale: false } },
       scales: {
-        x: { range: () => [axisOf(getResponse()).sinceMs, axisOf(getResponse()).untilMs] },
+        x: { range: () => [timeRangeOf(getResponse()).sinceMs, timeRangeOf(getResponse()).untilMs] },
         y: {
           range: (_, min, max) => [
             Math.min(0, min),
@@ -87,12 +87,12 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
       },
       axes: [
         {
-          ...axis,
+          ...axisStyle,
           size: size.bottom,
           space: 70,
           values: (_, times, _at, _space, stepMs) => times.map((timeMs) => tickText(timeMs, stepMs)),
         },
-        { ...axis, size: size.left, space: 26, ...valueAxis(metric) },
+        { ...axisStyle, size: size.left, space: 26, ...valueAxis(metric) },
       ],
       series: [{}, ...series],
       hooks: { setSelect: [selected] },
@@ -114,6 +114,6 @@ function valueAxis({ unit }: Metric): uPlot.Axis {
 
 function tickText(timeMs: number, stepMs: number): string {
   const date = new Date(timeMs);
-  const clock = date.toTimeString().slice(0, stepMs < 60_000 ? 8 : 5);
-  return clock === '00:00' ? date.toLocaleDateString('en', { month: 'short', day: 'numeric' }) : clock;
+  const timeOfDay = date.toTimeString().slice(0, stepMs < 60_000 ? 8 : 5);
+  return timeOfDay === '00:00' ? date.toLocaleDateString('en', { month: 'short', day: 'numeric' }) : timeOfDay;
 }

@@ -8,24 +8,24 @@ import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
 import { Filters, Periods, Scopes, visit } from './controls.js';
 import { drillDown, linkWith, parseUsageViewState, periodChanges } from './model/address.js';
-import { chartsOf, labelsOf } from './model/charts.js';
-import { axisOf, swatchOf } from './plot.js';
+import { buildCharts, labelsOf } from './model/charts.js';
+import { timeRangeOf, swatchOf } from './plot.js';
 import { type Usage, useUsage } from './use-usage.js';
 
 /** Charts the resource usage of nodes, pods or components over time. */
 export default function UsageView() {
-  const address = parseUsageViewState(route.value.query);
-  const { usage, error } = useUsage(address);
+  const viewState = parseUsageViewState(route.value.query);
+  const { usage, error } = useUsage(viewState);
   const isInvalidQuery = error instanceof ApiError && error.code < 500;
   return (
     <>
       <header class="view-head">
         <h1>Usage</h1>
-        <Scopes address={address} />
+        <Scopes viewState={viewState} />
         <span class="spacer" />
-        <Periods address={address} />
+        <Periods viewState={viewState} />
       </header>
-      <Filters address={address} />
+      <Filters viewState={viewState} />
       {error === undefined ? null : (
         <Notice tone="bad" title={isInvalidQuery ? 'This query is not valid' : 'Usage data could not be loaded'}>
           {error.message}
@@ -38,11 +38,11 @@ export default function UsageView() {
 }
 
 function Charts({ usage }: { readonly usage: Usage }) {
-  const { address, response, marks } = usage;
+  const { viewState, response, marks } = usage;
   const cursor = useSignal<Cursor | undefined>(undefined);
   const highlighted = useSignal<number | undefined>(undefined);
-  const charts = chartsOf(response, address);
-  const { sinceMs, untilMs } = axisOf(response);
+  const charts = buildCharts(response, viewState);
+  const { sinceMs, untilMs } = timeRangeOf(response);
   const stepText = response.stepMs < 60_000 ? `${response.stepMs / 1_000} s` : `${response.stepMs / 60_000} min`;
   const period = `${momentText(sinceMs)} to ${momentText(untilMs)}`;
   if (charts.length === 0)
@@ -76,7 +76,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
 }
 
 function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<number | undefined> }) {
-  const { address, response, marks } = props.usage;
+  const { viewState, response, marks } = props.usage;
   const labels = labelsOf(response);
   const highlight = (series: number | undefined) => () => {
     props.highlighted.value = series;
@@ -86,7 +86,7 @@ function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<num
       {response.series.map((series, seriesIndex) => (
         <li key={labels[seriesIndex]}>
           <a
-            href={linkWith(route.value.query, drillDown(address, series))}
+            href={linkWith(route.value.query, drillDown(viewState, series))}
             onMouseEnter={highlight(seriesIndex)}
             onFocus={highlight(seriesIndex)}
             onMouseLeave={highlight(undefined)}

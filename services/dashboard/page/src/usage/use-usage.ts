@@ -15,7 +15,7 @@ const slowRefreshMs = 60_000;
 
 export interface Usage {
   /** The view state that the response belongs to. The URL may have changed since. */
-  readonly address: UsageViewState;
+  readonly viewState: UsageViewState;
   readonly response: UsageResponse;
   readonly marks: readonly Mark[];
   /** The error from loading the incident and rollout markers, or ''. */
@@ -27,29 +27,29 @@ function asRequestError(error: unknown): ApiError | TypeError {
   throw error;
 }
 
-async function load(address: UsageViewState, signal: AbortSignal): Promise<Usage> {
-  const period = periodOf(address, clusterNowMs());
-  const namespace = (address.scope === 'pods' && address.namespace) || undefined;
+async function load(viewState: UsageViewState, signal: AbortSignal): Promise<Usage> {
+  const period = periodOf(viewState, clusterNowMs());
+  const namespace = (viewState.scope === 'pods' && viewState.namespace) || undefined;
   let marksProblem = '';
   const noteMarksProblem = (error: unknown) => {
     if (!signal.aborted) marksProblem = asRequestError(error).message;
   };
   const [response, incidents, rollouts] = await Promise.all([
-    queryHistory<UsageResponse>('usage', { ...queryOf(address), ...period }, signal),
+    queryHistory<UsageResponse>('usage', { ...queryOf(viewState), ...period }, signal),
     session.peek()?.operator
       ? queryHistory<IncidentList>('incidents', period, signal).catch(noteMarksProblem)
       : undefined,
     queryHistory<RolloutList>('rollouts', { namespace, ...period }, signal).catch(noteMarksProblem),
   ]);
   const marks = marksOf(incidents?.incidents ?? [], rollouts?.rollouts ?? [], period);
-  return { address, response, marks, marksProblem };
+  return { viewState, response, marks, marksProblem };
 }
 
 /**
  * Polls the history service for the Usage view's data. The last data remains visible while the service is
  * down.
  */
-export function useUsage(address: UsageViewState): {
+export function useUsage(viewState: UsageViewState): {
   usage: Usage | undefined;
   error: ApiError | TypeError | undefined;
 } {
@@ -59,16 +59,16 @@ export function useUsage(address: UsageViewState): {
     const unmounted = new AbortController();
     const refresh = async () => {
       try {
-        usage.value = await load(address, unmounted.signal);
+        usage.value = await load(viewState, unmounted.signal);
         error.value = undefined;
       } catch (failure) {
         if (unmounted.signal.aborted) return;
         error.value = asRequestError(failure);
-        if (JSON.stringify(usage.peek()?.address) !== JSON.stringify(address)) usage.value = undefined;
+        if (JSON.stringify(usage.peek()?.viewState) !== JSON.stringify(viewState)) usage.value = undefined;
       }
     };
     // Polls even if the period has ended, because samples may reach history-0 late.
-    const { sinceMs } = periodOf(address, clusterNowMs());
+    const { sinceMs } = periodOf(viewState, clusterNowMs());
     const stop = poll(
       refresh,
       clusterNowMs() - sinceMs < 2 * periodLengths['1h'] ? sampleStepMs : slowRefreshMs,
@@ -77,6 +77,6 @@ export function useUsage(address: UsageViewState): {
       unmounted.abort();
       stop();
     };
-  }, [JSON.stringify(address)]);
+  }, [JSON.stringify(viewState)]);
   return { usage: usage.value, error: error.value };
 }

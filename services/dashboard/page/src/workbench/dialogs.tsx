@@ -6,7 +6,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { stopwatchText } from '../model/format.js';
 import { copyText } from '../ui/clipboard.js';
 import { Simulated } from './simulated.js';
-import { attempt, cluster } from './state.js';
+import { showErrorOnFailure, getCluster } from './state.js';
 
 const dialogs = {
   rewind: { title: 'Rewind', Content: Rewind },
@@ -40,8 +40,8 @@ export function Dialog() {
 }
 
 function Rewind() {
-  const [{ readyAtMs, elapsedMs }] = useState(cluster().time.peek());
-  const inputs = cluster().inputs.value;
+  const [{ readyAtMs, elapsedMs }] = useState(getCluster().time.peek());
+  const inputs = getCluster().inputs.value;
   const [toMs, setToMs] = useState(inputs.findLast(({ isFollowUp }) => !isFollowUp)?.atMs ?? readyAtMs);
   return (
     <>
@@ -65,7 +65,7 @@ function Rewind() {
           </li>
         ))}
       </ol>
-      <button type="button" class="button button-primary" onClick={() => attempt(cluster().rewind(toMs))}>
+      <button type="button" class="button button-primary" onClick={() => showErrorOnFailure(getCluster().rewind(toMs))}>
         Rewind to {stopwatchText(toMs)}
       </button>
     </>
@@ -76,12 +76,12 @@ function Link() {
   const [url, setUrl] = useState('');
   const [result, setResult] = useState('');
   useEffect(() => {
-    const copy = async () => {
-      const link = await cluster().link();
+    const copyLink = async () => {
+      const link = await getCluster().link();
       setUrl(link);
       setResult((await copyText(link)) ? 'The link is copied.' : 'Copy the link from this field.');
     };
-    copy().catch((error: unknown) => setResult(messageOf(error)));
+    copyLink().catch((error: unknown) => setResult(messageOf(error)));
   }, []);
   return (
     <>
@@ -112,7 +112,7 @@ function StartOver() {
         This replaces the cluster with a new one. Its objects and files are lost unless you copy a link first.
         Your progress in the course and exercises is kept.
       </p>
-      <button type="button" class="button button-primary button-danger" onClick={() => cluster().startOver()}>
+      <button type="button" class="button button-primary button-danger" onClick={() => getCluster().startOver()}>
         Start a new cluster
       </button>
     </>

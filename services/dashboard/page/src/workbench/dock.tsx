@@ -9,7 +9,7 @@ import { runningCommand } from './shell.js';
 import { pane, panes, showPane } from './state.js';
 import { Terminal } from './terminal.js';
 
-const contents = {
+const paneDefinitions = {
   Terminal: { Content: Terminal, key: 'T', icon: 'm5 7 5 5-5 5m8 0h6' },
   Editor: { Content: Editor, key: 'E', icon: 'M4 20l1-4L16 5l3 3L8 19zM14 7l3 3' },
   Messages: { Content: Messages, key: 'M', icon: 'M4 6h16v12H4zM4 7l8 6 8-6' },
@@ -38,7 +38,7 @@ export function Dock() {
   }, [isEditing]);
   useKeys({ t: () => enter('Terminal'), e: () => enter('Editor'), m: () => enter('Messages') });
   const activePane = pane.value;
-  const Content = activePane === undefined ? undefined : contents[activePane].Content;
+  const Content = activePane === undefined ? undefined : paneDefinitions[activePane].Content;
   return (
     <section
       class={`dock ${isTall.value ? 'dock-tall' : ''}`}
@@ -52,11 +52,11 @@ export function Dock() {
             type="button"
             class="dock-tab"
             key={name}
-            title={`Key: ${contents[name].key}`}
+            title={`Key: ${paneDefinitions[name].key}`}
             aria-expanded={activePane === name}
             onClick={() => enter(activePane === name ? undefined : name)}
           >
-            <Icon path={contents[name].icon} size={16} />
+            <Icon path={paneDefinitions[name].icon} size={16} />
             {name}
           </button>
         ))}

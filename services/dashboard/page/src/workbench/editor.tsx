@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { storedList } from '../ui/stored.js';
 import { CodeField } from './code-field.js';
 import { runCommand, runningCommand } from './shell.js';
-import { attempt, cluster } from './state.js';
+import { showErrorOnFailure, getCluster } from './state.js';
 
 const example = `apiVersion: apps/v1
 kind: Deployment
@@ -55,7 +55,7 @@ function CommandEditor(props: {
     unsavedEdits.set(props.edit, newText);
     setText(newText);
   };
-  const finish = (result: string | null) => attempt(cluster().finishEdit(props.id, result));
+  const finish = (result: string | null) => showErrorOnFailure(getCluster().finishEdit(props.id, result));
   return (
     <>
       <div class="editor-bar">
@@ -75,12 +75,12 @@ function CommandEditor(props: {
 function FileEditor() {
   const [name = 'hello.yaml', text = example, original = example] = draft.value;
   const [files, setFiles] = useState<ReadonlyMap<string, string>>(new Map());
-  const load = async () => setFiles(new Map((await cluster().files()).map((file) => [file.name, file.text])));
-  useEffect(() => attempt(load()), []);
+  const load = async () => setFiles(new Map((await getCluster().files()).map((file) => [file.name, file.text])));
+  useEffect(() => showErrorOnFailure(load()), []);
   const isSaved = files.get(name) === text;
   const save = async () => {
     if (!fileName.test(name)) throw new Error('A file name may contain only letters, digits and . / - _');
-    if (!isSaved) await cluster().saveFile(name, text);
+    if (!isSaved) await getCluster().saveFile(name, text);
     draft.value = [name, text, text];
     await load();
   };
@@ -121,7 +121,7 @@ function FileEditor() {
           class="button"
           title="Ctrl+S"
           disabled={isSaved}
-          onClick={() => attempt(save())}
+          onClick={() => showErrorOnFailure(save())}
         >
           {isSaved ? 'Saved' : 'Save'}
         </button>
@@ -129,7 +129,7 @@ function FileEditor() {
           type="button"
           class="button button-primary"
           title="Save, and run kubectl apply"
-          onClick={() => attempt(apply())}
+          onClick={() => showErrorOnFailure(apply())}
         >
           Apply
         </button>
@@ -137,7 +137,7 @@ function FileEditor() {
       <CodeField
         text={text}
         onText={(newText) => (draft.value = [name, newText, original])}
-        save={() => attempt(save())}
+        save={() => showErrorOnFailure(save())}
       />
     </>
   );

@@ -1,7 +1,7 @@
 import { guidePath } from '../learn/open-guide.js';
 import { dialog } from './dialogs.js';
 import { runCommand, transcript } from './shell.js';
-import { attempt, cluster, isPaused, pane, showPane } from './state.js';
+import { showErrorOnFailure, getCluster, isPaused, pane, showPane } from './state.js';
 import { stepIntoElection } from './stepping.js';
 
 const narrowScreen = matchMedia('(max-width: 820px)');
@@ -13,7 +13,7 @@ guidePath.subscribe(() => {
 
 function runGuideCommand(line: string): void {
   runCommand(line);
-  if (isPaused.value) attempt(cluster().resume());
+  if (isPaused.value) showErrorOnFailure(getCluster().resume());
   // On a narrow screen the guide shows the output, so hide the terminal unless the command is interactive.
   if (narrowScreen.matches && !/ (-it|edit) /.test(line)) showPane(undefined);
 }

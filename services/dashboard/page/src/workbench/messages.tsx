@@ -6,7 +6,7 @@ import { nextMessage } from '../live/next-message.js';
 import { raftChanges, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { describeMessage } from './model/message-words.js';
-import { attempt, cluster, isPaused } from './state.js';
+import { showErrorOnFailure, getCluster, isPaused } from './state.js';
 import { dropNext, filter, isStepping, passed, stepToNextMessage, stepIntoElection } from './stepping.js';
 
 const filters: readonly (readonly [MessageFilter, string])[] = [
@@ -92,7 +92,7 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
       to,
       kind,
       key: key.replace(/ and \d+ more$/, ''),
-      timeMs: cluster().time.peek().startMs + sentAtMs,
+      timeMs: getCluster().time.peek().startMs + sentAtMs,
     };
   };
   return (
@@ -119,7 +119,7 @@ function NoMessage() {
           </strong>
           <p>Rewind to try it again, and drop other messages.</p>
         </div>
-        <button type="button" class="button button-primary" onClick={() => attempt(cluster().resume())}>
+        <button type="button" class="button button-primary" onClick={() => showErrorOnFailure(getCluster().resume())}>
           Let it run
         </button>
       </>

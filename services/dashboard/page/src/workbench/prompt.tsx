@@ -1,18 +1,18 @@
 import { signal } from '@preact/signals';
 import { applyCompletion, isUnfinished } from './model/transcript.js';
 import { clearTranscript, commandHistory, endInput, enterLine, interrupt, runningCommand } from './shell.js';
-import { attempt, cluster } from './state.js';
+import { showErrorOnFailure, getCluster } from './state.js';
 
 const fieldId = 'prompt';
 const rowsMax = 5;
 
 const line = signal('');
-const candidates = signal<readonly string[]>([]);
+const completions = signal<readonly string[]>([]);
 /**
  * The position in the command history (0 is the current line), and the text that the user had typed before
  * pressing the up arrow.
  */
-let browsing = { back: 0, typed: '' };
+let historyCursor = { stepsBack: 0, typed: '' };
 
 export function focusPrompt(): void {
   document.getElementById(fieldId)?.focus();
@@ -20,8 +20,8 @@ export function focusPrompt(): void {
 
 function setLine(text: string): void {
   line.value = text;
-  candidates.value = [];
-  browsing = { back: 0, typed: text };
+  completions.value = [];
+  historyCursor = { stepsBack: 0, typed: text };
 }
 
 function submit(): void {
@@ -30,20 +30,20 @@ function submit(): void {
   enterLine(text);
 }
 
-function browse(by: 1 | -1): void {
-  const lines = [browsing.typed, ...commandHistory.value.toReversed()];
-  const historyLine = lines[browsing.back + by];
+function moveInHistory(direction: 1 | -1): void {
+  const lines = [historyCursor.typed, ...commandHistory.value.toReversed()];
+  const historyLine = lines[historyCursor.stepsBack + direction];
   if (historyLine === undefined) return;
-  browsing.back += by;
+  historyCursor.stepsBack += direction;
   line.value = historyLine;
 }
 
-async function complete(): Promise<void> {
+async function completeLine(): Promise<void> {
   const requested = line.value;
-  const words = await cluster().complete(requested);
+  const words = await getCluster().complete(requested);
   if (line.value !== requested) return;
   setLine(applyCompletion(requested, words));
-  if (words.length > 1) candidates.value = words;
+  if (words.length > 1) completions.value = words;
 }
 
 function cancel(): void {
@@ -65,16 +65,16 @@ function placeholder(): string {
 }
 
 /** Returns undefined for keys that the browser handles. */
-function actionOf(event: KeyboardEvent, field: HTMLTextAreaElement): (() => void) | undefined {
+function actionForKey(event: KeyboardEvent, field: HTMLTextAreaElement): (() => void) | undefined {
   const { key, ctrlKey, shiftKey, isComposing } = event;
   const { value, selectionStart, selectionEnd } = field;
   if (shiftKey || isComposing) return undefined;
   if (ctrlKey && key === 'c' && selectionStart === selectionEnd) return cancel;
   if (ctrlKey && controlKeys.has(key)) return controlKeys.get(key);
   if (key === 'Enter' && !isUnfinished(value)) return submit;
-  if (key === 'Tab' && value !== '') return () => attempt(complete());
-  if (key === 'ArrowUp' && !value.slice(0, selectionStart).includes('\n')) return () => browse(1);
-  if (key === 'ArrowDown' && !value.slice(selectionEnd).includes('\n')) return () => browse(-1);
+  if (key === 'Tab' && value !== '') return () => showErrorOnFailure(completeLine());
+  if (key === 'ArrowUp' && !value.slice(0, selectionStart).includes('\n')) return () => moveInHistory(1);
+  if (key === 'ArrowDown' && !value.slice(selectionEnd).includes('\n')) return () => moveInHistory(-1);
   return key === 'Escape' ? () => document.getElementById('main')?.focus() : undefined;
 }
 
@@ -82,9 +82,9 @@ function actionOf(event: KeyboardEvent, field: HTMLTextAreaElement): (() => void
 export function Prompt() {
   return (
     <>
-      {candidates.value.length === 0 ? null : (
+      {completions.value.length === 0 ? null : (
         <p class="prompt-candidates">
-          {candidates.value.map((word) => (
+          {completions.value.map((word) => (
             <KeyButton key={word} text={word} press={() => setLine(applyCompletion(line.value, [word]))} />
           ))}
         </p>
@@ -106,7 +106,7 @@ export function Prompt() {
           value={line.value}
           onInput={(event) => setLine(event.currentTarget.value)}
           onKeyDown={(event) => {
-            const action = actionOf(event, event.currentTarget);
+            const action = actionForKey(event, event.currentTarget);
             if (action === undefined) return;
             event.preventDefault();
             action();
@@ -115,8 +115,8 @@ export function Prompt() {
         {runningCommand.value === undefined ? null : <KeyButton text="Ctrl+C" press={interrupt} />}
         {runningCommand.value?.isReading ? <KeyButton text="Ctrl+D" press={endInput} /> : null}
         <span class="prompt-keys">
-          <KeyButton text="Tab" press={() => attempt(complete())} />
-          <KeyButton text="↑" label="Earlier command" press={() => browse(1)} />
+          <KeyButton text="Tab" press={() => showErrorOnFailure(completeLine())} />
+          <KeyButton text="↑" label="Earlier command" press={() => moveInHistory(1)} />
           <KeyButton text="↵" label="Run the command" press={submit} />
         </span>
       </div>

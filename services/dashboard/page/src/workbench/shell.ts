@@ -3,13 +3,13 @@
 import { computed, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
 import { type CommandRun, isAtPrompt, isEndless, withShellEvent } from './model/transcript.js';
-import { attempt, cluster, showPane, workbenchError } from './state.js';
+import { showErrorOnFailure, getCluster, showPane, workbenchError } from './state.js';
 
 const historyMax = 200;
 const queuedMax = 20;
 
 export const transcript = signal<readonly CommandRun[]>([]);
-export const runningCommand = computed(() => transcript.value.findLast(({ code }) => code === undefined));
+export const runningCommand = computed(() => transcript.value.findLast(({ exitCode }) => exitCode === undefined));
 /** Commands that wait for the running command to exit. */
 export const queued = signal<readonly string[]>([]);
 export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
@@ -17,9 +17,9 @@ export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
 let isStarting = false;
 
 export function followShell(): () => void {
-  return cluster().followShell((event) => {
+  return getCluster().followShell((event) => {
     transcript.value = withShellEvent(transcript.value, event);
-    if (event.type === 'exit') attempt(startNext());
+    if (event.type === 'exit') showErrorOnFailure(startNext());
   });
 }
 
@@ -37,12 +37,12 @@ export function enterLine(line: string): void {
   const command = line.trim();
   if (runningCommand.value?.isReading) {
     if (command !== '') addToHistory(command);
-    attempt(cluster().type(runningCommand.value.id, `${line}\n`));
+    showErrorOnFailure(getCluster().type(runningCommand.value.id, `${line}\n`));
   } else if (command !== '') runCommand(command);
 }
 
 export function endInput(): void {
-  if (runningCommand.value?.isReading) attempt(cluster().type(runningCommand.value.id, '\x04'));
+  if (runningCommand.value?.isReading) showErrorOnFailure(getCluster().type(runningCommand.value.id, '\x04'));
 }
 
 /**
@@ -57,7 +57,7 @@ export function runCommand(line: string): void {
     workbenchError.value = `${queuedMax} commands are already queued.`;
   else {
     queued.value = [...queued.value, line];
-    attempt(startNext());
+    showErrorOnFailure(startNext());
   }
 }
 
@@ -66,24 +66,24 @@ async function startNext(): Promise<void> {
   if (line === undefined || isStarting) return;
   if (runningCommand.value !== undefined) {
     if (isAtPrompt(runningCommand.value)) endInput();
-    else if (isEndless(runningCommand.value.line)) await cluster().interrupt(runningCommand.value.id);
+    else if (isEndless(runningCommand.value.line)) await getCluster().interrupt(runningCommand.value.id);
     return;
   }
   queued.value = remainingCommands;
   isStarting = true;
   try {
-    await cluster().run(line);
+    await getCluster().run(line);
   } finally {
     isStarting = false;
-    attempt(startNext());
+    showErrorOnFailure(startNext());
   }
 }
 
 export function interrupt(): void {
   queued.value = [];
-  if (runningCommand.value !== undefined) attempt(cluster().interrupt(runningCommand.value.id));
+  if (runningCommand.value !== undefined) showErrorOnFailure(getCluster().interrupt(runningCommand.value.id));
 }
 
 export function clearTranscript(): void {
-  transcript.value = transcript.value.filter(({ code }) => code === undefined);
+  transcript.value = transcript.value.filter(({ exitCode }) => exitCode === undefined);
 }

@@ -1,14 +1,14 @@
 import '../ui/prose.css';
 import './workbench.css';
 import { stopwatchText } from '../model/format.js';
-import { attempt, cluster } from './state.js';
+import { showErrorOnFailure, getCluster } from './state.js';
 
 /**
  * Shown instead of the current view while the in-browser cluster is starting or replaying the user's actions,
  * and after it has failed.
  */
 export default function Startup() {
-  const phase = cluster().phase.value;
+  const phase = getCluster().phase.value;
   if (phase.type === 'failed')
     return (
       <>
@@ -16,7 +16,7 @@ export default function Startup() {
         <p class="callout callout-bad" role="alert">
           {phase.message}
         </p>
-        <button type="button" class="button button-primary" onClick={() => cluster().startOver()}>
+        <button type="button" class="button button-primary" onClick={() => getCluster().startOver()}>
           Start a new cluster
         </button>
       </>
@@ -27,7 +27,7 @@ export default function Startup() {
         <h1>Going to {stopwatchText(phase.totalMs)}</h1>
         <p>Replaying your actions up to that moment.</p>
         <progress class="startup-progress" value={phase.doneMs} max={phase.totalMs} aria-label="Replay" />
-        <button type="button" class="button" onClick={() => attempt(cluster().stopReplay())}>
+        <button type="button" class="button" onClick={() => showErrorOnFailure(getCluster().stopReplay())}>
           Stop here
         </button>
       </>

@@ -6,12 +6,12 @@ import { type Tab, tab } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 
 /** Returns the in-browser cluster. The workbench is loaded only when that cluster exists. */
-export function cluster(): Tab {
+export function getCluster(): Tab {
   if (tab.value === undefined) throw new Error('the workbench needs a cluster in this tab');
   return tab.value;
 }
 
-export const isPaused = computed(() => cluster().time.value.paused);
+export const isPaused = computed(() => getCluster().time.value.paused);
 
 export const panes = ['Terminal', 'Editor', 'Messages'] as const;
 type Pane = (typeof panes)[number];
@@ -28,7 +28,7 @@ export function showPane(name: Pane | undefined): void {
 /** The error of the last failed workbench action, or ''. It is shown below the time bar. */
 export const workbenchError = signal('');
 
-export function attempt(work: Promise<unknown>): void {
+export function showErrorOnFailure(work: Promise<unknown>): void {
   work.catch((error: unknown) => {
     workbenchError.value = messageOf(error);
   });

@@ -6,7 +6,7 @@ import { inject } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
 import { onRewind } from '../tab/tab.js';
-import { attempt, cluster, isPaused, pane, showPane } from './state.js';
+import { showErrorOnFailure, getCluster, isPaused, pane, showPane } from './state.js';
 
 const steppedMessagesMax = 30;
 
@@ -20,7 +20,7 @@ export const isStepping = signal(false);
 /** Keeps `nextMessage` up to date when the cluster is paused or resumed, or the filter changes. */
 export function followPauses(): () => void {
   return effect(() => {
-    if (isPaused.value) attempt(refreshNextMessage(filter.value));
+    if (isPaused.value) showErrorOnFailure(refreshNextMessage(filter.value));
     else {
       nextMessage.value = undefined;
       passed.value = [];
@@ -29,7 +29,7 @@ export function followPauses(): () => void {
 }
 
 async function refreshNextMessage(activeFilter: MessageFilter): Promise<void> {
-  const [firstPending] = await cluster().pending(activeFilter);
+  const [firstPending] = await getCluster().pending(activeFilter);
   if (isPaused.value) nextMessage.value = firstPending;
   // A shared link can open in the middle of an election, so show the pending message.
   if (firstPending !== undefined && pane.value === undefined) showPane('Messages');
@@ -45,27 +45,27 @@ function exclusively(work: () => Promise<void>): void {
   showPane('Messages');
   if (isStepping.value) return;
   isStepping.value = true;
-  attempt(work().finally(() => (isStepping.value = false)));
+  showErrorOnFailure(work().finally(() => (isStepping.value = false)));
 }
 
-async function advance(): Promise<void> {
-  const { delivered, pending } = await cluster().step(filter.value);
+async function deliverNext(): Promise<void> {
+  const { delivered, pending } = await getCluster().step(filter.value);
   recordStepped(delivered, false);
   if (isPaused.value) nextMessage.value = pending[0];
 }
 
 export function stepToNextMessage(): void {
-  exclusively(advance);
+  exclusively(deliverNext);
 }
 
 export function dropNext(): void {
   const message = nextMessage.value;
   if (message === undefined) return;
   exclusively(async () => {
-    await cluster().drop(message.id);
+    await getCluster().drop(message.id);
     recordStepped([message], true);
     await refreshNextMessage(filter.value);
-    if (nextMessage.value === undefined) await advance();
+    if (nextMessage.value === undefined) await deliverNext();
   });
 }
 
@@ -73,11 +73,11 @@ export function dropNext(): void {
 export function stepIntoElection(): void {
   exclusively(async () => {
     filter.value = 'election';
-    await cluster().pause();
+    await getCluster().pause();
     // Not awaited: the response arrives only when the cluster's time advances.
-    attempt(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
+    showErrorOnFailure(inject({ kind: 'kill', target: 'leader' }, 'Kill the leader'));
     await refreshNextMessage('election');
-    await advance();
+    await deliverNext();
   });
 }
 

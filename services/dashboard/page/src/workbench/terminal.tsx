@@ -1,7 +1,7 @@
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { focusPrompt, Prompt } from './prompt.js';
 import { queued, runningCommand, transcript } from './shell.js';
-import { attempt, cluster, isPaused } from './state.js';
+import { showErrorOnFailure, getCluster, isPaused } from './state.js';
 
 /** The terminal scrolls to new output only while the user is within this distance of the bottom. */
 const followPixels = 40;
@@ -28,14 +28,14 @@ export function Terminal() {
   const lastRun = transcript.value.at(-1);
   const outputSinceMs = useMemo(() => performance.now(), [lastRun?.id, lastRun?.output.length === 0]);
   useLayoutEffect(() => {
-    const box = screen.current;
-    if (box === null || lastRun?.code === undefined || performance.now() - outputSinceMs > burstMs) return;
-    const lastRunElement = box.querySelector('.transcript-run:last-of-type') ?? box;
-    const top = lastRunElement.getBoundingClientRect().top - box.getBoundingClientRect().top;
+    const container = screen.current;
+    if (container === null || lastRun?.exitCode === undefined || performance.now() - outputSinceMs > burstMs) return;
+    const lastRunElement = container.querySelector('.transcript-run:last-of-type') ?? container;
+    const top = lastRunElement.getBoundingClientRect().top - container.getBoundingClientRect().top;
     if (top >= 0) return;
-    box.scrollBy({ top });
+    container.scrollBy({ top });
     isAtEnd.current = false;
-  }, [lastRun?.id, lastRun?.code]);
+  }, [lastRun?.id, lastRun?.exitCode]);
   return (
     <div class="terminal-pane mono">
       <div
@@ -53,8 +53,8 @@ export function Terminal() {
         <p class="muted">
           Try “kubectl get pods” or “help”. Tab: complete, ↑: history, Ctrl+C: interrupt, Esc: leave.
         </p>
-        {transcript.value.map(({ id, line, output, code }) => (
-          <div class="transcript-run" key={id} data-code={code}>
+        {transcript.value.map(({ id, line, output, exitCode }) => (
+          <div class="transcript-run" key={id} data-code={exitCode}>
             <p class="transcript-line">{line}</p>
             <pre>
               {output.map(({ stream, text }, index) => (
@@ -73,7 +73,7 @@ export function Terminal() {
         {runningCommand.value !== undefined && isPaused.value ? (
           <p class="transcript-paused">
             The cluster is paused, so this command waits.{' '}
-            <button type="button" class="button button-small" onClick={() => attempt(cluster().resume())}>
+            <button type="button" class="button button-small" onClick={() => showErrorOnFailure(getCluster().resume())}>
               Let it run
             </button>
           </p>

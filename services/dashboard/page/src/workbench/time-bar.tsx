@@ -3,7 +3,7 @@ import { stopwatchText } from '../model/format.js';
 import { Icon } from '../ui/icon.js';
 import { useKeys } from '../ui/use-keys.js';
 import { dialog } from './dialogs.js';
-import { attempt, cluster, isPaused } from './state.js';
+import { showErrorOnFailure, getCluster, isPaused } from './state.js';
 import { dropNext, stepToNextMessage } from './stepping.js';
 
 const speedGroups = { 'Slow motion': [0.01, 0.1, 0.5], 'Real time': [1], 'Fast forward': [3, 10, 60] };
@@ -20,14 +20,14 @@ const icons = {
 
 /** The toolbar that controls the in-browser cluster's virtual time: pause, speed, single steps and rewind. */
 export function TimeBar() {
-  const speed = useComputed(() => cluster().time.value.speed).value;
-  const clock = useComputed(() => {
-    const text = stopwatchText(cluster().time.value.elapsedMs);
+  const speed = useComputed(() => getCluster().time.value.speed).value;
+  const elapsedText = useComputed(() => {
+    const text = stopwatchText(getCluster().time.value.elapsedMs);
     // Show milliseconds only while paused or in slow motion.
-    return isPaused.value || cluster().time.value.speed < 1 ? text : text.slice(0, -4);
+    return isPaused.value || getCluster().time.value.speed < 1 ? text : text.slice(0, -4);
   });
-  const toggle = () => attempt(isPaused.value ? cluster().resume() : cluster().pause());
-  const setSpeed = (newSpeed = speed) => attempt(cluster().setSpeed(newSpeed));
+  const toggle = () => showErrorOnFailure(isPaused.value ? getCluster().resume() : getCluster().pause());
+  const setSpeed = (newSpeed = speed) => showErrorOnFailure(getCluster().setSpeed(newSpeed));
   const dialogOpener = (name: typeof dialog.value) => () => (dialog.value = name);
   useKeys({
     p: toggle,
@@ -71,7 +71,7 @@ export function TimeBar() {
         ))}
       </select>
       <span class="time-clock number" title="Time since the cluster started">
-        <strong role="timer">{clock}</strong>{' '}
+        <strong role="timer">{elapsedText}</strong>{' '}
         <span class="time-label" role="status">
           {isPaused.value ? 'paused' : ''}
         </span>

@@ -7,7 +7,7 @@ import { Dialog, dialog } from './dialogs.js';
 import { Dock } from './dock.js';
 import { guideTools } from './guide-tools.js';
 import { followShell, queued, transcript } from './shell.js';
-import { attempt, cluster, workbenchError } from './state.js';
+import { showErrorOnFailure, getCluster, workbenchError } from './state.js';
 import { followPauses } from './stepping.js';
 import { TimeBar } from './time-bar.js';
 
@@ -19,7 +19,7 @@ export default function Workbench() {
   useEffect(followShell, []);
   useEffect(followPauses, []);
   useEffect(() => registerTools(guideTools), []);
-  useEffect(() => attempt(rejoin()), []);
+  useEffect(() => showErrorOnFailure(rejoin()), []);
   return (
     <>
       <div class="workbench-top">
@@ -34,7 +34,7 @@ export default function Workbench() {
 
 /** Continues a lab, or the start of an exercise, that was in progress before a reload. */
 async function rejoin(): Promise<void> {
-  for (const { method, head: params } of await cluster().openStreams()) {
+  for (const { method, head: params } of await getCluster().openStreams()) {
     if (method === 'scenario.run' && 'lab' in params) {
       const { rejoinLab } = await import('../learn/lab-run.js');
       await rejoinLab(String(params.lab), { stepwise: 'step' in params && params.step === true });
@@ -47,7 +47,7 @@ async function rejoin(): Promise<void> {
 
 function Banners() {
   const [dismissed, setDismissed] = useState('');
-  const phase = cluster().phase.value;
+  const phase = getCluster().phase.value;
   const notice = phase.type === 'ready' ? (phase.notice ?? '') : '';
   return (
     <>

@@ -62,7 +62,7 @@ export function urlOf({ host, port }: Address): string {
   return `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-export function addressOf(url: string): Address | undefined {
+export function parsePeerUrl(url: string): Address | undefined {
   const [, host, port] = /^https?:\/\/\[?([^/]+?)\]?:(\d{1,5})$/.exec(url) ?? [];
   return host === undefined ? undefined : { host, port: Number(port) };
 }

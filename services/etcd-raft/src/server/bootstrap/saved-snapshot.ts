@@ -26,7 +26,7 @@ export interface RestoreOptions extends NewClusterOptions {
    * Raises the store's revision to at least this value and rewrites every key, so that no key's revision
    * decreases. Clients that compare resourceVersions rely on that.
    */
-  readonly continuesAt?: number;
+  readonly revisionMin?: number;
   readonly dataDirectory: string;
   readonly log: Logger;
 }
@@ -48,18 +48,18 @@ export async function restoreSnapshot(
   const record = newCluster(options);
   const bootstrap = bootstrapOf(record);
   if (bootstrap === undefined) throw new Error('a cluster has at least one member');
-  const { bumpRevision = 0, continuesAt = 0 } = options;
-  const bump = (saved: number) => Math.max(saved + bumpRevision, continuesAt);
+  const { bumpRevision = 0, revisionMin = 0 } = options;
+  const raiseRevision = (saved: number) => Math.max(saved + bumpRevision, revisionMin);
   const file = await world.disk.open(snapshotPath);
   const { state, foreignPasswords } = await loadState(file, {
     skipHashCheck: options.skipHashCheck ?? false,
-    bump: bumpRevision > 0 || continuesAt > 0 ? bump : undefined,
+    bumpRevision: bumpRevision > 0 || revisionMin > 0 ? raiseRevision : undefined,
     clusterId: record.clusterId,
     timers: world.timers,
     nowMs: () => world.clock.monotonicMs(),
   }).finally(() => file.close());
-  if (continuesAt > 0) rewriteAllKeys(state.store);
-  state.members.begin(bootstrap.configuration, bootstrap.context);
+  if (revisionMin > 0) rewriteAllKeys(state.store);
+  state.members.reset(bootstrap.configuration, bootstrap.context);
   state.finishBatch(firstIndex);
   const { revision } = state.store;
   await world.disk.makeDirectory(dataDirectory);

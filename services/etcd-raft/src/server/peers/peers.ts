@@ -31,7 +31,7 @@ import { revealCommand } from './raft-contents.js';
 import { membersGroup, type Peer } from './raft-transport.js';
 
 /** Result of an applied entry, as its proposer needs it. */
-export interface Applied {
+export interface AppliedEntry {
   readonly index: number;
   readonly revision: number;
   readonly txn?: { readonly succeeded: boolean; readonly responses: readonly OperationResponse[] };
@@ -50,10 +50,10 @@ export interface ClusterView {
 
 /** Requests that members send to the leader on behalf of their clients. All reject with StoreError. */
 export interface PeerCalls {
-  enqueue(entry: Uint8Array): Promise<Applied>;
+  enqueue(entry: Uint8Array): Promise<AppliedEntry>;
   leaseKeepAlive(id: LeaseId): Promise<LeaseTtl>;
   leaseTimeToLive(id: LeaseId): Promise<LeaseTtl>;
-  changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<Applied>;
+  changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<AppliedEntry>;
 }
 
 const method = {
@@ -68,7 +68,7 @@ const method = {
  * Serves the `PeerCalls` on the member's RPC port. `leader` rejects them while this member does not lead. New
  * members may request the member list from any member.
  */
-export function peerService(leader: PeerCalls, cluster: () => Promise<ClusterView>): WireService {
+export function peerService(leader: PeerCalls, getClusterView: () => Promise<ClusterView>): WireService {
   const handler =
     (handle: (request: Message) => Promise<Message>) =>
     async (request: Message): Promise<Message> => {
@@ -97,7 +97,7 @@ export function peerService(leader: PeerCalls, cluster: () => Promise<ClusterVie
       [method.changeMembership]: handler(async ({ head, payload }) =>
         encodeAppliedEntry(await leader.changeMembership(readChanges(head), payload)),
       ),
-      [method.cluster]: handler(async () => ({ head: await cluster(), payload: noBytes })),
+      [method.cluster]: handler(async () => ({ head: await getClusterView(), payload: noBytes })),
     },
   };
 }
@@ -245,13 +245,13 @@ export async function fetchCluster(
 
 const unknownHeader = { clusterId: '', memberId: '', raftTerm: 0 };
 
-function encodeAppliedEntry({ index, revision, txn }: Applied): Message {
+function encodeAppliedEntry({ index, revision, txn }: AppliedEntry): Message {
   if (txn === undefined) return { head: [index, revision], payload: noBytes };
   const payload = encodeTxnResponse({ header: { ...unknownHeader, revision }, ...txn });
   return { head: [index, revision], payload };
 }
 
-function decodeAppliedEntry({ head, payload }: Message): Applied {
+function decodeAppliedEntry({ head, payload }: Message): AppliedEntry {
   const [index, revision] = readNumbers(head);
   if (payload.byteLength === 0) return { index, revision };
   const { succeeded, responses } = decodeTxnResponse(payload);

@@ -38,7 +38,7 @@ export interface SnapshotSink {
   /** Call it when everything has arrived. Resolves when the snapshot is installed, or if it is not needed. */
   finish(): Promise<void>;
   /** Call it when the transfer was interrupted. */
-  abandon(): Promise<void>;
+  abort(): Promise<void>;
 }
 
 /** Handles input from other members. */
@@ -86,22 +86,22 @@ export function createRaftTransport(
 ): RaftTransport {
   const { id, tls, unknown } = options;
   const refusalListeners = new Set<(member: MemberId) => void>();
-  const clients = new Map<MemberId, Peer & { readonly client: WireClient }>();
+  const connections = new Map<MemberId, Peer & { readonly client: WireClient }>();
   const disconnect = (peer: MemberId) => {
-    const connection = clients.get(peer);
-    clients.delete(peer);
+    const connection = connections.get(peer);
+    connections.delete(peer);
     return connection?.client.close();
   };
   return {
     setPeers: (peers) => {
-      for (const [peer, connection] of clients) {
+      for (const [peer, connection] of connections) {
         const updated = peers.get(peer);
         const same =
           updated?.address.host === connection.address.host && updated.address.port === connection.address.port;
         if (!same) void disconnect(peer);
       }
       for (const [peer, { name, address }] of peers) {
-        if (peer === id || clients.has(peer)) continue;
+        if (peer === id || connections.has(peer)) continue;
         let isExitReported = false;
         const client = dialWire(context, {
           addresses: [address],
@@ -120,17 +120,17 @@ export function createRaftTransport(
             for (const listener of refusalListeners) listener(peer);
           },
         });
-        clients.set(peer, { name, address, client });
+        connections.set(peer, { name, address, client });
       }
     },
     send: (message) => {
-      const connection = clients.get(message.to);
+      const connection = connections.get(message.to);
       if (connection === undefined) unknown?.(message.to);
       else connection.client.datagram(messageMethod, toWire(encodeMessage(message)));
     },
     onRefused: (listener) => void refusalListeners.add(listener),
     sendSnapshot: async (to, { term, index, bytes, checksum }, pieces) => {
-      const client = clients.get(to)?.client;
+      const client = connections.get(to)?.client;
       if (client === undefined) throw new WireError('notFound', `the address of member ${to} is not known`);
       const head = { from: id, term, index, bytes, checksum };
       const stream = client.openStream(
@@ -141,7 +141,7 @@ export function createRaftTransport(
       await sendPieces(stream, pieces);
     },
     close: async () => {
-      await Promise.all([...clients.keys()].map(disconnect));
+      await Promise.all([...connections.keys()].map(disconnect));
     },
   };
 }
@@ -201,7 +201,7 @@ export function raftService(receiver: RaftReceiver): WireService {
           for await (const { payload } of stream) await sink.write(payload);
           isComplete = true;
         } finally {
-          if (!isComplete) await sink.abandon();
+          if (!isComplete) await sink.abort();
         }
         await sink.finish();
       },

@@ -67,14 +67,14 @@ export class DiskAccess {
   }
 
   /** The time at which the current write counts as stalled. The Raft loop must check for a stall then. */
-  get checkAtMs(): number {
+  get stallDeadlineMs(): number {
     if (this.#isStalled || this.#sinceMs === undefined) return Number.POSITIVE_INFINITY;
     return this.#sinceMs + this.#dependencies.stalledAfterMs();
   }
 
-  check(): void {
+  checkStall(): void {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
-    if (this.#sinceMs === undefined || nowMs < this.checkAtMs) return;
+    if (this.#sinceMs === undefined || nowMs < this.stallDeadlineMs) return;
     this.#isStalled = true;
     this.#dependencies.log.warn(
       { stalledMs: nowMs - this.#sinceMs },

@@ -115,7 +115,7 @@ export class ElectionSteps {
     const { raft, nameOf, disk } = this.#dependencies;
     const suspects = isOutdated || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
     // A candidate that was paused during its campaign can depose a healthy leader much later.
-    const campaigns = (isOutdated ? membersOf(raft.configuration) : []).map(
+    const campaignCauses = (isOutdated ? membersOf(raft.configuration) : []).map(
       (id): StepCause => ({
         kind: 'raft.campaign',
         subject: this.#ballotSubject(this.#term, id),
@@ -130,7 +130,7 @@ export class ElectionSteps {
       text: isOutdated
         ? `learns of term ${this.#term}, and is no longer the leader`
         : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
-      causes: [...suspects.map((name): StepCause => ({ ...failureOf(name), inferred: true })), ...campaigns],
+      causes: [...suspects.map((name): StepCause => ({ ...failureOf(name), inferred: true })), ...campaignCauses],
       endsHere: isOutdated ? true : undefined,
       wait: isOutdated ? undefined : this.#electionTimeoutWait(),
     });

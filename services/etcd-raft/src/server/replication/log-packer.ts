@@ -2,12 +2,12 @@ import { PackedBytes } from '@kubelab/component';
 import type { Clock } from '@kubelab/world';
 import type { RaftLog } from '../../raft/log.js';
 
-const checkEveryMs = 250;
+const checkIntervalMs = 250;
 /**
  * Compression is skipped if the log's size changes by more than this between two checks. Under such a load, a
  * snapshot soon replaces the entries anyway.
  */
-const busyBytes = 256 * 1024;
+const busyThresholdBytes = 256 * 1024;
 /** Smaller blocks compress badly. */
 const blockBytesMin = 128 * 1024;
 /** Limits the pause of the Raft loop to a few milliseconds. */
@@ -39,9 +39,9 @@ export class LogPacker {
     const log = this.#log;
     const previous = this.#previous;
     const atMs = this.#clock.monotonicMs();
-    if (atMs - previous.atMs < checkEveryMs) return;
+    if (atMs - previous.atMs < checkIntervalMs) return;
     this.#previous = { atMs, bytes: log.bytes, applied: log.applied };
-    if (Math.abs(log.bytes - previous.bytes) > busyBytes || log.bytes > packedLogBytesMax) return;
+    if (Math.abs(log.bytes - previous.bytes) > busyThresholdBytes || log.bytes > packedLogBytesMax) return;
     // Compress entries recovered from the WAL even in small blocks, because a single such entry keeps a whole
     // 16 MiB segment in memory.
     const bytesMin = log.packedIndex < this.#recoveredIndex ? 0 : blockBytesMin;

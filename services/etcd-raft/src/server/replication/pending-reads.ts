@@ -20,9 +20,9 @@ export class PendingReads {
   readonly #raft: Raft;
   #queued: Read[] = [];
   #context: number;
-  /** Requested barriers, by context. `#confirmed` has those whose index is known but not yet applied here. */
+  /** Requested barriers, by context. `#confirmedBarriers` has those whose index is known but not yet applied here. */
   readonly #pending = new Map<number, { readonly reads: Read[]; readonly requestedAtMs: number }>();
-  #confirmed: { readonly index: number; readonly reads: Read[] }[] = [];
+  #confirmedBarriers: { readonly index: number; readonly reads: Read[] }[] = [];
   #size = 0;
 
   constructor(world: World, raft: Raft) {
@@ -41,7 +41,7 @@ export class PendingReads {
   }
 
   /** Requests a barrier for the queued reads. */
-  ask(): void {
+  requestReadIndex(): void {
     if (this.#queued.length === 0) return;
     this.#context += 1;
     const reads = this.#queued;
@@ -77,30 +77,30 @@ export class PendingReads {
     const pending = this.#pending.get(context);
     if (pending === undefined) return;
     this.#pending.delete(context);
-    this.#confirmed.push({ index, reads: pending.reads });
+    this.#confirmedBarriers.push({ index, reads: pending.reads });
   }
 
   /** Resolves the reads whose index has been applied. */
-  release(applied: number): void {
-    if (this.#confirmed.length === 0) return;
+  release(appliedIndex: number): void {
+    if (this.#confirmedBarriers.length === 0) return;
     const remainingBarriers = [];
-    for (const barrier of this.#confirmed) {
-      if (barrier.index > applied) {
+    for (const barrier of this.#confirmedBarriers) {
+      if (barrier.index > appliedIndex) {
         remainingBarriers.push(barrier);
         continue;
       }
       this.#size -= barrier.reads.length;
       for (const read of barrier.reads) read.resolve();
     }
-    this.#confirmed = remainingBarriers;
+    this.#confirmedBarriers = remainingBarriers;
   }
 
   fail(reason: RaftUnavailableError): void {
     this.#reject(this.#queued, reason);
-    for (const { reads } of [...this.#pending.values(), ...this.#confirmed]) this.#reject(reads, reason);
+    for (const { reads } of [...this.#pending.values(), ...this.#confirmedBarriers]) this.#reject(reads, reason);
     this.#queued = [];
     this.#pending.clear();
-    this.#confirmed = [];
+    this.#confirmedBarriers = [];
   }
 
   #reject(reads: readonly Read[], reason: RaftUnavailableError): void {

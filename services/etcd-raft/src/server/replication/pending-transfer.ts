@@ -33,7 +33,7 @@ export class PendingTransfer {
   }
 
   /** Call this whenever the leader may have changed. */
-  check(): void {
+  resolveIfComplete(): void {
     if (this.#transfer !== undefined && this.#transfer.to === this.#raft.leader) this.#take()?.resolve();
   }
 

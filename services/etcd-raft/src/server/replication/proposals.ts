@@ -29,7 +29,7 @@ export class Proposals {
   #queued: Proposal[] = [];
   #queuedBytes = 0;
   /** Appended but not applied, by index. `term` shows whether the applied entry is the proposed one. */
-  readonly #appended = new Map<number, Waiter & { readonly term: number; readonly appendedMs: number }>();
+  readonly #appendedProposals = new Map<number, Waiter & { readonly term: number; readonly appendedAtMs: number }>();
   /**
    * A change whose joint configuration has been applied. It is complete when the joint configuration is left.
    */
@@ -57,7 +57,7 @@ export class Proposals {
   add(data: Uint8Array): Promise<unknown> {
     const error = this.checkCanPropose();
     if (error !== undefined) return Promise.reject(error);
-    if (this.#queued.length + this.#appended.size >= proposalsMax)
+    if (this.#queued.length + this.#appendedProposals.size >= proposalsMax)
       return Promise.reject(
         new RaftUnavailableError('tooManyProposals', `more than ${proposalsMax} proposals wait`),
       );
@@ -90,8 +90,8 @@ export class Proposals {
         );
       default:
         return new Promise((resolve, reject) => {
-          const appendedMs = this.#timer.nowMs();
-          this.#appended.set(outcome.first, { resolve, reject, term: outcome.term, appendedMs });
+          const appendedAtMs = this.#timer.nowMs();
+          this.#appendedProposals.set(outcome.first, { resolve, reject, term: outcome.term, appendedAtMs });
         });
     }
   }
@@ -108,23 +108,23 @@ export class Proposals {
       for (const proposal of proposals) proposal.reject(error);
       return;
     }
-    const appendedMs = this.#timer.nowMs();
+    const appendedAtMs = this.#timer.nowMs();
     proposals.forEach(({ resolve, reject }, offset) => {
-      this.#appended.set(outcome.first + offset, { resolve, reject, term: outcome.term, appendedMs });
+      this.#appendedProposals.set(outcome.first + offset, { resolve, reject, term: outcome.term, appendedAtMs });
     });
   }
 
   /** Reports the result of an applied entry to its proposer. */
   onApplied(entry: Entry, result: unknown): void {
-    const waiter = this.#appended.get(entry.index);
-    if (waiter !== undefined) this.#appended.delete(entry.index);
-    if (waiter?.term === entry.term) this.#timer.applied(waiter.appendedMs);
-    if (entry.type === 'configuration') this.#configurationApplied(entry, waiter, result);
+    const waiter = this.#appendedProposals.get(entry.index);
+    if (waiter !== undefined) this.#appendedProposals.delete(entry.index);
+    if (waiter?.term === entry.term) this.#timer.recordApplied(waiter.appendedAtMs);
+    if (entry.type === 'configuration') this.#onConfigurationApplied(entry, waiter, result);
     else if (waiter?.term === entry.term) waiter.resolve(result);
     else waiter?.reject(this.#replacedError());
   }
 
-  #configurationApplied(
+  #onConfigurationApplied(
     entry: Entry,
     waiter: (Waiter & { readonly term: number }) | undefined,
     result: unknown,
@@ -148,12 +148,12 @@ export class Proposals {
   }
 
   fail(reason: RaftUnavailableError): void {
-    for (const waiter of [...this.#queued, ...this.#appended.values()]) waiter.reject(reason);
+    for (const waiter of [...this.#queued, ...this.#appendedProposals.values()]) waiter.reject(reason);
     this.#leavingJoint?.waiter.reject(reason);
     this.#leavingJoint = undefined;
     this.#queued = [];
     this.#queuedBytes = 0;
-    this.#appended.clear();
+    this.#appendedProposals.clear();
   }
 
   #replacedError(): RaftUnavailableError {

@@ -61,7 +61,7 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
 function latestTerms(log: RaftLog): RaftTermStart[] {
   const firstIndex = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
   return log
-    .between(firstIndex, log.lastIndex)
+    .entriesBetween(firstIndex, log.lastIndex)
     .filter(({ term }, position, entries) => term !== entries[position - 1]?.term)
     .map(({ index, term }) => ({ index, term }));
 }

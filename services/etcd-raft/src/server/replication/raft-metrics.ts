@@ -10,15 +10,15 @@ const fsyncBuckets = [0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.
  */
 export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'onStatusChange'>): void {
   const gauge = (name: string, help: string) => metrics.gauge(name, help);
-  const counter = (name: string, help: string) => metrics.counter(name, help);
+  const addCounter = (name: string, help: string) => metrics.counter(name, help);
   const hasLeader = gauge('etcd_server_has_leader', '1 if this member knows a leader.');
   const isLeader = gauge('etcd_server_is_leader', '1 if this member is the leader.');
-  const leaderChanges = counter(
+  const leaderChanges = addCounter(
     'etcd_server_leader_changes_seen_total',
     'Number of leader changes that this member has seen.',
   );
-  const committed = gauge('etcd_server_proposals_committed_total', 'The Raft commit index of this member.');
-  const applied = gauge('etcd_server_proposals_applied_total', 'Applied index.');
+  const commitIndex = gauge('etcd_server_proposals_committed_total', 'The Raft commit index of this member.');
+  const appliedIndex = gauge('etcd_server_proposals_applied_total', 'Applied index.');
   const term = gauge('kubelab_raft_term', 'Term.');
   const lastIndex = gauge('kubelab_raft_last_index', 'Last index of its log.');
   const followerLag = metrics.gauge(
@@ -32,12 +32,12 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
     if (status.leader !== undefined && status.leader !== leader) leaderChanges.add({});
     leader = status.leader ?? leader;
   });
-  metrics.collect(() => {
+  metrics.onCollect(() => {
     const status = node.status();
     hasLeader.set({}, status.leader === undefined ? 0 : 1);
     isLeader.set({}, status.role === 'leader' ? 1 : 0);
-    committed.set({}, status.commitIndex);
-    applied.set({}, status.appliedIndex);
+    commitIndex.set({}, status.commitIndex);
+    appliedIndex.set({}, status.appliedIndex);
     term.set({}, status.term);
     lastIndex.set({}, status.lastIndex);
     followerLag.clear();
@@ -49,10 +49,10 @@ export function raftMetrics(metrics: Metrics, node: Pick<RaftNode, 'status' | 'o
 /** Measures proposals from their append to the leader's log until they are applied. */
 export interface CommitTimer {
   nowMs(): number;
-  applied(appendedMs: number): void;
+  recordApplied(appendedAtMs: number): void;
 }
 
-export function commitMetric(clock: Pick<Clock, 'monotonicMs'>, metrics: Metrics): CommitTimer {
+export function createCommitTimer(clock: Pick<Clock, 'monotonicMs'>, metrics: Metrics): CommitTimer {
   const histogram = metrics.histogram(
     'kubelab_raft_commit_duration_seconds',
     'On the leader: time from the append of a proposal until it is committed and applied.',
@@ -61,7 +61,7 @@ export function commitMetric(clock: Pick<Clock, 'monotonicMs'>, metrics: Metrics
   );
   return {
     nowMs: () => clock.monotonicMs(),
-    applied: (appendedMs) => histogram.observe({}, (clock.monotonicMs() - appendedMs) / 1_000),
+    recordApplied: (appendedAtMs) => histogram.observe({}, (clock.monotonicMs() - appendedAtMs) / 1_000),
   };
 }
 

@@ -24,7 +24,7 @@ import { PendingReads } from './pending-reads.js';
 import { PendingTransfer } from './pending-transfer.js';
 import { Proposals } from './proposals.js';
 import { RaftClock, type RaftClockOptions } from './raft-clock.js';
-import { commitMetric, fsyncMetric } from './raft-metrics.js';
+import { createCommitTimer, fsyncMetric } from './raft-metrics.js';
 import { RaftSpans } from './raft-spans.js';
 import { type Bootstrap, type Recovered, recover } from './recovery.js';
 import { type CompactionOptions, Snapshots } from './snapshots.js';
@@ -38,7 +38,7 @@ const stopPollMs = 1;
  * The fraction by which the leader lease is shorter than the election timeout, because clocks run at
  * different speeds.
  */
-const clockDriftShare = 0.1;
+const clockDriftRatio = 0.1;
 
 export interface RaftNodeOptions extends CompactionOptions {
   readonly id: MemberId;
@@ -154,7 +154,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       log,
       stalledAfterMs: () => diskStallTimeouts * this.#timeouts.electionTimeoutMs,
     });
-    this.#proposals = new Proposals(this.#raft, commitMetric(world.clock, options.telemetry.metrics));
+    this.#proposals = new Proposals(this.#raft, createCommitTimer(world.clock, options.telemetry.metrics));
     this.#clock = new RaftClock(world, this.#raft, this.#clockOptions(), () => this.#onWake());
     this.#reads = new PendingReads(world, this.#raft);
     this.#transfer = new PendingTransfer(world, this.#raft);
@@ -203,7 +203,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 
   #onWake(): void {
-    this.#disk.check();
+    this.#disk.checkStall();
     this.#reads.retry();
     this.#run();
   }
@@ -309,7 +309,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   async stop(): Promise<void> {
     this.#shutDown(new RaftUnavailableError('stopped', 'this member stops'));
     await this.#options.transport.close();
-    while (!this.#disk.isFree || this.#snapshots.busy) await this.#world.timers.sleep(stopPollMs);
+    while (!this.#disk.isFree || this.#snapshots.isBusy) await this.#world.timers.sleep(stopPollMs);
     await this.#wal.close();
   }
 
@@ -328,7 +328,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#clock.catchUp();
     while (this.#stopReason === undefined) {
       this.#proposals.flush();
-      this.#reads.ask();
+      this.#reads.requestReadIndex();
       const { isFree } = this.#disk;
       if (!this.#raft.hasReady(isFree)) break;
       this.#handleReady(this.#raft.takeReady(isFree));
@@ -339,7 +339,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
 
   #notifyAndSleep(): void {
     this.#notifyStatus();
-    this.#clock.sleep(Math.min(this.#reads.retryAtMs, this.#disk.checkAtMs));
+    this.#clock.sleep(Math.min(this.#reads.retryAtMs, this.#disk.stallDeadlineMs));
   }
 
   /** Carries out one Ready of the core: sends, writes to disk, applies. */
@@ -367,7 +367,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
       return;
     }
     const sinceMs = this.#disk.take();
-    const endAppendSpans = this.#spans.append(entries, this.#raft.role);
+    const endAppendSpans = this.#spans.startAppend(entries, this.#raft.role);
     this.#wal.append({ hardState, entries }).then(
       () => {
         endAppendSpans?.();
@@ -391,13 +391,13 @@ class RaftLoop implements RaftNode, RaftReceiver {
     const last = committed.at(-1);
     if (last === undefined) return;
     const applied = this.#spans.apply(committed);
-    for (const entry of committed) this.#proposals.onApplied(entry, this.#applyOne(entry));
+    for (const entry of committed) this.#proposals.onApplied(entry, this.#applyEntry(entry));
     applied?.();
     this.#raft.appliedTo(last.index);
     this.#options.stateMachine.finishBatch(last.index);
   }
 
-  #applyOne({ index, type, data }: Entry): unknown {
+  #applyEntry({ index, type, data }: Entry): unknown {
     const { stateMachine } = this.#options;
     if (type === 'normal') return data.byteLength === 0 ? undefined : stateMachine.apply(index, data);
     const { configuration, context } = decodeConfigurationData(data);
@@ -413,7 +413,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   #notifyStatus(): void {
     const { term, leader } = this.#raft;
     const before = this.#lastStatus;
-    this.#transfer.check();
+    this.#transfer.resolveIfComplete();
     // Compare before calling status(), which allocates: this runs in each pass of the loop.
     if (this.#role() === before.role && term === before.term && leader === before.leader) return;
     this.#electionSteps.look();
@@ -467,7 +467,7 @@ function newRaft(world: World, options: RaftNodeOptions, { hardState, log, confi
       random: () => world.random.next(),
       nowMs: () => world.clock.monotonicMs(),
       // The first tick after a vote may come immediately, so a voter waits one tick less than its timeout.
-      leaseMs: leaseReads ? (electionTicks - 1) * tickMs * (1 - clockDriftShare) : 0,
+      leaseMs: leaseReads ? (electionTicks - 1) * tickMs * (1 - clockDriftRatio) : 0,
     },
     { hardState, log, configuration },
   );

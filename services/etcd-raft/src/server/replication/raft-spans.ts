@@ -28,7 +28,7 @@ export class RaftSpans {
    * Starts the spans of a WAL write. Call the returned function when the write is durable. Undefined if no
    * entry is sampled.
    */
-  append(entries: readonly Entry[], role: string): (() => void) | undefined {
+  startAppend(entries: readonly Entry[], role: string): (() => void) | undefined {
     const sampled = this.#sampled(entries);
     if (sampled === undefined) return undefined;
     const startedAtMs = this.#clock.monotonicMs();
@@ -50,8 +50,8 @@ export class RaftSpans {
    * Records the commit spans and starts the apply spans. Call the returned function after applying the
    * entries.
    */
-  apply(committed: readonly Entry[]): (() => void) | undefined {
-    const sampled = this.#sampled(committed);
+  apply(committedEntries: readonly Entry[]): (() => void) | undefined {
+    const sampled = this.#sampled(committedEntries);
     if (sampled === undefined) {
       if (this.#durableMs.size >= followedMax) this.#durableMs.clear();
       return undefined;

@@ -63,15 +63,15 @@ export class Snapshots {
   #incoming: IncomingSnapshot | undefined;
   /** The file of an incoming snapshot is being opened. */
   #isOpening = false;
-  #activeTasks = 0;
+  #activeTaskCount = 0;
 
   constructor(dependencies: Dependencies) {
     this.#dependencies = dependencies;
   }
 
   /** Whether any work on the disk is in progress. */
-  get busy(): boolean {
-    return this.#activeTasks > 0;
+  get isBusy(): boolean {
+    return this.#activeTaskCount > 0;
   }
 
   /**
@@ -91,7 +91,7 @@ export class Snapshots {
     // After a restart the newest snapshot is often recent enough, because the log was
     // not shortened before the stop.
     if (durable !== undefined || (store.latest?.metadata.index ?? 0) >= upTo)
-      void this.#background(() => this.#compactLog(upTo));
+      void this.#runInBackground(() => this.#compactLog(upTo));
     else void this.#createSnapshot((file) => this.#compactLog(Math.min(upTo, file.metadata.index)));
   }
 
@@ -136,7 +136,7 @@ export class Snapshots {
     const { stateMachine, store } = this.#dependencies;
     const metadata = this.#metadata();
     const chunks = stateMachine.snapshot({ reusesMemory: true });
-    this.#pendingSnapshot = this.#background(async () => {
+    this.#pendingSnapshot = this.#runInBackground(async () => {
       const file = await store.write(metadata, chunks);
       await afterWrite(file);
       return file;
@@ -151,7 +151,7 @@ export class Snapshots {
   send(to: MemberId): void {
     const { raft, transport, log, store, changed } = this.#dependencies;
     const { term } = raft;
-    void this.#background(async () => {
+    void this.#runInBackground(async () => {
       let index: number | undefined;
       try {
         const file = await this.#snapshotToSend();
@@ -192,7 +192,7 @@ export class Snapshots {
     recordLeaderContact();
     if (index <= raft.log.commit) {
       const finish = async () => this.#acknowledge();
-      return { offset: bytes, write: async () => undefined, finish, abandon: async () => undefined };
+      return { offset: bytes, write: async () => undefined, finish, abort: async () => undefined };
     }
     if (this.#incoming !== undefined || this.#isOpening)
       throw new SnapshotRefusedError('another snapshot is being received');
@@ -211,7 +211,7 @@ export class Snapshots {
         recordLeaderContact();
         return incoming.write(piece);
       },
-      abandon: async () => {
+      abort: async () => {
         end();
         await incoming.close();
       },
@@ -219,7 +219,7 @@ export class Snapshots {
         try {
           const file = await incoming.finish();
           recordLeaderContact();
-          await this.#background(() => this.#install(file));
+          await this.#runInBackground(() => this.#install(file));
         } finally {
           end();
         }
@@ -248,7 +248,7 @@ export class Snapshots {
 
   #acknowledge(): void {
     const { raft, changed } = this.#dependencies;
-    raft.acknowledge(raft.log.commit);
+    raft.acknowledgeSnapshot(raft.log.commit);
     changed();
   }
 
@@ -256,15 +256,15 @@ export class Snapshots {
    * Runs work in the background. An error means that the disk failed or the state is
    * unusable, so the member must stop.
    */
-  async #background<T>(work: () => Promise<T>): Promise<T | undefined> {
-    this.#activeTasks += 1;
+  async #runInBackground<T>(work: () => Promise<T>): Promise<T | undefined> {
+    this.#activeTaskCount += 1;
     try {
       return await work();
     } catch (error) {
       this.#dependencies.onDiskFailure(error);
       return undefined;
     } finally {
-      this.#activeTasks -= 1;
+      this.#activeTaskCount -= 1;
     }
   }
 }

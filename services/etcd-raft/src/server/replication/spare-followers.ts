@@ -42,7 +42,7 @@ export class SpareFollowers {
 
   send(message: RaftMessage): void {
     const held = this.#held.get(message.to);
-    if (canDelay(message) && this.#isSpare(message.to) && this.#continuesSeries(message.to)) {
+    if (canDelay(message) && this.#isSpare(message.to) && this.#isInBurst(message.to)) {
       if (held === undefined) this.#held.set(message.to, [message]);
       else coalesce(held, message);
       this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
@@ -57,7 +57,7 @@ export class SpareFollowers {
     this.#held.clear();
   }
 
-  #continuesSeries(member: MemberId): boolean {
+  #isInBurst(member: MemberId): boolean {
     const nowMs = this.#world.clock.monotonicMs();
     const sinceMs = nowMs - (this.#latestMs.get(member) ?? Number.NEGATIVE_INFINITY);
     this.#latestMs.set(member, nowMs);
@@ -92,13 +92,13 @@ function coalesce(held: HeldMessage[], message: HeldMessage): void {
     held[held.length - 1] = message;
     return;
   }
-  const continues =
+  const canMerge =
     lastMessage?.type === 'appendEntries' &&
     message.type === 'appendEntries' &&
     lastMessage.term === message.term &&
     lastMessage.prevIndex + lastMessage.entries.length === message.prevIndex &&
     sizeOf(lastMessage.entries) <= heldBytesMax;
-  if (!continues) {
+  if (!canMerge) {
     held.push(message);
     return;
   }

@@ -36,14 +36,14 @@ export class AutoCompactor {
         ? Math.max(periodMinMs, Math.min(periodMaxMs, policy.retentionMs / samplesPerRetention))
         : revisionCheckMs;
     if (policy.mode !== 'off')
-      this.#ticker = dependencies.world.timers.setInterval(() => this.#check(), everyMs);
+      this.#ticker = dependencies.world.timers.setInterval(() => this.#maybeCompact(), everyMs);
   }
 
   close(): void {
     this.#ticker?.cancel();
   }
 
-  #check(): void {
+  #maybeCompact(): void {
     const { node, state, telemetry } = this.#dependencies;
     const revision = this.#compactableRevision();
     if (revision <= state.store.compactRevision || node.status().role !== 'leader') return;

@@ -44,11 +44,11 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
         throw storeError('peerUrlExists');
       if (isLearner && list.filter((member) => member.isLearner).length >= learnersMax)
         throw storeError('tooManyLearners');
-      if (!isLearner) checkStarted(list, { voters: 1, started: 0 });
+      if (!isLearner) checkEnoughVotersStarted(list, { voters: 1, started: 0 });
       const id = addedMemberId(dependencies.clusterId, peerUrls, dependencies.world.random.id(nonceLength));
       const info = { id, name: '', peerUrls };
-      const added = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
-      const response = await applyChanges([added], encodeMemberInfo([info]));
+      const addition = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
+      const response = await applyChanges([addition], encodeMemberInfo([info]));
       const member = members.get(id) ?? { ...info, clientUrls: [], isLearner };
       return { ...response, member };
     },
@@ -57,7 +57,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       const member = requireMember(dependencies, id);
       // The change in the number of started members. A member has no name until it first starts.
       const started = member.name === '' ? 0 : -1;
-      if (!member.isLearner && started < 0) checkStarted(members.list, { voters: -1, started });
+      if (!member.isLearner && started < 0) checkEnoughVotersStarted(members.list, { voters: -1, started });
       return applyChanges([{ type: 'remove', id }]);
     },
     memberUpdate: async ({ id, peerUrls }, caller) => {
@@ -97,7 +97,7 @@ function checkUrls(urls: readonly string[]): void {
  * Throws unless, after the change, a majority of the voters have started at least once. `change` holds the
  * amounts by which the two counts change.
  */
-function checkStarted(
+function checkEnoughVotersStarted(
   members: readonly Member[],
   change: { readonly voters: number; readonly started: number },
 ): void {

@@ -16,10 +16,10 @@ import { validateRange, validateTxn } from '../../mvcc/txn.js';
 import { encodeTxnEntry } from '../../state/entry.js';
 import { leaseLimits } from '../../state/lessor.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { checkLeaseKeys, checkTxn, isReadOnly, isSerializable } from '../../state/permit.js';
+import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/permit.js';
 import { readTxn, type StoreState } from '../../state/state-machine.js';
 import { Tokens } from '../../state/tokens.js';
-import type { Applied, PeerCalls, PeerLinks } from '../peers/peers.js';
+import type { AppliedEntry, PeerCalls, PeerLinks } from '../peers/peers.js';
 import { createAuthServer } from './auth-server.js';
 import { type AutoCompaction, AutoCompactor } from './auto-compaction.js';
 import { createClusterServer } from './cluster-server.js';
@@ -36,7 +36,7 @@ import {
 import { Forwarder } from './forwarder.js';
 import { LeaderMonitor } from './leader-monitor.js';
 import { LeaseManager } from './lease-manager.js';
-import { createMaintenance, Quota } from './maintenance.js';
+import { createMaintenanceApi, Quota } from './maintenance.js';
 
 /** Size of a lease in the quota, as in etcd. */
 const leaseBytes = 64;
@@ -68,7 +68,7 @@ export interface RunningEtcdServer {
   readonly server: EtcdServer;
   readonly quota: Quota;
   /** Handles the requests that followers forward while this member is the leader. */
-  readonly asLeader: PeerCalls;
+  readonly leaderHandlers: PeerCalls;
   /** Ends all watches and stops proposing. The caller stops the node and the store. */
   close(): void;
 }
@@ -112,9 +112,9 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
   const quota = new Quota(dependencies, options.quotaBackendBytes);
   const leader = new LeaderMonitor(world, node, electionTimeoutMs);
   const server: EtcdServer = {
-    ...createKv(dependencies, quota, options.maxRequestBytes),
-    ...createLeases(dependencies, quota, ttlMin(options)),
-    ...createMaintenance(dependencies),
+    ...createKvApi(dependencies, quota, options.maxRequestBytes),
+    ...createLeaseApi(dependencies, quota, ttlMin(options)),
+    ...createMaintenanceApi(dependencies),
     ...createClusterServer(dependencies),
     auth: createAuthServer(dependencies, options.hasher),
     leader,
@@ -122,7 +122,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
   return {
     server,
     quota,
-    asLeader: forwarder.asLeader,
+    leaderHandlers: forwarder.leaderHandlers,
     close: () => {
       progressTimer.cancel();
       packTimer.cancel();
@@ -146,7 +146,7 @@ function ttlMin({ electionTimeoutMs }: EtcdServerOptions): number {
 
 /* ------------------------------------------------------------ keys */
 
-function createKv(
+function createKvApi(
   dependencies: ServerDependencies,
   quota: Quota,
   maxRequestBytes: number,
@@ -195,18 +195,18 @@ function createKv(
 async function traced(
   { telemetry, node }: ServerDependencies,
   { trace }: Caller,
-  write: () => Promise<Applied>,
-): Promise<Applied> {
+  write: () => Promise<AppliedEntry>,
+): Promise<AppliedEntry> {
   const span = telemetry.tracer.start('raft propose', 'server', trace);
   if (span === undefined) return write();
   const { role, term } = node.status();
   span.set('raft.role', role);
   span.set('raft.term', term);
   try {
-    const applied = await write();
-    span.set('raft.index', applied.index);
+    const appliedEntry = await write();
+    span.set('raft.index', appliedEntry.index);
     span.end();
-    return applied;
+    return appliedEntry;
   } catch (error) {
     span.end(error);
     throw error;
@@ -221,7 +221,7 @@ async function runReadOnlyTxn(
 ): Promise<TxnResponse> {
   if (!isSerializable(request)) await readBarrier(dependencies);
   else checkHasState(dependencies);
-  throwIf(checkTxn(request, originOf(dependencies, caller), dependencies.state));
+  throwIf(checkTxnPermissions(request, originOf(dependencies, caller), dependencies.state));
   const { revision, succeeded, responses } = valueOrThrow(dependencies.state.store.readTxn(request));
   return { header: dependencies.header(revision), succeeded, responses };
 }
@@ -239,7 +239,7 @@ function checkBacklog({ state }: ServerDependencies): void {
 
 /* ------------------------------------------------------------ leases */
 
-function createLeases(
+function createLeaseApi(
   dependencies: ServerDependencies,
   quota: Quota,
   ttlMinSeconds: number,

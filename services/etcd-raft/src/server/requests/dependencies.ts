@@ -6,7 +6,7 @@ import type { Caller, ClusterIdentity } from '../../etcd-server.js';
 import { type Command, encodeEntry, type Origin } from '../../state/entry.js';
 import type { StoreState } from '../../state/state-machine.js';
 import type { Tokens } from '../../state/tokens.js';
-import type { Applied } from '../peers/peers.js';
+import type { AppliedEntry } from '../peers/peers.js';
 import type { Forwarder } from './forwarder.js';
 
 /**
@@ -62,7 +62,7 @@ export async function submit(
   dependencies: ServerDependencies,
   caller: Caller,
   encode: (origin: Origin) => Uint8Array,
-): Promise<Applied> {
+): Promise<AppliedEntry> {
   for (let attempt = 1; ; attempt += 1) {
     const origin = originOf(dependencies, caller);
     try {
@@ -80,7 +80,7 @@ function isStale(error: unknown, { user }: Origin): boolean {
 }
 
 /** Writes an entry on behalf of the cluster itself. */
-export function forwardInternal(dependencies: ServerDependencies, command: Command): Promise<Applied> {
+export function forwardInternal(dependencies: ServerDependencies, command: Command): Promise<AppliedEntry> {
   return dependencies.forwarder.forward(encodeEntry(command, internalOrigin));
 }
 

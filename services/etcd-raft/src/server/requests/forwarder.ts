@@ -2,7 +2,7 @@ import { type LeaseId, type MemberId, StoreError, storeError } from '@kubelab/st
 import type { Timer, World } from '@kubelab/world';
 import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
 import type { ApplyResult, StoreState } from '../../state/state-machine.js';
-import type { Applied, LeaseTtl, PeerCalls, PeerLinks } from '../peers/peers.js';
+import type { AppliedEntry, LeaseTtl, PeerCalls, PeerLinks } from '../peers/peers.js';
 import { isMisdirected, storeErrorOf, unavailable } from './raft-errors.js';
 
 /**
@@ -45,9 +45,9 @@ export class Forwarder {
     const { node, state, leases } = options;
     this.#options = options;
     this.#localHandlers = {
-      enqueue: async (entry) => appliedOf(await this.#withTimeout(node.enqueue(entry))),
+      enqueue: async (entry) => unwrapApplyResult(await this.#withTimeout(node.enqueue(entry))),
       changeMembership: async (changes, context) =>
-        appliedOf(await this.#withTimeout(node.changeMembership(changes, context))),
+        unwrapApplyResult(await this.#withTimeout(node.changeMembership(changes, context))),
       leaseKeepAlive: (id) => leases.leaseKeepAlive(id),
       leaseTimeToLive: (id) => leases.leaseTimeToLive(id),
     };
@@ -59,7 +59,7 @@ export class Forwarder {
   }
 
   /** Serves requests from other members, which consider this one the leader. It does not forward them. */
-  get asLeader(): PeerCalls {
+  get leaderHandlers(): PeerCalls {
     const withStoreErrors = async <T>(sendRequest: () => Promise<T>): Promise<T> => {
       try {
         return await sendRequest();
@@ -77,11 +77,11 @@ export class Forwarder {
   }
 
   /** Resolves when the leader has applied the entry, and this member too, unless it is far behind. */
-  forward(entry: Uint8Array): Promise<Applied> {
+  forward(entry: Uint8Array): Promise<AppliedEntry> {
     return this.#runAndWaitForApply((leader) => leader.enqueue(entry));
   }
 
-  changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<Applied> {
+  changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<AppliedEntry> {
     return this.#runAndWaitForApply((leader) => leader.changeMembership(changes, context));
   }
 
@@ -121,10 +121,10 @@ export class Forwarder {
   }
 
   /** Runs the request on the leader, then waits until this member has applied its entry too. */
-  async #runAndWaitForApply(sendRequest: (leader: PeerCalls) => Promise<Applied>): Promise<Applied> {
-    const applied = await this.#runOnLeader(sendRequest);
-    if (applied.index > this.#options.state.appliedIndex) await this.#waitForLocalApply(applied.index);
-    return applied;
+  async #runAndWaitForApply(sendRequest: (leader: PeerCalls) => Promise<AppliedEntry>): Promise<AppliedEntry> {
+    const appliedEntry = await this.#runOnLeader(sendRequest);
+    if (appliedEntry.index > this.#options.state.appliedIndex) await this.#waitForLocalApply(appliedEntry.index);
+    return appliedEntry;
   }
 
   /**
@@ -241,7 +241,7 @@ export class Forwarder {
   }
 }
 
-function appliedOf(result: unknown): Applied {
+function unwrapApplyResult(result: unknown): AppliedEntry {
   if (!isApplyResult(result)) throw storeError('corrupt', { detail: 'the state machine gave no result' });
   switch (result.type) {
     case 'refused':

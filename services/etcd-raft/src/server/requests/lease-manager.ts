@@ -10,7 +10,7 @@ import { isMisdirected } from './raft-errors.js';
 /**
  * Interval at which the leader checks for expired leases, as in etcd. The timer only runs while leases exist.
  */
-const checkMs = 500;
+const expiryCheckMs = 500;
 const readyRetryMs = 50;
 
 const internalOrigin: Origin = { trace: undefined, user: undefined, authRevision: 0, internal: true };
@@ -34,12 +34,12 @@ export class LeaseManager {
   #ticker: Timer | undefined;
   /** Set while this member leads, with the term. */
   #leadership: { readonly term: number; readonly promoted: Promise<boolean> } | undefined;
-  #closed = false;
+  #isClosed = false;
 
   constructor(options: LeaseManagerOptions) {
     this.#options = options;
     this.#unsubscribe = options.node.onStatusChange((status) => this.#onStatusChange(status));
-    options.lessor.onGrant(() => this.#checkSoon());
+    options.lessor.onGrant(() => this.#scheduleCheck());
     this.#onStatusChange(options.node.status());
   }
 
@@ -68,7 +68,7 @@ export class LeaseManager {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     this.#unsubscribe();
     this.#demote();
   }
@@ -88,7 +88,7 @@ export class LeaseManager {
   }
 
   #onStatusChange({ role, term }: RaftStatus): void {
-    if (this.#closed) return;
+    if (this.#isClosed) return;
     if (role !== 'leader') {
       this.#demote();
       return;
@@ -105,7 +105,7 @@ export class LeaseManager {
         await node.readIndex();
         if (!this.#leads(term)) break;
         lessor.promote(this.#nowMs(), electionTimeoutMs);
-        this.#checkSoon();
+        this.#scheduleCheck();
         return true;
       } catch (error) {
         this.#options.log.debug({ error }, 'leases wait until this leader has caught up');
@@ -117,7 +117,7 @@ export class LeaseManager {
 
   #leads(term: number): boolean {
     const status = this.#options.node.status();
-    return !this.#closed && status.role === 'leader' && status.term === term;
+    return !this.#isClosed && status.role === 'leader' && status.term === term;
   }
 
   #demote(): void {
@@ -127,21 +127,21 @@ export class LeaseManager {
     this.#options.lessor.demote();
   }
 
-  #checkSoon(): void {
+  #scheduleCheck(): void {
     const { lessor, world } = this.#options;
     if (this.#ticker !== undefined || !lessor.isPrimary || lessor.size === 0) return;
     this.#ticker = world.timers.setTimeout(() => {
       this.#ticker = undefined;
-      this.#check();
-      this.#checkSoon();
-    }, checkMs);
+      this.#checkLeases();
+      this.#scheduleCheck();
+    }, expiryCheckMs);
   }
 
   /**
    * Proposes revocations and checkpoints; the lessor limits their number. Those that fail are proposed
    * again later, or by the next leader.
    */
-  #check(): void {
+  #checkLeases(): void {
     const { lessor } = this.#options;
     const nowMs = this.#nowMs();
     for (const id of lessor.takeExpired(nowMs)) this.#enqueue({ type: 'leaseRevoke', id });

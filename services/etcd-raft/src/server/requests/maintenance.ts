@@ -32,7 +32,7 @@ type MaintenanceApi = Pick<
  * Implements etcd's Maintenance API: status, alarms, defragmentation, hashes, snapshots and leadership
  * transfer.
  */
-export function createMaintenance(dependencies: ServerDependencies): MaintenanceApi {
+export function createMaintenanceApi(dependencies: ServerDependencies): MaintenanceApi {
   const { state, node } = dependencies;
   const { store } = state;
   const authorize = (caller: Caller) => throwIf(state.auth.checkAdmin(originOf(dependencies, caller)));
@@ -41,7 +41,7 @@ export function createMaintenance(dependencies: ServerDependencies): Maintenance
       throwIf(state.auth.checkUser(originOf(dependencies, caller)));
       return status(dependencies);
     },
-    alarm: (request, caller) => alarm(dependencies, request, caller),
+    alarm: (request, caller) => handleAlarm(dependencies, request, caller),
     defragment: async (caller) => {
       authorize(caller);
       await store.defragment();
@@ -99,7 +99,7 @@ function status(dependencies: ServerDependencies): Awaited<ReturnType<EtcdServer
   };
 }
 
-async function alarm(
+async function handleAlarm(
   dependencies: ServerDependencies,
   request: AlarmRequest,
   caller: Caller,

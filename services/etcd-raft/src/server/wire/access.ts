@@ -1,6 +1,6 @@
 import { type KeyRange, prefixEnd, type StoreError, storeError, type TxnRequest } from '@kubelab/store';
 import type { Identity } from '@kubelab/world';
-import { covers, mergePermissions } from '../../state/permissions.js';
+import { coversRange, mergePermissions } from '../../state/permissions.js';
 
 /**
  * Groups that may use the store, on both kubelab's RPC port (packages/wire) and the gRPC port. The group
@@ -38,13 +38,13 @@ const readMethods = new Set([
  * The chaos controller reads and writes test keys to check the store's consistency, and runs maintenance
  * actions for scenarios. It is in the operators group, but is limited to these methods and this key prefix.
  */
-const checker = {
+const chaosAccess = {
   commonName: 'kubelab:chaos-0',
   methods: ['store.range', 'store.txn', 'store.watch', 'store.status', 'store.maintain'],
   prefix: '/kubelab-verdict/',
 } as const;
-const prefixBytes = new TextEncoder().encode(checker.prefix);
-const checkerKeys = mergePermissions([
+const prefixBytes = new TextEncoder().encode(chaosAccess.prefix);
+const chaosKeyRanges = mergePermissions([
   { type: 'readWrite', key: prefixBytes, rangeEnd: prefixEnd(prefixBytes) },
 ]).write;
 
@@ -66,7 +66,7 @@ export function refuseAccess(identity: Identity | undefined, method: string): St
   if (commonName === deniedUser) return denied(`${commonName} may not use the store`);
   if (readOnlyUsers.includes(commonName) && !readMethods.has(method))
     return denied(`${method} may write; ${commonName} may only read`);
-  if (commonName === checker.commonName && !checker.methods.some((allowed) => allowed === method))
+  if (commonName === chaosAccess.commonName && !chaosAccess.methods.some((allowedMethod) => allowedMethod === method))
     return denied(`${commonName} may not use ${method}`);
   return undefined;
 }
@@ -79,9 +79,9 @@ export function refuseKeys(
   { commonName }: Identity,
   ranges: () => readonly KeyRange[],
 ): StoreError | undefined {
-  if (commonName !== checker.commonName || ranges().every((range) => covers(checkerKeys, range)))
+  if (commonName !== chaosAccess.commonName || ranges().every((range) => coversRange(chaosKeyRanges, range)))
     return undefined;
-  return denied(`${commonName} may only use keys below ${checker.prefix}`);
+  return denied(`${commonName} may only use keys below ${chaosAccess.prefix}`);
 }
 
 /** The keys that a transaction compares, reads and writes. */

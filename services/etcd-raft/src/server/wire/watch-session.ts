@@ -1,6 +1,6 @@
 import { encodeWatchResponse, StoreError, storeError, toWireError, type WatchRequest } from '@kubelab/store';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
-import { aborted } from '@kubelab/world';
+import { waitForAbort } from '@kubelab/world';
 import type { Caller, EtcdServer, WatchSink } from '../../etcd-server.js';
 
 /**
@@ -42,7 +42,7 @@ export async function serveWatch(options: {
       return true;
     },
     writable: () => stream.writable(),
-    canceled: ({ compactRevision, message }) => {
+    onCanceled: ({ compactRevision, message }) => {
       const error =
         compactRevision > 0
           ? storeError('compacted', { compactRevision })
@@ -59,7 +59,7 @@ export async function serveWatch(options: {
     for await (const message of stream)
       if (message.payload === noBytes || message.payload.byteLength === 0) watch.requestProgress();
     // The client has closed its sending side, but still receives events.
-    await aborted(stream.signal);
+    await waitForAbort(stream.signal);
   } catch (error) {
     // A WireError means that the client has disconnected. The stream has already reported that.
     if (!(error instanceof WireError)) throw error;

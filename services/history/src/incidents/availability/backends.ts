@@ -3,7 +3,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is, isExit } from '../model/events.js';
 import { type Disturbance, type Failure, outOfService } from '../model/failures.js';
 import { isOneOf } from '../model/names.js';
-import { clipped, covers, forever, mergeSpans, type Span, sharedBy, widened } from '../model/spans.js';
+import { clipSpans, covers, forever, mergeSpans, type Span, sharedBy, widened } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 
 /** A period in which a fault or failure acts on pods. */
@@ -35,7 +35,7 @@ export function podDisturbancesIn(model: ClusterModel): PodDisturbance[] {
   const containerDisturbances = model.failures
     .filter((failure) => isNodeContainerFailure(failure, model))
     .flatMap(outOfService)
-    .map((absence) => ({ ...absence, places: [absence.onset.name], stopsPods: true }));
+    .map((downtime) => ({ ...downtime, places: [downtime.onset.name], stopsPods: true }));
   return [...actionDisturbances, ...containerDisturbances].filter(({ places }) => places.length > 0);
 }
 
@@ -59,7 +59,7 @@ export function backendHealthOf(
   const allDisturbed: Span[] = [];
   const disturbed: PodDisturbance[] = [];
   for (const [index, { timeMs, pods, nodes }] of backends.entries()) {
-    const activeDisturbances = clipped(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
+    const activeDisturbances = clipSpans(disturbances, { fromMs: timeMs, toMs: backends[index + 1]?.timeMs ?? forever });
     const disturbancesAt = (nodeOrPod: string) => activeDisturbances.filter(({ places }) => places.includes(nodeOrPod));
     for (const places of [pods, nodes]) {
       disturbed.push(...places.flatMap(disturbancesAt));
@@ -76,9 +76,9 @@ export function backendHealthOf(
   // believed dead, because a frozen pod still accepts connections.
   const isRefuted = (span: Span) => {
     const isDead = disturbed.some((cause) => isExit(cause.onset) && covers(cause, span.fromMs));
-    const core = widened(span, -timingErrorMs);
+    const innerSpan = widened(span, -timingErrorMs);
     return [...observations, ...(isDead ? connections : [])].some(
-      ({ succeeded, fromMs, toMs }) => succeeded > 0 && covers(core, fromMs) && covers(core, toMs),
+      ({ succeeded, fromMs, toMs }) => succeeded > 0 && covers(innerSpan, fromMs) && covers(innerSpan, toMs),
     );
   };
   return {

@@ -11,25 +11,25 @@ import { sampleGapMs } from '../model/tolerances.js';
 
 /** Returns, by pod, the periods from the last successful probe until the pod was reported as not ready. */
 export function failingProbesIn(events: readonly Event[]): Multimap<string, Span> {
-  const byPod = new Multimap<string, Span>();
+  const failingSpansByPod = new Multimap<string, Span>();
   for (const event of events) {
     if (is(event, 'pod.notReady') && event.probePassedMs !== undefined) {
-      byPod.add(event.name, { fromMs: event.probePassedMs, toMs: event.timeMs });
+      failingSpansByPod.add(event.name, { fromMs: event.probePassedMs, toMs: event.timeMs });
     }
   }
-  return byPod;
+  return failingSpansByPod;
 }
 
 /** Returns the periods in which no ready endpoint of a Service is known to have passed its probe. */
 export function unprobedPeriodsOf(
   { backends = [] }: ServiceAvailability,
-  byPod: Multimap<string, Span>,
+  failingSpansByPod: Multimap<string, Span>,
 ): Span[] {
   const periods = backends.slice(1).flatMap(({ timeMs: toMs }, index) => {
     const { timeMs: fromMs = toMs, pods = [] } = backends[index] ?? {};
     // The endpoint is removed shortly after the pod is reported as not ready.
     const failingPeriodsOf = (pod: string) =>
-      byPod
+      failingSpansByPod
         .list(pod)
         .filter((span) => span.fromMs < toMs && toMs - span.toMs < sampleGapMs)
         .map((span) => ({ fromMs: Math.max(fromMs, span.fromMs), toMs }));

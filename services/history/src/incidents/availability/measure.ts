@@ -56,16 +56,16 @@ export function measure(model: ClusterModel): Measurements {
       const samples = [...service.connections, ...(service.observations ?? [])];
       const portNames = [...new Set(samples.flatMap(({ port }) => port || []))];
       // A sample without a port name may concern any port.
-      const byPort = Multimap.of(samples, ({ port }) =>
+      const samplesByPort = Multimap.of(samples, ({ port }) =>
         port || portNames.length === 0 ? [port || undefined] : portNames,
       );
-      const ports = (byPort.size === 0 ? [undefined] : [...byPort.keys()]).map((port) => {
+      const ports = (samplesByPort.size === 0 ? [undefined] : [...samplesByPort.keys()]).map((port) => {
         const observations: StateObservation[] = [
           { state: 'down', method: 'endpoints', spans: health.empty },
           // Clients of a headless Service need no kube-proxy.
           { state: 'down', method: 'components', spans: service.connections.length > 0 ? noProxy : [] },
           { state: 'down', method: 'components', spans: health.stopped },
-          ...sampleObservations(byPort.list(port), { ...health, hidden: [...hidden, ...unprobed], nowMs }),
+          ...sampleObservations(samplesByPort.list(port), { ...health, hidden: [...hidden, ...unprobed], nowMs }),
         ];
         return { target: `service/${service.service}`, port, spans: statesFrom(observations) };
       });
@@ -126,8 +126,8 @@ function sampleObservations(
     mergeSamples(counts.filter(({ failed }) => failed > 0).map(failedPeriod), nowMs);
   // The kernel accepts connections for a frozen pod. Only a client can tell whether such a pod responds.
   const doubtful = [...without([...hidden, ...disturbed], failuresIn(samples)), ...stopped];
-  const byMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
-  return [...byMethod].flatMap(([method, methodSamples]): StateObservation[] => {
+  const samplesByMethod = Multimap.of(samples, ({ method }) => [method ?? ('connections' as const)]);
+  return [...samplesByMethod].flatMap(([method, methodSamples]): StateObservation[] => {
     const failures = failuresIn(methodSamples);
     const successes = methodSamples.filter(({ succeeded }) => succeeded > 0);
     // An outage is total unless a successful sample lies entirely within it.

@@ -26,17 +26,17 @@ export function proxyOutagesIn(model: ClusterModel, disturbances: readonly PodDi
   return model.failures
     .filter((failure) => isOneOf(failure.component, 'kube-proxy') && stopsForwarding(failure, model))
     .flatMap(outOfService)
-    .flatMap((absence) => {
-      const node = nodeOfProxy(absence.onset.name);
+    .flatMap((downtime) => {
+      const node = nodeOfProxy(downtime.onset.name);
       const nodeFailures = disturbances.filter(
-        (span) => span.places.includes(node) && overlap(span, absence),
+        (span) => span.places.includes(node) && overlap(span, downtime),
       );
       // When a whole node fails, its components go down and recover at slightly different times. Ignore these
       // short differences.
       const lengthMinMs = nodeFailures.length === 0 ? 0 : timingErrorMs;
-      return without([absence], nodeFailures)
+      return without([downtime], nodeFailures)
         .filter(({ fromMs, toMs }) => Math.min(toMs, model.evidence.nowMs) - fromMs >= lengthMinMs)
-        .map((span) => ({ ...span, node, onset: absence.onset }));
+        .map((span) => ({ ...span, node, onset: downtime.onset }));
     });
 }
 

@@ -2,7 +2,7 @@
 // `down` and `not-observed` periods.
 
 import type { Method, StateInterval, Timeline } from '@kubelab/history/availability';
-import { clipped, forever, intervalOf, mergeSpans, type Span } from '../model/spans.js';
+import { clipSpans, forever, intervalOf, mergeSpans, type Span } from '../model/spans.js';
 
 /** The periods in which one measurement method found a target to be up, or down. */
 export interface StateObservation {
@@ -44,7 +44,7 @@ export function statesFrom(observations: readonly StateObservation[]): StateSpan
     if (begins) activeObservations.add(observation);
     else activeObservations.delete(observation);
   }
-  return coalesced(fromMs === forever ? spans : [...spans, { fromMs, toMs: forever, ...notObserved }]);
+  return mergeAdjacent(fromMs === forever ? spans : [...spans, { fromMs, toMs: forever, ...notObserved }]);
 }
 
 function verdictOf(observations: readonly StateObservation[]): Omit<StateSpan, keyof Span> {
@@ -58,7 +58,7 @@ function verdictOf(observations: readonly StateObservation[]): Omit<StateSpan, k
   return { state: 'down', evidence: down, ...(isPartial && { isPartial }) };
 }
 
-function coalesced(spans: readonly StateSpan[]): StateSpan[] {
+function mergeAdjacent(spans: readonly StateSpan[]): StateSpan[] {
   const result: StateSpan[] = [];
   for (const span of spans) {
     const last = result.at(-1);
@@ -75,7 +75,7 @@ export function spansIn({ spans }: TargetStates, wantedState: StateSpan['state']
 }
 
 export function during(states: TargetStates, period: Span): TargetStates {
-  return { ...states, spans: clipped(states.spans, period) };
+  return { ...states, spans: clipSpans(states.spans, period) };
 }
 
 /**
@@ -84,12 +84,12 @@ export function during(states: TargetStates, period: Span): TargetStates {
  */
 export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
   const dropSuccess = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
-  const fewer = spans.length > intervalsMax ? coalesced(spans.map(dropSuccess)) : spans;
+  const fewer = spans.length > intervalsMax ? mergeAdjacent(spans.map(dropSuccess)) : spans;
   const merge = (span: StateSpan, index: number): StateSpan =>
     index < intervalsMax - 2 || index === fewer.length - 1
       ? span
       : { ...span, state: 'down', isPartial: true };
-  const retainedSpans = fewer.length > intervalsMax ? coalesced(fewer.map(merge)) : fewer;
+  const retainedSpans = fewer.length > intervalsMax ? mergeAdjacent(fewer.map(merge)) : fewer;
   return {
     ...target,
     intervals: retainedSpans.map(({ fromMs, toMs, ...state }) => ({ ...intervalOf({ fromMs, toMs }), ...state })),

@@ -117,8 +117,8 @@ export function attributeApiOutages(
     (a, b) => a.timeMs - b.timeMs,
   );
   const suspects = suspectsAmong(events, model);
-  const culpritOf = (outage: Outage, among = suspects) => {
-    const trigger = triggerOf(outage, among, ownerOf);
+  const findCausingIncident = (outage: Outage, candidates = suspects) => {
+    const trigger = triggerOf(outage, candidates, ownerOf);
     return trigger && ownerOf(trigger);
   };
   const fatal = graphs.flatMap(fatalEventsOf).sort((a, b) => a.timeMs - b.timeMs);
@@ -138,12 +138,12 @@ export function attributeApiOutages(
     const serverSuspects = suspectsOf((names) => names.includes(server));
     for (const outage of api.ofServers.filter((candidate) => candidate.server === server)) {
       const { writes, ofServers } = impactOf(
-        culpritOf(outage, serverSuspects) ?? culpritOf(outage, etcdSuspects),
+        findCausingIncident(outage, serverSuspects) ?? findCausingIncident(outage, etcdSuspects),
       );
       // Date this apiserver's outage from the start of the API-wide outage, even if it had no request in
       // flight at that time.
-      const common = writes.find((span) => overlap(span, outage)) ?? outage;
-      const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, common.fromMs));
+      const apiWideOutage = writes.find((span) => overlap(span, outage)) ?? outage;
+      const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, apiWideOutage.fromMs));
       ofServers.push({ server, fromMs, toMs: outage.toMs });
     }
   }
@@ -151,7 +151,7 @@ export function attributeApiOutages(
     const stalled = graphs.find((graph) =>
       impactOf(graph).writes.some((span) => covers(widened(span, inFlightMs, 0), request.fromMs)),
     );
-    impactOf(stalled ?? culpritOf({ ...request, earliestMs: request.fromMs })).slow.push(request);
+    impactOf(stalled ?? findCausingIncident({ ...request, earliestMs: request.fromMs })).slow.push(request);
   }
   return impactOf;
 }

@@ -9,7 +9,7 @@ import { type Event, is, isAbout, isPauseCommand } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf } from '../model/names.js';
-import { clipped, covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
+import { clipSpans, covers, forever, mergeSpans, overlap, type Span } from '../model/spans.js';
 import {
   detectionMs,
   longestTimeoutMs,
@@ -82,10 +82,10 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
   const serviceImpacts = attributeServiceOutages(measurements.services, {
     ...incidents,
     progress: progresses,
-    creations: Multimap.of(model.events, (event) => (is(event, 'pod.created') ? [event.name] : [])),
+    podCreations: Multimap.of(model.events, (event) => (is(event, 'pod.created') ? [event.name] : [])),
     nowMs,
   });
-  const crashes = model.events.filter((event) => is(event, 'cluster.ended'));
+  const clusterCrashes = model.events.filter((event) => is(event, 'cluster.ended'));
   return [...progresses].map(([graph, progress]) => {
     const symptoms = graph.conditions
       .filter(({ type }) => type === 'appFailing')
@@ -127,7 +127,7 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
       ...impact,
       state,
       isStale,
-      overlapsClusterCrash: crashes.some(
+      overlapsClusterCrash: clusterCrashes.some(
         ({ timeMs, untilMs = timeMs }) => timeMs <= toMs && graph.startMs <= untilMs,
       ),
       servedMs: isFinal && endMs !== forever ? endMs : undefined,
@@ -215,7 +215,7 @@ function observedIn(
       .map((gateway) => during(gateway, period))
       .filter(({ spans }) => spans.some(({ state }) => state === 'down')),
     services: services.filter(exists).map((service) => observedService(service, period)),
-    blindSpots: clipped(blindSpots, period),
+    blindSpots: clipSpans(blindSpots, period),
   };
 }
 
@@ -224,7 +224,7 @@ function observedService(measured: MeasuredService, period: Span): ObservedServi
   return {
     service,
     ports: ports.map((port) => during(port, period)),
-    disturbed: clipped(disturbed, period),
+    disturbed: clipSpans(disturbed, period),
     readiness: readinessIn(measured, period),
     nodes: [...new Set(pointsIn(backends, period).flatMap(({ nodes }) => nodes))],
     hasTraffic: samples.some((sample) => overlap(sample, period)),

@@ -37,7 +37,7 @@ export function originOf(graph: IncidentGraph, { cpuShortages }: ClusterModel): 
 }
 
 /** Returns the time after which no event joins the incident. Infinite while a condition is open. */
-export function closingMs(graph: IncidentGraph): number {
+export function closingTimeMs(graph: IncidentGraph): number {
   const { root, conditions, lastMs } = graph;
   if (conditions.some(({ closedBy }) => closedBy === undefined)) return forever;
   const mayContinue =

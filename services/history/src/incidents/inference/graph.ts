@@ -30,8 +30,8 @@ export class IncidentGraph {
   /** The failures that have no cause. */
   readonly roots: Event[] = [];
   readonly conditions: Condition[] = [];
-  readonly #byKind = new Multimap<StepKind, Event>();
-  readonly #byService = new Multimap<string, Event>();
+  readonly #eventsByKind = new Multimap<StepKind, Event>();
+  readonly #eventsByService = new Multimap<string, Event>();
   /** Set if some events of a long incident were left out of the evidence. */
   readonly omission: Omission | undefined;
   lastMs: number;
@@ -51,9 +51,9 @@ export class IncidentGraph {
 
   add(event: Event, links: readonly Link[]): void {
     this.mention(event, links);
-    this.#byKind.add(event.kind, event);
+    this.#eventsByKind.add(event.kind, event);
     const service = serviceIn(event);
-    if (service !== undefined) this.#byService.add(service, event);
+    if (service !== undefined) this.#eventsByService.add(service, event);
   }
 
   /** Adds an event of another incident to the graph. `events` and `has` ignore it. */
@@ -64,15 +64,15 @@ export class IncidentGraph {
 
   /** Returns the incident's own events of these kinds. */
   events(...kinds: readonly StepKind[]): Event[] {
-    return kinds.flatMap((kind) => this.#byKind.list(kind));
+    return kinds.flatMap((kind) => this.#eventsByKind.list(kind));
   }
 
   has(...kinds: readonly StepKind[]): boolean {
-    return kinds.some((kind) => this.#byKind.has(kind));
+    return kinds.some((kind) => this.#eventsByKind.has(kind));
   }
 
   eventsAbout(service: string): readonly Event[] {
-    return this.#byService.list(service);
+    return this.#eventsByService.list(service);
   }
 
   /** Returns the components that failed, or that the root acts on. */

@@ -1,14 +1,14 @@
 import { limits } from '@kubelab/wire';
 import type { ClusterModel } from '../model/cluster-model.js';
 import { type Condition, type ConditionKey, ConditionLedger, keysOpenedBy } from '../model/conditions.js';
-import { byTime, canOpenIncident, type Event, is, isAbout, removedBy, roleOf } from '../model/events.js';
+import { sortByTime, canOpenIncident, type Event, is, isAbout, removedBy, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { covers, widened } from '../model/spans.js';
 import { expiryMs, lateReportMs, longestTimeoutMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
 import { unexplainedStalls } from './api-impact.js';
 import { inCausalOrder } from './causal-order.js';
-import { canFollowFromOverload, closingMs, continuesEpisode, overloadOf } from './episodes.js';
+import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } from './episodes.js';
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
 import { recordedCausesOf } from './recorded-causes.js';
 import { isPartOfShutdown, isPartOfStartup, simultaneousIncident } from './roots.js';
@@ -45,7 +45,7 @@ class Grouping {
   /** The incidents that still accept events. */
   #openGraphs: IncidentGraph[] = [];
   readonly #ledger = new ConditionLedger();
-  readonly #byGroup = new Map<string, IncidentGraph>();
+  readonly #incidentByGroup = new Map<string, IncidentGraph>();
   readonly #startedMs = new Map<string, number>();
   readonly #links: ReadonlyMap<Event, readonly Link[]>;
 
@@ -53,7 +53,7 @@ class Grouping {
     this.#model = model;
     this.#suspects = new Suspects(model);
     const events = model.events.filter((event) => !isAbout(event, 'api') && !this.#isStale(event));
-    this.#links = inCausalOrder(byTime([...events, ...unexplainedStalls(model)]), (event) =>
+    this.#links = inCausalOrder(sortByTime([...events, ...unexplainedStalls(model)]), (event) =>
       recordedCausesOf(event, this.#suspects),
     );
   }
@@ -79,7 +79,7 @@ class Grouping {
   #closeIncidents(timeMs: number): void {
     const isOver = (graph: IncidentGraph) =>
       graph.lastMs + longestTimeoutMs < timeMs &&
-      closingMs(graph) < timeMs &&
+      closingTimeMs(graph) < timeMs &&
       !this.#model.api.writes.some(
         (outage) => outage.fromMs <= graph.lastMs && covers(widened(outage, 0, expiryMs), timeMs),
       );
@@ -206,7 +206,7 @@ class Grouping {
     const overload = links.find(({ cause }) => is(cause, 'machine.overloaded'))?.cause;
     if (overload !== undefined)
       return this.#openGraphs.findLast((graph) => continuesEpisode(graph, overload, event));
-    const recurring = event.group === undefined ? undefined : this.#byGroup.get(event.group);
+    const recurring = event.group === undefined ? undefined : this.#incidentByGroup.get(event.group);
     if (recurring !== undefined && event.timeMs - recurring.lastMs < recurrenceMs) return recurring;
     const candidates = this.#openGraphs.filter((graph) => roleOf(event) === 'symptom' || !overloadOf(graph));
     return (
@@ -234,7 +234,7 @@ class Grouping {
     graph.add(event, causes);
     this.#assign(event, graph);
     if (causes.length === 0) graph.roots.push(event);
-    if (event.group !== undefined && !overloadOf(graph)) this.#byGroup.set(event.group, graph);
+    if (event.group !== undefined && !overloadOf(graph)) this.#incidentByGroup.set(event.group, graph);
     const totals = this.#model.totalFailures
       .filter(({ onset }) => onset === event)
       .map(({ componentKind }): ConditionKey => ['noInstance', componentKind]);
@@ -260,14 +260,14 @@ class Grouping {
     const isBack =
       is(event, 'component.ready', 'component.answering') ||
       (is(event, 'component.added') && !event.inferred);
-    const continues = (kind: string) =>
+    const isStillDown = (kind: string) =>
       this.#model.totalFailures.some(
         ({ componentKind, fromMs, toMs }) =>
           componentKind === kind && fromMs <= event.timeMs && event.timeMs < toMs,
       );
     return (isBack ? [event.name] : removedBy(event))
       .flatMap((name) => componentKindOf(name) ?? [])
-      .filter((kind) => !continues(kind))
+      .filter((kind) => !isStillDown(kind))
       .map((kind) => ['noInstance', kind]);
   }
 

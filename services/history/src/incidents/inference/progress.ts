@@ -29,13 +29,13 @@ export interface Progress {
   readonly exposure: Span;
 }
 
-const closedMs = ({ closedBy }: Condition) => closedBy?.timeMs ?? forever;
+const closedAtMs = ({ closedBy }: Condition) => closedBy?.timeMs ?? forever;
 
 export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Progress {
   const open = stillOpen(graph.conditions);
-  const blocking = blockingConditions(graph, allGraphs);
-  const [blocker] = stillOpen(blocking);
-  const recovery = blocker === undefined ? withRouting(graph, lastToClose(graph, blocking)) : undefined;
+  const blockers = findBlockingConditions(graph, allGraphs);
+  const [blocker] = stillOpen(blockers);
+  const recovery = blocker === undefined ? withRouting(graph, lastToClose(graph, blockers)) : undefined;
   const repair = open.length === 0 ? lastToClose(graph, graph.conditions) : undefined;
   const repairedMs = open.length === 0 ? (repair?.timeMs ?? graph.lastMs) : forever;
   const toMs = graph.has('fault.injected') ? repairedMs : (recovery?.timeMs ?? repairedMs);
@@ -51,7 +51,7 @@ function stillOpen(conditions: readonly Condition[]): Condition[] {
 function lastToClose(graph: IncidentGraph, conditions: readonly Condition[]): Event | undefined {
   return conditions
     .filter(({ closedBy }) => closedBy !== undefined && graph.links.has(closedBy))
-    .sort((a, b) => closedMs(a) - closedMs(b))
+    .sort((a, b) => closedAtMs(a) - closedAtMs(b))
     .at(-1)?.closedBy;
 }
 
@@ -59,22 +59,22 @@ function lastToClose(graph: IncidentGraph, conditions: readonly Condition[]): Ev
  * Returns the conditions that delay the recovery. Once the cluster has recovered and another incident has
  * begun, later conditions are ignored, unless the failure is recurring.
  */
-function blockingConditions(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Condition[] {
+function findBlockingConditions(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Condition[] {
   const isRecurring = graph.root.group !== undefined || graph.has('machine.overloaded');
   // After a fault, the events of pods and proxies show when the application is back.
   const isAppIncident = is(graph.root, 'app.failing') || graph.has('app.changed');
-  const blocking: Condition[] = [];
+  const blockers: Condition[] = [];
   let recoveredMs: number | undefined;
   for (const condition of graph.conditions) {
     if (!condition.blocks || (condition.type === 'appFailing' && !isAppIncident)) continue;
-    const calmFromMs = (recoveredMs ?? forever) + simultaneousMs;
+    const stableFromMs = (recoveredMs ?? forever) + simultaneousMs;
     const { timeMs } = condition.openedBy;
-    const isBetween = ({ startMs }: IncidentGraph) => calmFromMs < startMs && startMs <= timeMs;
-    if (!isRecurring && calmFromMs < timeMs && allGraphs.some(isBetween)) break;
-    blocking.push(condition);
-    recoveredMs = Math.max(recoveredMs ?? 0, closedMs(condition));
+    const isBetween = ({ startMs }: IncidentGraph) => stableFromMs < startMs && startMs <= timeMs;
+    if (!isRecurring && stableFromMs < timeMs && allGraphs.some(isBetween)) break;
+    blockers.push(condition);
+    recoveredMs = Math.max(recoveredMs ?? 0, closedAtMs(condition));
   }
-  return blocking;
+  return blockers;
 }
 
 /**

@@ -30,8 +30,8 @@ export class EventIndex {
   resolve(kind: StepKind, { subject, withinMs = forever }: StepCause, effect: Event): Event | undefined {
     const cause = this.latest(kind, subject, effect, clockErrorMs);
     if (cause === undefined || effect.timeMs - cause.timeMs > withinMs) return undefined;
-    const isSuperseded = (by: StepKind | undefined, aheadMs = 0) =>
-      by !== undefined && (this.latest(by, subject, effect, aheadMs)?.timeMs ?? 0) > cause.timeMs;
+    const isSuperseded = (laterKind: StepKind | undefined, aheadMs = 0) =>
+      laterKind !== undefined && (this.latest(laterKind, subject, effect, aheadMs)?.timeMs ?? 0) > cause.timeMs;
     if (
       isPauseCommand(cause) &&
       (is(effect, 'component.ended') || isSuperseded('command.mended', -clockErrorMs))

@@ -48,8 +48,8 @@ export function simultaneousIncident(
   const hasRecovered = (graph: IncidentGraph) => {
     if (roleOf(event) === 'symptom' || machineNameOf(event.instance) !== undefined) return false;
     if (is(event, 'component.silent') && progressOf(graph, graphs).exposure.toMs < event.timeMs) return true;
-    const between = { fromMs: graph.startMs, toMs: event.timeMs };
-    return threatensApi(graph) && api.writes.some(({ toMs }) => covers(between, toMs));
+    const sinceIncidentStart = { fromMs: graph.startMs, toMs: event.timeMs };
+    return threatensApi(graph) && api.writes.some(({ toMs }) => covers(sinceIncidentStart, toMs));
   };
   // Also compare with the incident's first failure, so that a long series of closely spaced failures does not
   // merge into one incident.
@@ -58,7 +58,7 @@ export function simultaneousIncident(
     machineNameOf(event.name) === undefined &&
     event.timeMs - root.timeMs > sampleGapMs;
   return graphs.findLast(
-    (graph) => graph.roots.some((root) => coincide(root, event)) && !isTooLate(graph) && !hasRecovered(graph),
+    (graph) => graph.roots.some((root) => areSimultaneous(root, event)) && !isTooLate(graph) && !hasRecovered(graph),
   );
 }
 
@@ -72,18 +72,18 @@ function isSameCommand(earlier: Event, later: Event): boolean {
   );
 }
 
-function coincide(earlier: Event, later: Event): boolean {
-  const both = [earlier, later];
+function areSimultaneous(earlier: Event, later: Event): boolean {
+  const bothEvents = [earlier, later];
   const apartMs = later.timeMs - earlier.timeMs;
   if (apartMs > expiryMs) return false;
-  if (both.every((event) => roleOf(event) === 'symptom')) return apartMs < timingErrorMs;
-  if (both.every((event) => is(event, 'command.given'))) return isSameCommand(earlier, later);
-  if (!both.every((event) => isAbout(event, 'component'))) return false;
+  if (bothEvents.every((event) => roleOf(event) === 'symptom')) return apartMs < timingErrorMs;
+  if (bothEvents.every((event) => is(event, 'command.given'))) return isSameCommand(earlier, later);
+  if (!bothEvents.every((event) => isAbout(event, 'component'))) return false;
   // All exits that history-0 finds after its own downtime get the same estimated time, which does not prove
   // that they were simultaneous.
-  if (both.some((event) => isExit(event) && event.earliestMs < event.latestMs)) return false;
+  if (bothEvents.some((event) => isExit(event) && event.earliestMs < event.latestMs)) return false;
   const machine = machineNameOf(earlier.name);
   if (machine !== undefined && machine === machineNameOf(later.name)) return apartMs < timingErrorMs;
-  const areUnresponsive = both.every((event) => is(event, 'component.silent'));
+  const areUnresponsive = bothEvents.every((event) => is(event, 'component.silent'));
   return apartMs < simultaneousMs || (areUnresponsive && later.earliestMs <= earlier.latestMs);
 }

@@ -110,8 +110,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
   'active-fault': {
     ofReference: ({ kind, subject }, effect, suspects) =>
       kind === 'failure'
-        ? (suspects.actionOn(nameOf(subject), effect, (onset) => is(onset, 'command.given')) ??
-          suspects.actionOn(nameOf(subject), effect, isFault))
+        ? (suspects.findActionOn(nameOf(subject), effect, (onset) => is(onset, 'command.given')) ??
+          suspects.findActionOn(nameOf(subject), effect, isFault))
         : undefined,
     appliesTo: (event) =>
       isExit(event) ||
@@ -132,9 +132,9 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
     // To a partitioned or paused component, all others appear unresponsive.
     ofReference: ({ kind, inferred }, effect, suspects) =>
       kind === 'failure' && inferred
-        ? (suspects.actionOn(effect.instance, effect, isFault) ??
+        ? (suspects.findActionOn(effect.instance, effect, isFault) ??
           suspects.failureOf(effect.instance, effect) ??
-          suspects.actionOn(effect.instance, effect, isPauseCommand))
+          suspects.findActionOn(effect.instance, effect, isPauseCommand))
         : undefined,
   },
   'cpu-limit': {

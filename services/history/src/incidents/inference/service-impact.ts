@@ -38,7 +38,7 @@ export interface ServiceImpact {
 interface Context extends Incidents {
   readonly progress: ReadonlyMap<IncidentGraph, Progress>;
   /** The events `pod.created` by pod, including those that belong to no incident. */
-  readonly creations: Multimap<string, Event>;
+  readonly podCreations: Multimap<string, Event>;
   readonly nowMs: number;
 }
 
@@ -59,21 +59,21 @@ export function attributeServiceOutages(
     );
     const threats = failures.length === 0 ? [] : threatsTo(measured, failures, context);
     const failurePeriods = mergeSpans(failures.map(failedPeriod), sampleGapMs);
-    const byOwner = Multimap.of(failures, (sample) => {
+    const samplesByIncident = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
       const run = failurePeriods.find((span) => touch(span, period)) ?? period;
       // Proxies follow a new endpoint with a delay, and a pod without a probe is ready before it listens.
-      const attributed =
+      const attributedSpan =
         podless.find((span) => touch(span, period)) ??
         threats.findLast((span) => touch(span, period)) ??
         podless.findLast((span) => span.fromMs <= period.toMs && touch(widened(span, 0, sampleGapMs), run));
-      return [attributed?.graph];
+      return [attributedSpan?.graph];
     });
-    for (const graph of new Set([...byOwner.keys(), ...podless.map((span) => span.graph)])) {
+    for (const graph of new Set([...samplesByIncident.keys(), ...podless.map((span) => span.graph)])) {
       if (graph === undefined) continue;
       const outages = {
         podless: podless.filter((span) => span.graph === graph),
-        failures: byOwner.list(graph),
+        failures: samplesByIncident.list(graph),
       };
       impacts.add(graph, impactOn(measured, graph, { ...context, ...outages }));
     }
@@ -146,7 +146,7 @@ function impactOn(
   {
     podless,
     failures,
-    creations,
+    podCreations,
     nowMs,
   }: Context & { podless: readonly Span[]; failures: readonly ConnectionCount[] },
 ): ServiceImpact {
@@ -186,13 +186,13 @@ function impactOn(
       .flatMap(successesIn)
       .filter(isConnection)
       .reduce((sum, { succeeded }) => sum + succeeded, 0),
-    callers: needsClient || noPod.length > 0 ? [] : cutOffCallers(measured, graph, endMs),
+    callers: needsClient || noPod.length > 0 ? [] : inferPartitionedClients(measured, graph, endMs),
     isRecoveryObserved: successes.some(
       ({ toMs, method }) => toMs >= endMs && (method === 'client' || !needsClient),
     ),
     switchover: switchoverIn({ fromMs: graph.startMs, toMs: endMs + sampleGapMs }, measured, {
       graph,
-      creations,
+      podCreations,
     }),
   };
 }
@@ -201,7 +201,7 @@ function impactOn(
  * Infers which clients could not reach the Service, because samples do not identify clients. If a network
  * fault did not affect the Service's pods, its targets must be the clients.
  */
-function cutOffCallers(measured: MeasuredService, graph: IncidentGraph, endMs: number): string[] {
+function inferPartitionedClients(measured: MeasuredService, graph: IncidentGraph, endMs: number): string[] {
   const { service, disturbed, backends = [] } = measured;
   const period = { fromMs: graph.startMs, toMs: endMs };
   const readiness = readinessIn(measured, period);
@@ -227,7 +227,7 @@ function cutOffCallers(measured: MeasuredService, graph: IncidentGraph, endMs: n
 function switchoverIn(
   outage: Span,
   { service, backends = [] }: MeasuredService,
-  { graph, creations }: Pick<Context, 'creations'> & { graph: IncidentGraph },
+  { graph, podCreations }: Pick<Context, 'podCreations'> & { graph: IncidentGraph },
 ): Event | undefined {
   const before = backends.findLast(({ timeMs }) => timeMs < outage.fromMs)?.pods ?? [];
   const after = backends.find(
@@ -236,7 +236,7 @@ function switchoverIn(
   );
   if (before.length === 0 || after === undefined || graph.has('app.changed')) return undefined;
   const { timeMs, pods } = after;
-  const isNew = pods.flatMap((pod) => creations.list(pod)).some((event) => covers(outage, event.timeMs));
+  const isNew = pods.flatMap((pod) => podCreations.list(pod)).some((event) => covers(outage, event.timeMs));
   if (isNew || graph.events('pod.ready').some(({ name }) => pods.includes(name))) return undefined;
   return createEvent({
     kind: 'service.switched',

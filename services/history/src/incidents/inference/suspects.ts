@@ -23,7 +23,7 @@ export class Suspects {
     this.#actions = Multimap.of(actions, ({ targets }) => targets);
   }
 
-  actionOn(component: string, effect: Event, matches: (onset: Event) => boolean): Suspect | undefined {
+  findActionOn(component: string, effect: Event, matches: (onset: Event) => boolean): Suspect | undefined {
     const action = this.#actions
       .list(component)
       .findLast(

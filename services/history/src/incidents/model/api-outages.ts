@@ -46,17 +46,17 @@ export function apiOutagesIn(
   const servers = [...new Set(memberships.flatMap(({ names }) => names))];
   // Ignore periods in which an apiserver only appeared unresponsive. Once it responds again, it reports real
   // pauses and write stalls itself.
-  const conclusive = failures.filter(
+  const confirmedFailures = failures.filter(
     ({ component, onset, end }) =>
       !servers.includes(component) || onset.untilMs !== undefined || end?.kind !== 'component.answering',
   );
-  const absences = (name: string, mode?: Failure['mode']) =>
-    conclusive
+  const downtimesOf = (name: string, mode?: Failure['mode']) =>
+    confirmedFailures
       .filter((failure) => failure.component === name && failure.mode === (mode ?? failure.mode))
       .flatMap(outOfService)
       .map(exactOutage);
   const noEndpoint = perMembership(membershipsOf('endpoint', events, components), (names) =>
-    sharedBy(names.map((name) => absences(name))),
+    sharedBy(names.map((name) => downtimesOf(name))),
   );
   const refusedSpans = without(
     mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
@@ -70,7 +70,7 @@ export function apiOutagesIn(
     .map(({ name, timeMs, untilMs = timeMs }) => ({ meter: name, fromMs: timeMs, toMs: untilMs }));
   // A handshake can also hang because of its client, so a wait only prolongs a known failure.
   const backlogsOf = (name: string): Outage[] =>
-    absences(name, 'unresponsive').flatMap(({ toMs: resumedMs }) =>
+    downtimesOf(name, 'unresponsive').flatMap(({ toMs: resumedMs }) =>
       waits
         .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedMs))
         .map(({ toMs }) => exactOutage({ fromMs: resumedMs, toMs })),
@@ -78,8 +78,8 @@ export function apiOutagesIn(
   const outages = (requestKind: 'writes' | 'reads') =>
     mergeOutages([
       ...perMembership(memberships, (names) =>
-        commonOutages(
-          names.map((name) => [...stallsOf(events, name, requestKind), ...absences(name), ...backlogsOf(name)]),
+        intersectOutages(
+          names.map((name) => [...stallsOf(events, name, requestKind), ...downtimesOf(name), ...backlogsOf(name)]),
         ),
       ),
       ...[...noEndpoint, ...refusedSpans].map(exactOutage),
@@ -90,7 +90,7 @@ export function apiOutagesIn(
     refusedSpans,
     backlogs: servers.flatMap(backlogsOf),
     ofServers: servers.flatMap((server) =>
-      mergeOutages([...stallsOf(events, server, 'writes'), ...absences(server, 'unresponsive')]).map(
+      mergeOutages([...stallsOf(events, server, 'writes'), ...downtimesOf(server, 'unresponsive')]).map(
         (outage) => ({
           ...outage,
           server,
@@ -121,7 +121,7 @@ function stallsOf(events: readonly Event[], server: string, requestKind: string)
 }
 
 /** Returns the periods in which no server had a success, from the moment at which a request waited. */
-function commonOutages(servers: readonly (readonly Outage[])[]): Outage[] {
+function intersectOutages(servers: readonly (readonly Outage[])[]): Outage[] {
   // A stall begins after the last success, so that a single success keeps two stalls apart.
   const possible = servers.map((list) =>
     list.map(({ earliestMs, fromMs, toMs }) => ({ fromMs: Math.min(fromMs, earliestMs + 1), toMs })),
@@ -129,8 +129,8 @@ function commonOutages(servers: readonly (readonly Outage[])[]): Outage[] {
   const allOutages = servers.flat();
   return sharedBy(possible).flatMap((span) => {
     // Ignore apiservers that were already down. They do not show when the last remaining apiserver failed.
-    const begun = allOutages.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
-    const fromMs = Math.min(...begun.map((outage) => outage.fromMs));
+    const newOutages = allOutages.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
+    const fromMs = Math.min(...newOutages.map((outage) => outage.fromMs));
     return fromMs < span.toMs ? [{ earliestMs: span.fromMs, fromMs, toMs: span.toMs }] : [];
   });
 }

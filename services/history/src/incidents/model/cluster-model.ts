@@ -1,5 +1,5 @@
 import { type ApiOutages, apiOutagesIn } from './api-outages.js';
-import { byTime, type Event, is, readEvents } from './events.js';
+import { sortByTime, type Event, is, readEvents } from './events.js';
 import type { Evidence } from './evidence.js';
 import {
   type Action,
@@ -57,7 +57,7 @@ export function buildModel(evidence: Evidence): ClusterModel {
     .map((onset) => ({ onset, fromMs: onset.timeMs, toMs: onset.untilMs ?? onset.timeMs }));
   return {
     evidence,
-    events: byTime([...events, ...quorumEvents({ events, failures, memberships, noWrites: api.writes })]),
+    events: sortByTime([...events, ...quorumEvents({ events, failures, memberships, noWrites: api.writes })]),
     failures,
     totalFailures: totalFailuresIn(events, failures, components),
     actions: actionsIn(events),
@@ -73,19 +73,19 @@ function totalFailuresIn(
   failures: readonly Failure[],
   components: readonly string[],
 ): TotalFailure[] {
-  const absencesOf = (name: string) =>
+  const downtimesOf = (name: string) =>
     failures.filter(({ component }) => component === name).flatMap(outOfService);
   const kinds = failures.flatMap(({ component }) =>
     isObserver(component) ? [] : (componentKindOf(component) ?? []),
   );
   return [...new Set(kinds)].flatMap((componentKind) => {
     const memberships = membershipsOf(componentKind, events, components);
-    const absences = failures
+    const downtimes = failures
       .filter(({ component }) => isOneOf(component, componentKind))
       .flatMap(outOfService);
-    return mergeSpans(perMembership(memberships, (names) => sharedBy(names.map(absencesOf)))).flatMap(
+    return mergeSpans(perMembership(memberships, (names) => sharedBy(names.map(downtimesOf)))).flatMap(
       (span) => {
-        const lastDowntime = absences.findLast(({ fromMs }) => fromMs === span.fromMs);
+        const lastDowntime = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs);
         return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };
       },
     );

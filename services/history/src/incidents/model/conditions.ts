@@ -7,7 +7,7 @@ import { isOneOf, nameOf } from './names.js';
  * Whether an open condition of each type keeps an incident ongoing. With only non-blocking conditions open,
  * the incident is recovered but not yet resolved.
  */
-const blocksRecovery = {
+const blocksRecoveryByType = {
   faultActive: false,
   paused: false,
   down: false,
@@ -27,7 +27,7 @@ const blocksRecovery = {
   appFailing: true,
 } as const;
 
-export type ConditionType = keyof typeof blocksRecovery;
+export type ConditionType = keyof typeof blocksRecoveryByType;
 export type ConditionKey = readonly [type: ConditionType, name: string];
 
 /**
@@ -183,7 +183,7 @@ export class ConditionLedger {
       .filter((key) => !this.#retired.has(key.join()) && !isDetected(key))
       .map((key) => {
         const [type, name] = key;
-        const condition = { type, name, blocks: blocksRecovery[type], openedBy: event };
+        const condition = { type, name, blocks: blocksRecoveryByType[type], openedBy: event };
         this.#openConditions.add(key.join(), condition);
         return condition;
       });

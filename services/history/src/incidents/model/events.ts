@@ -82,7 +82,7 @@ export const isExit = (event: EventFields): boolean => is(event, 'component.ende
 
 export const isPauseCommand = ({ subject }: EventFields): boolean => subject === 'command/pause';
 
-export const byTime = (events: readonly Event[]): Event[] => events.toSorted((a, b) => a.timeMs - b.timeMs);
+export const sortByTime = (events: readonly Event[]): Event[] => events.toSorted((a, b) => a.timeMs - b.timeMs);
 
 /** Returns the components that leave the cluster with an event. */
 export function removedBy({ kind, subject, name, targets }: Event): readonly string[] {
@@ -127,7 +127,7 @@ export function readEvents(records: readonly StepRecord[]): Event[] {
     seenMs.set(identity, record.timeMs);
     return previousMs !== undefined && Math.abs(record.timeMs - previousMs) < repeat.windowMs;
   };
-  return byTime(
+  return sortByTime(
     records.flatMap((record, arrival) => {
       const { text, title, remedy, ...fields } = record;
       return isDuplicate(record) ? [] : createEvent(fields, arrival, { text, title, remedy });

@@ -58,9 +58,9 @@ export function failuresIn(events: readonly Event[]): Failure[] {
       openFailures.set(component, { ...currentFailure, sightings: [...currentFailure.sightings, event], restart: undefined });
     } else if (nextState !== undefined) {
       if (currentFailure !== undefined) finished.push({ ...currentFailure, toMs: timeMs, end: event });
-      const begun = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
+      const newPeriod = { component, onset: event, sightings: [event], fromMs: timeMs, toMs: forever };
       if (nextState === 'serving') openFailures.delete(component);
-      else openFailures.set(component, { ...begun, mode: nextState });
+      else openFailures.set(component, { ...newPeriod, mode: nextState });
     }
   }
   return [...finished, ...openFailures.values()].sort((a, b) => a.fromMs - b.fromMs);
@@ -88,12 +88,12 @@ export function actionsIn(events: readonly Event[]): Action[] {
   };
   for (const event of events) {
     const { subject, name, targets, timeMs } = event;
-    const begun = { onset: event, fromMs: timeMs, toMs: forever };
-    if (is(event, 'fault.injected')) openActions.add(subject, { ...begun, targets });
+    const newPeriod = { onset: event, fromMs: timeMs, toMs: forever };
+    if (is(event, 'fault.injected')) openActions.add(subject, { ...newPeriod, targets });
     if (is(event, 'fault.healed')) close(subject, timeMs);
     if (is(event, 'component.ready', 'component.removed')) close(name, timeMs);
     for (const target of targets) {
-      if (is(event, 'command.given')) openActions.add(target, { ...begun, targets: [target] });
+      if (is(event, 'command.given')) openActions.add(target, { ...newPeriod, targets: [target] });
       if (is(event, 'command.mended')) close(target, timeMs, ({ onset }) => isPauseCommand(onset));
     }
   }

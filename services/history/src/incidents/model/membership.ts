@@ -1,6 +1,6 @@
 import { type Event, is, removedBy } from './events.js';
 import { componentKindOf } from './names.js';
-import { clipped, type Span } from './spans.js';
+import { clipSpans, type Span } from './spans.js';
 import { longestTimeoutMs } from './tolerances.js';
 
 /** A period in which a kind of component had the same instances. */
@@ -61,5 +61,5 @@ export function perMembership<FoundSpan extends Span>(
   periods: readonly Membership[],
   find: (names: readonly string[]) => readonly FoundSpan[],
 ): FoundSpan[] {
-  return periods.flatMap((period) => clipped(find(period.names), period));
+  return periods.flatMap((period) => clipSpans(find(period.names), period));
 }

@@ -16,13 +16,13 @@ interface QuorumInput {
  * could vote and API writes stalled.
  */
 export function quorumEvents({ events, failures, memberships, noWrites }: QuorumInput): Event[] {
-  const contacts = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
-  const absencesOf = (member: string) =>
+  const raftActivity = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
+  const nonVotingPeriodsOf = (member: string) =>
     failures
       .filter(({ component }) => component === member)
-      .flatMap((failure) => nonVotingPeriods(failure, contacts));
+      .flatMap((failure) => nonVotingPeriods(failure, raftActivity));
   const spans = perMembership(memberships, (members) =>
-    sharedBy(members.map(absencesOf), Math.ceil(members.length / 2)),
+    sharedBy(members.map(nonVotingPeriodsOf), Math.ceil(members.length / 2)),
   );
   const quorumFields = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
   const reference = ({ kind, subject }: Event) => ({ kind, subject });
@@ -32,14 +32,14 @@ export function quorumEvents({ events, failures, memberships, noWrites }: Quorum
     // the members.
     if (outage === undefined || outage.earliestMs > span.fromMs + timingErrorMs) return [];
     const members = memberships.findLast((period) => covers(period, span.fromMs))?.names ?? [];
-    const absences = members.flatMap(absencesOf).sort((a, b) => b.fromMs - a.fromMs);
-    const causes = absences
-      .filter((absence) => covers(absence, span.fromMs))
+    const downtimes = members.flatMap(nonVotingPeriodsOf).sort((a, b) => b.fromMs - a.fromMs);
+    const causes = downtimes
+      .filter((downtime) => covers(downtime, span.fromMs))
       .map(({ onset }) => reference(onset));
     const lost = createEvent({ ...quorumFields, kind: 'raft.majorityLost', timeMs: span.fromMs, causes });
     const timeMs = Math.min(span.toMs, outage.toMs);
     if (!Number.isFinite(timeMs)) return [lost];
-    const recovery = absences.find(({ toMs }) => toMs === timeMs)?.end ?? [];
+    const recovery = downtimes.find(({ toMs }) => toMs === timeMs)?.end ?? [];
     const reasons = [lost, recovery].flat().map(reference);
     return [lost, createEvent({ ...quorumFields, kind: 'raft.majorityBack', timeMs, causes: reasons })];
   });
@@ -51,16 +51,16 @@ export function quorumEvents({ events, failures, memberships, noWrites }: Quorum
  */
 function nonVotingPeriods(
   failure: Failure,
-  contacts: readonly Event[],
+  raftActivity: readonly Event[],
 ): (Disturbance & Pick<Failure, 'end'>)[] {
   const { component, mode, onset, toMs } = failure;
   const unresponsive = { fromMs: onset.untilMs ?? onset.timeMs + sampleGapMs, toMs };
-  const contact = contacts.find(
+  const firstActivity = raftActivity.find(
     ({ instance, timeMs }) => instance === component && covers(unresponsive, timeMs),
   );
-  if (mode === 'unresponsive' && contact !== undefined && contact.timeMs < toMs) {
-    return [{ onset, fromMs: onset.timeMs, toMs: contact.timeMs }];
+  if (mode === 'unresponsive' && firstActivity !== undefined && firstActivity.timeMs < toMs) {
+    return [{ onset, fromMs: onset.timeMs, toMs: firstActivity.timeMs }];
   }
   const end = failure.restart ?? failure.end;
-  return outOfService(failure).map((absence) => ({ ...absence, toMs: end?.timeMs ?? toMs, end }));
+  return outOfService(failure).map((downtime) => ({ ...downtime, toMs: end?.timeMs ?? toMs, end }));
 }

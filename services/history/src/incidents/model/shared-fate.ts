@@ -1,4 +1,4 @@
-import { asExit, byTime, createEvent, type Event, is, isAbout, isExit, withExactTime } from './events.js';
+import { asExit, sortByTime, createEvent, type Event, is, isAbout, isExit, withExactTime } from './events.js';
 import { guess } from './guesses.js';
 import { isOneOf, machineNameOf } from './names.js';
 import { covers } from './spans.js';
@@ -9,7 +9,7 @@ import { timingErrorMs } from './tolerances.js';
  * whole cluster went down.
  */
 
-function asPartOf(whole: Event, failure: Event): Event {
+function withCommonCause(whole: Event, failure: Event): Event {
   return { ...failure, causes: [...failure.causes, guess(whole.kind, whole.subject)] };
 }
 
@@ -30,9 +30,9 @@ function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
     .filter((event) => event !== crash && !(is(event, 'history.stopped') && covers(period, event.timeMs)))
     .map((event) => {
       if (!isPartOfCrash(event)) return event;
-      return asPartOf(crash, event.inferred ? asExit(withExactTime(event, crash.timeMs)) : event);
+      return withCommonCause(crash, event.inferred ? asExit(withExactTime(event, crash.timeMs)) : event);
     });
-  return byTime([
+  return sortByTime([
     withExactTime(crash, Math.min(crash.timeMs, (events.find(isPartOfCrash) ?? crash).timeMs)),
     ...otherEvents,
   ]);
@@ -73,11 +73,11 @@ export function withMachineFailures(events: readonly Event[], components: readon
     });
     for (const failure of machineFailures) {
       const hasExited = is(whole, 'machine.ended') && failure.untilMs === undefined;
-      const linked = asPartOf(whole, hasExited ? asExit(withExactTime(failure, whole.timeMs)) : failure);
+      const linked = withCommonCause(whole, hasExited ? asExit(withExactTime(failure, whole.timeMs)) : failure);
       replacements.set(failure, failure === firstFailure ? [whole, linked] : [linked]);
     }
   }
-  return byTime(events.flatMap((event) => replacements.get(event) ?? event));
+  return sortByTime(events.flatMap((event) => replacements.get(event) ?? event));
 }
 
 /**

@@ -1,6 +1,6 @@
 import {
   asExit,
-  byTime,
+  sortByTime,
   createEvent,
   type Event,
   is,
@@ -27,7 +27,7 @@ export function mergeSightings(events: readonly Event[]): Event[] {
     mergeComponentEvents(componentEvents, witnesses.list(name)),
   );
   const others = events.filter((event) => !isAbout(event, 'component'));
-  return byTime([...others, ...merged].sort((a, b) => a.arrival - b.arrival));
+  return sortByTime([...others, ...merged].sort((a, b) => a.arrival - b.arrival));
 }
 
 function witnessedComponents(event: Event): readonly string[] {
@@ -48,22 +48,22 @@ const rangeOf = ({ earliestMs, latestMs }: Event): Span => ({ fromMs: earliestMs
 
 /** Merges the events of one component by comparing each event with the last accepted event. */
 function mergeComponentEvents(componentEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
-  const accepted: Event[] = [];
+  const acceptedEvents: Event[] = [];
   for (const event of withSelfReportedPauses(componentEvents)) {
-    const lastAccepted = accepted.at(-1);
+    const lastAccepted = acceptedEvents.at(-1);
     if (is(event, 'component.silent')) {
       const isRepeat = lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
-      if (!isRepeat || event.untilMs !== undefined) accepted.push(datedUnresponsive(event, witnesses));
+      if (!isRepeat || event.untilMs !== undefined) acceptedEvents.push(datedUnresponsive(event, witnesses));
     } else if (lastAccepted !== undefined && revealsExit(lastAccepted, event, witnesses)) {
-      accepted.splice(-1, 1, asExit(withExactTime(lastAccepted, lastAccepted.timeMs), event.machine));
-      if (!isExit(event)) accepted.push(event);
+      acceptedEvents.splice(-1, 1, asExit(withExactTime(lastAccepted, lastAccepted.timeMs), event.machine));
+      if (!isExit(event)) acceptedEvents.push(event);
     } else if (is(event, 'component.ended')) {
-      accepted.push(...datedExit(event, accepted, witnesses));
+      acceptedEvents.push(...datedExit(event, acceptedEvents, witnesses));
     } else {
-      accepted.push(event);
+      acceptedEvents.push(event);
     }
   }
-  return accepted;
+  return acceptedEvents;
 }
 
 /** A process that resumes reports its own pause, which replaces what history-0 saw from outside. */
@@ -79,7 +79,7 @@ function withSelfReportedPauses(componentEvents: readonly Event[]): Event[] {
       is(event, 'component.silent') && pauses.some((pause) => covers(pause, event.timeMs + sampleGapMs));
     return isReplaced || endsReplaced ? [] : [event];
   };
-  return byTime(componentEvents.flatMap(replace));
+  return sortByTime(componentEvents.flatMap(replace));
 }
 
 function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'component.stalled' }>): Event[] {
@@ -163,5 +163,5 @@ export function datedByRequests(
     if (outage === undefined || !unused.delete(outage)) return event;
     return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
   };
-  return byTime(events.map(dated));
+  return sortByTime(events.map(dated));
 }

@@ -51,7 +51,7 @@ export function widened({ fromMs, toMs }: Span, beforeMs: number, afterMs = befo
 }
 
 /** Returns the parts of the spans that lie within the period. */
-export function clipped<Part extends Span>(spans: readonly Part[], period: Span): Part[] {
+export function clipSpans<Part extends Span>(spans: readonly Part[], period: Span): Part[] {
   return spans
     .filter((span) => overlap(span, period))
     .map((span) => ({
@@ -64,9 +64,9 @@ export function clipped<Part extends Span>(spans: readonly Part[], period: Span)
 /** Returns the parts of the spans that no hole covers. */
 export function without(spans: readonly Span[], holes: readonly Span[]): Span[] {
   const sorted = mergeSpans(holes);
-  const between = [...sorted, { fromMs: forever }].map(({ fromMs }, index) => ({
+  const gaps = [...sorted, { fromMs: forever }].map(({ fromMs }, index) => ({
     fromMs: sorted[index - 1]?.toMs ?? 0,
     toMs: fromMs,
   }));
-  return sharedBy([spans, between.filter(({ fromMs, toMs }) => fromMs < toMs)]);
+  return sharedBy([spans, gaps.filter(({ fromMs, toMs }) => fromMs < toMs)]);
 }

@@ -6,7 +6,7 @@ import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
 import type { ClusterModel } from '../model/cluster-model.js';
 import type { Condition, ConditionType } from '../model/conditions.js';
-import { byTime, type Event, is } from '../model/events.js';
+import { sortByTime, type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isOneOf, machineNameOf, nameOf } from '../model/names.js';
 import { covers, forever, overlap } from '../model/spans.js';
@@ -152,7 +152,7 @@ function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredMs =
   const returns = conditions.flatMap(({ type, closedBy }) =>
     type === 'down' && closedBy !== undefined && is(closedBy, 'component.ready') ? closedBy : [],
   );
-  return byTime(returns)
+  return sortByTime(returns)
     .slice(-1)
     .filter(({ timeMs }) => timeMs > recoveredMs + lateReportMs)
     .map(({ name, timeMs }) => `${name} was ready again after ${spanText(timeMs - startMs)}.`);
@@ -193,8 +193,8 @@ function manualRepair({ graph, progress, api }: Assessment): Event | undefined {
   // The member that restores the quorum may belong to another incident.
   const member = event?.kind === 'raft.majorityBack' ? event.causes[1] : undefined;
   if (event !== undefined && member !== undefined && graph.root.subject !== 'command/restore') {
-    const back = { ...event, targets: [nameOf(member.subject)] };
-    return api.writes.some((stall) => covers(stall, back.timeMs)) ? back : undefined;
+    const quorumRestored = { ...event, targets: [nameOf(member.subject)] };
+    return api.writes.some((stall) => covers(stall, quorumRestored.timeMs)) ? quorumRestored : undefined;
   }
   for (; event !== undefined; event = graph.links.get(event)?.[0]?.cause) {
     if (is(event, 'command.mended')) return event.name === 'restore' ? undefined : event;

@@ -1,4 +1,4 @@
-import { counted, spanText } from '@kubelab/history/incident-words';
+import { pluralize, spanText } from '@kubelab/history/incident-words';
 import type { StepKind } from '@kubelab/telemetry';
 import type { Assessment } from '../inference/assessment.js';
 import type { IncidentGraph } from '../inference/graph.js';
@@ -75,9 +75,9 @@ function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline):
   const titles = [...new Set(failedRestarts.flatMap(({ wording }) => wording?.title ?? []))];
   const reasons = listText(titles.filter((reason) => reason !== title));
   if (reasons === '') return { title, failure };
-  const areOnlyVictims = graph.components().every((victim) => failedRestarts.some(({ name }) => name === victim));
+  const haveAllRestartsFailed = graph.components().every((victim) => failedRestarts.some(({ name }) => name === victim));
   return {
-    title: areOnlyVictims ? listText(titles) : `${title}, and ${reasons}`,
+    title: haveAllRestartsFailed ? listText(titles) : `${title}, and ${reasons}`,
     failure: `${failure} The restart failed, because ${reasons}.`,
   };
 }
@@ -86,7 +86,7 @@ function describeOverload(shortages: readonly Event[]): Headline {
   const throttled = shortages.flatMap(({ instance, cpuLimit }) =>
     cpuLimit === undefined
       ? []
-      : `${instance} was throttled by a container CPU limit of ${counted(cpuLimit, 'CPU')}`,
+      : `${instance} was throttled by a container CPU limit of ${pluralize(cpuLimit, 'CPU')}`,
   );
   const title = listText([...new Set(throttled)]) || 'the machine was short of CPU time';
   return { title, failure: `Components responded too late, probably because ${title}` };

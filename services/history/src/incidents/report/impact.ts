@@ -10,7 +10,7 @@ import { type ImpactLine, worstFirst } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
 import { serviceCaveats, serviceLines } from './service-lines.js';
 
-const blindReasons: Readonly<Record<BlindSpot['reason'], string>> = {
+const blindSpotTexts: Readonly<Record<BlindSpot['reason'], string>> = {
   down: 'was down',
   unresponsive: 'was not responding',
   diskFull: 'cannot write to its disk',
@@ -44,12 +44,12 @@ export function impactOf(
 ): Pick<Effect, 'impact' | 'caveats' | 'noticed'> {
   const { nowMs } = model.evidence;
   const sentence = (text: string) => `${text}.`;
-  const api = describeApiImpact(assessment, model);
+  const apiImpactLine = describeApiImpact(assessment, model);
   const impact = worstFirst([
     ...componentOutageLines(assessment, model),
     // Do not say that the API stayed up if a scenario's check failed, because the check may have been an API
     // request.
-    ...(api.severity === 'up' && assessment.failedChecks.length > 0 ? [] : [api]),
+    ...(apiImpactLine.severity === 'up' && assessment.failedChecks.length > 0 ? [] : [apiImpactLine]),
     ...serviceLines(assessment, nowMs),
     ...symptomLines(assessment, nowMs),
   ]).map(sentence);
@@ -112,18 +112,18 @@ function symptomLines({ symptoms, services, failedChecks }: Assessment, nowMs: n
       text: `${title} (${durationText(mergeSpans(spans), nowMs)})`,
     }),
   );
-  const check: ImpactLine = {
+  const failedCheckLine: ImpactLine = {
     subject: "a scenario's check",
     severity: 'down',
     text: "A scenario's check failed",
   };
-  return failedChecks.length === 0 ? lines : [withDuration(check, failedChecks, nowMs), ...lines];
+  return failedChecks.length === 0 ? lines : [withDuration(failedCheckLine, failedChecks, nowMs), ...lines];
 }
 
 function observerCaveats({ observed }: Assessment): string[] {
   const reasons = observed.blindSpots
     .filter(({ hides }) => hides !== 'services')
-    .map(({ observer, reason }) => `${observer} ${blindReasons[reason]}`);
+    .map(({ observer, reason }) => `${observer} ${blindSpotTexts[reason]}`);
   return reasons.length === 0
     ? []
     : [`Not fully observed: ${listText([...new Set(reasons)])}, so outages may be missing here`];
@@ -153,9 +153,9 @@ function hopCaveats({ graph, totalFailures, observed }: Assessment, { evidence }
     if (spots.every(({ observer }) => isBypassed(observer))) {
       return `Without ${componentNames}, the nftables rules were not updated, and the number of failed connections is unknown`;
     }
-    const afterExit = graph.root.isPowerOff ? 'hung' : 'were cut';
+    const exitOutcome = graph.root.isPowerOff ? 'hung' : 'were cut';
     const outcome =
-      reason === 'down' ? afterExit : `hung for up to ${durationText(mergeSpans(spots), nowMs)}`;
+      reason === 'down' ? exitOutcome : `hung for up to ${durationText(mergeSpans(spots), nowMs)}`;
     return `An unknown number of connections through ${componentNames} ${outcome}`;
   });
 }

@@ -65,11 +65,11 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
   const { api, services, observed, servedMs } = assessment;
   const limitIntervals = (spans: readonly Span[]) =>
     [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
-  const affected = new Set(services.map(({ measured }) => `service/${measured.service}`));
+  const affectedServices = new Set(services.map(({ measured }) => `service/${measured.service}`));
   // Rank the Services that this incident affected first, then others that were down, then those observed to
   // be up.
   const priority = (port: TargetStates) =>
-    affected.has(port.target)
+    affectedServices.has(port.target)
       ? 4
       : 2 * Math.sign(spansIn(port, 'down').length) + Math.sign(spansIn(port, 'up').length);
   const ports = observed.services

@@ -1,6 +1,6 @@
 // Writes the lines of an incident report that describe the impact on each Service.
 
-import { counted, spanText } from '@kubelab/history/incident-words';
+import { pluralize, spanText } from '@kubelab/history/incident-words';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Readiness } from '../availability/readiness.js';
 import { spansIn, type TargetStates } from '../availability/states.js';
@@ -33,7 +33,7 @@ export function serviceLines(assessment: Assessment, nowMs: number): ImpactLine[
     ...symptoms.map(({ onset }) => onset.subject),
   ]);
   return [
-    ...services.map((impact) => callerLine(impact, assessment, nowMs) ?? describeOutage(impact, nowMs)),
+    ...services.map((impact) => describeClientFailure(impact, assessment, nowMs) ?? describeOutage(impact, nowMs)),
     ...observed.services
       .filter(({ service }) => !described.has(`service/${service}`) && !(service in builtInNames))
       .flatMap((service) =>
@@ -52,19 +52,19 @@ const readinessText = ({ initial, lowest }: Readiness): string =>
 /**
  * Returns a line for a failure that affected only some clients of a Service, or undefined for other failures.
  */
-function callerLine(
+function describeClientFailure(
   { measured, callers, down }: ServiceImpact,
   { overlapsClusterCrash }: Assessment,
   nowMs: number,
 ): ImpactLine | undefined {
-  const builtIn = builtInNames[measured.service];
-  if (callers.length === 0 && builtIn === undefined) return undefined;
-  const subject = builtIn ?? servicesText([measured.service]);
+  const builtInName = builtInNames[measured.service];
+  if (callers.length === 0 && builtInName === undefined) return undefined;
+  const subject = builtInName ?? servicesText([measured.service]);
   const lengthMs = lengthOf(down, nowMs);
   const callerNames = callers.map((caller) => (caller.includes('/') ? `pod ${nameOf(caller)}` : caller));
   const connections = callerNames.length === 0 ? 'Some connections' : `Connections from ${listText(callerNames)}`;
   const duration = lengthMs < 1 ? 'briefly' : `for ${durationText(down, nowMs)}`;
-  const health = builtIn === undefined && !overlapsClusterCrash ? '; its endpoints stayed ready' : '';
+  const health = builtInName === undefined && !overlapsClusterCrash ? '; its endpoints stayed ready' : '';
   const text = `${connections} to ${subject} failed ${duration}${health}`;
   return { subject, severity: 'degraded', lengthMs, text };
 }
@@ -76,11 +76,11 @@ function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): st
   );
   const findings = [
     noPod.length > 0 && 'it had no working pod',
-    operations > 0 && `${counted(operations, 'client operation')} failed`,
+    operations > 0 && `${pluralize(operations, 'client operation')} failed`,
     operations === 0 && failures.some(({ stalled = 0 }) => stalled > 0) && 'the client stalled',
     // The kernel may refuse or forward connections before a kube-proxy can count them.
     failed > 0 &&
-      `at least ${counted(failed, 'connection')} failed${succeeded > 0 ? ` while ${succeeded} succeeded` : ''}`,
+      `at least ${pluralize(failed, 'connection')} failed${succeeded > 0 ? ` while ${succeeded} succeeded` : ''}`,
     failures.some(({ method }) => method === 'sockets') && 'TCP connections stalled',
   ];
   return findings.filter(Boolean).join(', ');
@@ -139,8 +139,8 @@ function describeReadiness(service: ObservedService, assessment: Assessment, now
   const isUp = isKnownUp(service, assessment, nowMs);
   const risk = riskText(service, assessment);
   const facts = [readiness && readinessText(readiness), risk].filter(Boolean).join(', but ');
-  const clients = isUp ? 'connections succeeded' : 'the impact on clients is unknown';
-  const text = `${subject}: ${[facts, clients].filter(Boolean).join('; ')}`;
+  const clientImpact = isUp ? 'connections succeeded' : 'the impact on clients is unknown';
+  const text = `${subject}: ${[facts, clientImpact].filter(Boolean).join('; ')}`;
   if (risk !== undefined || readiness?.lowest !== readiness?.initial)
     return { subject, severity: 'atRisk', text };
   return { subject, severity: isUp ? 'up' : 'unknown', text };
@@ -151,8 +151,8 @@ function riskText(
   { readiness, nodes, disturbed }: ObservedService,
   { graph, proxyOutages }: Assessment,
 ): string | undefined {
-  const cutOff = nodes.filter((name) => proxyOutages.some(({ node }) => node === name));
-  if (cutOff.length > 0) return `its pods on ${listText(cutOff)} lost access to DNS and Services`;
+  const nodesWithoutProxy = nodes.filter((name) => proxyOutages.some(({ node }) => node === name));
+  if (nodesWithoutProxy.length > 0) return `its pods on ${listText(nodesWithoutProxy)} lost access to DNS and Services`;
   const hits = disturbed.filter(({ onset }) => graph.links.has(onset));
   if (hits.length === 0 || readiness?.lowest !== readiness?.initial) return undefined;
   const pod = readiness?.initial === 1 ? 'the pod' : 'at least one pod';
@@ -191,7 +191,7 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
     });
   return [
     ...upperBounds,
-    retried > 0 && `kube-proxy retried ${counted(retried, 'connection')} that Kubernetes would have failed`,
+    retried > 0 && `kube-proxy retried ${pluralize(retried, 'connection')} that Kubernetes would have failed`,
     idle.length > 0 && `No traffic to ${servicesText(idle)} was observed`,
     userServices.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
     unharmed.some(({ hasTraffic }) => hasTraffic) &&

@@ -2,7 +2,7 @@ import type { Measurements } from '../availability/measure.js';
 import { type Analysis, analyze, type ExplainedIncident } from '../explain.js';
 import type { Evidence } from '../model/evidence.js';
 import { membershipsOf } from '../model/membership.js';
-import { clipped, forever, type Span } from '../model/spans.js';
+import { clipSpans, forever, type Span } from '../model/spans.js';
 import { longestTimeoutMs } from '../model/tolerances.js';
 import { withShorterCrashLoops } from './crash-loops.js';
 import { type PastStates, pastStatesOf, shortened, withPastStates } from './past-states.js';
@@ -59,12 +59,12 @@ function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undef
  * repaired long ago. Instead of listing such dependencies, this function tentatively removes old evidence,
  * and pins it if a conclusion changes. Each call also retries one pinned batch.
  */
-export function advance(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
+export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
   const evidenceFromMs = atMs - longestTimeoutMs;
   const tracked = analysis.incidents.filter(({ finalMs }) => finalMs >= atMs);
   const oldestMs = Math.min(atMs, ...tracked.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
-  const expected = conclusionsOf(analysis, tracked, atMs);
+  const expected = serializeConclusions(analysis, tracked, atMs);
   const needed = neededItems(analysis, tracked, evidenceFromMs);
   const wasPinned = new Set(previous.pinned.flat());
   let { evidence } = analysis.model;
@@ -74,7 +74,7 @@ export function advance(previous: Checkpoint, analysis: Analysis, atMs: number):
     if (batch.length === 0) continue;
     const reduced = withoutItems(evidence, new Set(batch));
     const trial = analyzeAfter(atMs, reduced, past);
-    if (conclusionsOf(trial, trial.incidents, atMs) === expected) evidence = reduced;
+    if (serializeConclusions(trial, trial.incidents, atMs) === expected) evidence = reduced;
     else pinned.push(batch);
   }
   evidence = withShorterCrashLoops(evidence, {
@@ -88,7 +88,7 @@ export function advance(previous: Checkpoint, analysis: Analysis, atMs: number):
 }
 
 /** Serializes the reports and the cluster state after `atMs`, so that two analyses can be compared. */
-function conclusionsOf(
+function serializeConclusions(
   { model, measurements }: Analysis,
   tracked: readonly ExplainedIncident[],
   atMs: number,
@@ -105,7 +105,7 @@ function conclusionsOf(
   ];
   const later = { fromMs: atMs, toMs: forever };
   return JSON.stringify(
-    [tracked.map(({ incident }) => incident), periods.map((spans) => clipped(spans, later))],
+    [tracked.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, later))],
     // The position of a record changes when earlier records are removed.
     (key, value) => (key === 'arrival' ? undefined : value),
   );

@@ -1,5 +1,5 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
-import { type Archive, type Entry, isListed, isOpen } from '../archive.js';
+import { type IncidentArchive, type Entry, isListed, isOpen } from '../archive.js';
 import type { ExplainedIncident } from '../explain.js';
 import { Multimap } from '../model/multimap.js';
 import { covers, forever, widened } from '../model/spans.js';
@@ -13,7 +13,7 @@ const withdrawalNote =
  * Stores recomputed incidents in the archive under their previous IDs. An archived incident that no longer
  * exists is marked as merged into another incident, or as withdrawn. Returns whether a new ID was assigned.
  */
-export async function applyUpdate(archive: Archive, { incidents, originMs, atMs }: Update): Promise<boolean> {
+export async function applyUpdate(archive: IncidentArchive, { incidents, originMs, atMs }: Update): Promise<boolean> {
   const archivedEntries = archive.allEntries();
   const candidates = archivedEntries.filter(
     ({ summary, finalMs = forever }) => summary.startMs >= originMs && finalMs >= atMs,

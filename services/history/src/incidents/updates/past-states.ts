@@ -2,7 +2,7 @@ import type { BlindSpot } from '../availability/blind-spots.js';
 import type { Measurements } from '../availability/measure.js';
 import { type StateSpan, type TargetStates, toTimeline } from '../availability/states.js';
 import { Multimap } from '../model/multimap.js';
-import { clipped, forever, overlap, type Span } from '../model/spans.js';
+import { clipSpans, forever, overlap, type Span } from '../model/spans.js';
 
 /** The maximum number of blind spots, and of intervals per target, that a checkpoint stores. */
 const spansMax = 2_000;
@@ -25,7 +25,7 @@ export function pastStatesOf(
 ): PastStates {
   const within = (states: TargetStates): TargetStates => ({
     ...states,
-    spans: clipped(
+    spans: clipSpans(
       states.spans.filter((span) => overlap(span, period)),
       { fromMs: 0, toMs: period.toMs },
     ),
@@ -63,9 +63,9 @@ export function shortened(past: PastStates): PastStates {
 export function withPastStates(past: PastStates, measured: Measurements): Measurements {
   const later = { fromMs: past.untilMs, toMs: forever };
   const unobserved: StateSpan[] = [{ ...later, state: 'not-observed', evidence: [] }];
-  const continued = (earlier: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
+  const appendCurrent = (earlier: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
     ...earlier,
-    spans: concatenated(earlier.spans, clipped(currentStates?.spans ?? unobserved, later)),
+    spans: concatSpans(earlier.spans, clipSpans(currentStates?.spans ?? unobserved, later)),
   });
   const merged = (earlier: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
     const allTargets = [...earlier, ...currentStates];
@@ -80,14 +80,14 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
         const pastMatch = earlier.find(matches);
         return pastMatch === undefined
           ? states
-          : continued({ ...states, spans: pastMatch.spans }, currentStates.find(matches));
+          : appendCurrent({ ...states, spans: pastMatch.spans }, currentStates.find(matches));
       },
     );
   };
   const pastPorts = Multimap.of(past.ports, ({ target }) => [target]);
   return {
     ...measured,
-    api: continued(past.api, measured.api),
+    api: appendCurrent(past.api, measured.api),
     gateways: merged(past.gateways, measured.gateways).sort((a, b) => b.target.localeCompare(a.target)),
     services: measured.services.map((service) => ({
       ...service,
@@ -97,7 +97,7 @@ export function withPastStates(past: PastStates, measured: Measurements): Measur
   };
 }
 
-function concatenated(earlier: readonly StateSpan[], later: readonly StateSpan[]): StateSpan[] {
+function concatSpans(earlier: readonly StateSpan[], later: readonly StateSpan[]): StateSpan[] {
   const last = earlier.at(-1);
   const [first] = later;
   if (last === undefined || last.state !== first?.state || last.isPartial !== first.isPartial) {

@@ -144,7 +144,7 @@ function neededRecords(
   const successors = [...trackedEvents].flatMap((event) =>
     roleOf(event) === 'reaction' ? (latest.get(`${event.kind} ${event.subject}`) ?? []) : [],
   );
-  const attempts = unowned.filter(
+  const jobAttempts = unowned.filter(
     ({ isJobAttempt, timeMs }) => isJobAttempt && timeMs > beforeMs - recurrenceMs,
   );
   // The model merges several records of one failure into one event.
@@ -156,7 +156,7 @@ function neededRecords(
       isAbout(record, 'component') &&
       failures.list(record.subject).some((failure) => covers(failure, record.timeMs)),
   );
-  return [...trackedEvents, ...successors, ...attempts]
+  return [...trackedEvents, ...successors, ...jobAttempts]
     .flatMap(({ arrival }) => records[arrival] ?? [])
     .concat(sightings);
 }

@@ -36,13 +36,13 @@ export class StepStore {
    * Appends steps that the history service observed itself, and retries earlier steps that could not be
    * written.
    */
-  appendLocal(...added: readonly StepRecord[]): Promise<void> {
-    this.#unsaved.push(...added.slice(0, unsavedMax - this.#unsaved.length));
+  appendLocal(...newSteps: readonly StepRecord[]): Promise<void> {
+    this.#unsaved.push(...newSteps.slice(0, unsavedMax - this.#unsaved.length));
     return this.#serialize(async () => {
       const records = [...this.#unsaved];
       if (records.length === 0) return;
       const body = Buffer.from(records.map((record) => `${JSON.stringify(record)}\n`).join(''));
-      const isStored = await this.#folder.attempt(() => this.#write(undefined, records, body));
+      const isStored = await this.#folder.tryWrite(() => this.#write(undefined, records, body));
       if (isStored) this.#unsaved.splice(0, records.length);
     });
   }

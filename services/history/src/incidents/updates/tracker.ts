@@ -3,7 +3,7 @@ import type { ExplainedIncident } from '../explain.js';
 import type { Evidence } from '../model/evidence.js';
 import { forever } from '../model/spans.js';
 import { detectionMs } from '../model/tolerances.js';
-import { advance, analyzeFrom, type Checkpoint, emptyCheckpoint } from './checkpoint.js';
+import { advanceCheckpoint, analyzeFrom, type Checkpoint, emptyCheckpoint } from './checkpoint.js';
 
 /** A checkpoint stays this far behind the present, so that most delayed records do not invalidate it. */
 const lagMs = 30_000;
@@ -35,7 +35,7 @@ export interface Update extends Pick<Checkpoint, 'originMs' | 'atMs'> {
 
 interface Change {
   /** The earliest time of the new evidence. */
-  readonly changedMs: number;
+  readonly changedSinceMs: number;
   /** An earlier time at which no incident was in progress. No older checkpoint is needed. */
   readonly quietMs: number;
 }
@@ -64,8 +64,8 @@ export class IncidentTracker {
   }
 
   /** Returns the latest checkpoint that the change cannot affect. */
-  startingPoint({ changedMs, quietMs }: Change): Checkpoint {
-    const latest = this.#checkpoints.findLast(({ atMs }) => atMs + detectionMs <= changedMs);
+  startingPoint({ changedSinceMs, quietMs }: Change): Checkpoint {
+    const latest = this.#checkpoints.findLast(({ atMs }) => atMs + detectionMs <= changedSinceMs);
     return latest !== undefined && latest.atMs >= quietMs ? latest : emptyCheckpoint(quietMs);
   }
 
@@ -89,14 +89,14 @@ export class IncidentTracker {
       const isLast = untilMs === nowMs;
       records = records.filter(({ timeMs }) => timeMs >= sinceMs);
       const recent = { ...(await this.#source.surroundings({ sinceMs, untilMs })), records, nowMs };
-      const analysis = analyzeFrom(checkpoint, isLast ? recent : asOf(untilMs, recent));
+      const analysis = analyzeFrom(checkpoint, isLast ? recent : evidenceAsOf(untilMs, recent));
       recordCount += analysis.model.evidence.records.length;
       const atMs = untilMs - lagMs;
       for (const { assessment: _assessment, ...explained } of analysis.incidents) {
         if (isLast || explained.finalMs < atMs) incidents.push(explained);
       }
       if (atMs >= checkpoint.atMs + checkpointEveryMs) {
-        checkpoint = advance(checkpoint, analysis, atMs);
+        checkpoint = advanceCheckpoint(checkpoint, analysis, atMs);
         this.#checkpoints = thinned([...this.#checkpoints, checkpoint], nowMs);
       }
       if (!isLast) continue;
@@ -112,7 +112,7 @@ function sliceEndMs(recordTimes: readonly number[], fromMs: number): number {
 }
 
 /** Returns the evidence about the period up to an earlier time. */
-function asOf(nowMs: number, evidence: Evidence): Evidence {
+function evidenceAsOf(nowMs: number, evidence: Evidence): Evidence {
   const components = new Set(evidence.components);
   for (const { kind, instance } of evidence.records.filter(({ timeMs }) => timeMs > nowMs).reverse()) {
     if (kind === 'component.added') components.delete(instance);

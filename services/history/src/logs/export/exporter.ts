@@ -1,5 +1,5 @@
 import { type Counter, exportSettings, type OtlpPost, otlpClient } from '@kubelab/telemetry';
-import { aborted, DiskError } from '@kubelab/world';
+import { waitForAbort, DiskError } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
 import { type FollowResult, follow, formatPosition, parsePosition } from '../follow.js';
 import { Pace } from '../pace.js';
@@ -42,7 +42,7 @@ export async function startExport(
   const hasPosition = await world.disk.exists(positionPath);
   if (settings === undefined) {
     // Forget the position, so that enabling the export later does not send old lines.
-    if (hasPosition) await folder.attempt(() => world.disk.remove(positionPath));
+    if (hasPosition) await folder.tryWrite(() => world.disk.remove(positionPath));
     return undefined;
   }
   const { url, headers, protocol } = settings;
@@ -87,11 +87,11 @@ class Exporter {
     stopping.addEventListener('abort', () => wake());
     await this.#save();
     while (!stopping.aborted) {
-      const appended = new Promise<void>((resolve) => {
+      const nextAppend = new Promise<void>((resolve) => {
         wake = resolve;
       });
       if (await this.#exportBatch()) continue;
-      await appended;
+      await nextAppend;
       await this.#sleep(batchDelayMs);
     }
     await this.#save();
@@ -163,11 +163,11 @@ class Exporter {
   async #save(): Promise<void> {
     const { world, folder, positionPath } = this.#dependencies;
     this.#savedMs = world.clock.monotonicMs();
-    await folder.attempt(() => world.disk.writeFileAtomic(positionPath, formatPosition(this.#offsets)));
+    await folder.tryWrite(() => world.disk.writeFileAtomic(positionPath, formatPosition(this.#offsets)));
   }
 
   #sleep(delayMs: number): Promise<void> {
     const { world, stopping } = this.#dependencies;
-    return world.timers.sleep(delayMs, stopping).catch(() => aborted(stopping));
+    return world.timers.sleep(delayMs, stopping).catch(() => waitForAbort(stopping));
   }
 }

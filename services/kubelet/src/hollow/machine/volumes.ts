@@ -1,7 +1,7 @@
 import type { Pod, Volume } from '@kubelab/api';
 import { ConfigError, type EnvSources } from '../../pod/sources/env.js';
 import { volumeFiles } from '../../pod/volumes/volume-files.js';
-import { boundClaim } from '../../pod/volumes/volumes.js';
+import { requireBoundClaim } from '../../pod/volumes/volumes.js';
 import type { SimulatedMachine } from './contract.js';
 
 const decoder = new TextDecoder();
@@ -36,7 +36,7 @@ async function setUp(
   if (volume.emptyDir !== undefined) return path;
   if (volume.hostPath !== undefined) return volume.hostPath.path;
   if (volume.persistentVolumeClaim !== undefined || volume.ephemeral !== undefined) {
-    const { volumeName } = await boundClaim(volume, pod, sources);
+    const { volumeName } = await requireBoundClaim(volume, pod, sources);
     const { local, hostPath } = (await sources.persistentVolume(volumeName))?.spec ?? {};
     const source = local ?? hostPath;
     if (source === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);

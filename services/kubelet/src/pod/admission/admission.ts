@@ -72,7 +72,7 @@ export class Admission {
     const matches = await this.#matchesNode(pod);
     // Count the pods that a previous kubelet started: they run, but have no allocation yet.
     for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
-      const runningPod = this.#activePod(`${namespace}/${name}`, uid);
+      const runningPod = this.#findActivePod(`${namespace}/${name}`, uid);
       if (runningPod !== undefined) allocations.adopt(runningPod);
     }
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
@@ -99,7 +99,7 @@ export class Admission {
     if (shortageOf(requests, allAllocations, allocatable) === undefined) return undefined;
     // Pods that have terminated or were deleted keep their allocation until they are
     // cleaned up, but no longer count.
-    const activeAllocations = allAllocations.filter(({ key, uid }) => this.#activePod(key, uid) !== undefined);
+    const activeAllocations = allAllocations.filter(({ key, uid }) => this.#findActivePod(key, uid) !== undefined);
     return shortageOf(requests, activeAllocations, allocatable);
   }
 
@@ -107,12 +107,12 @@ export class Admission {
     const hostPorts = hostPortsOf(pod);
     if (hostPorts.length === 0) return true;
     return ![...this.#dependencies.allocations.pods()].some(({ key, uid }) => {
-      const otherPod = this.#activePod(key, uid);
+      const otherPod = this.#findActivePod(key, uid);
       return otherPod !== undefined && hostPortsConflict(hostPorts, hostPortsOf(otherPod));
     });
   }
 
-  #activePod(key: string, uid: string): Pod | undefined {
+  #findActivePod(key: string, uid: string): Pod | undefined {
     const pod = this.#dependencies.pods.get(key);
     const phase = pod?.status?.phase;
     return pod?.metadata.uid === uid && phase !== 'Succeeded' && phase !== 'Failed' ? pod : undefined;

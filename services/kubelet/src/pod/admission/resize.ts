@@ -253,16 +253,16 @@ export function actuatedFromStatus(pod: Pod, container: Container): Resources {
  * restart if its resizePolicy says so.
  */
 export function resizeStep(container: Container, actuated: Resources): 'none' | 'update' | 'restart' {
-  const changed = ['cpu', 'memory'].filter((name) =>
+  const changedResources = ['cpu', 'memory'].filter((name) =>
     (['limits', 'requests'] as const).some((kind) => {
       const [now, actuatedAmount] = [container.resources?.[kind]?.[name], actuated[kind]?.[name]];
       return quantityValue(now) !== quantityValue(actuatedAmount);
     }),
   );
-  if (changed.length === 0) return 'none';
+  if (changedResources.length === 0) return 'none';
   const policies = container.resizePolicy ?? [];
   const restarts = policies.some(
-    (policy) => policy.restartPolicy === restartContainerPolicy && changed.includes(policy.resourceName),
+    (policy) => policy.restartPolicy === restartContainerPolicy && changedResources.includes(policy.resourceName),
   );
   return restarts ? 'restart' : 'update';
 }

@@ -4,7 +4,7 @@ const resetAfterMs = 600_000;
 
 interface Entry {
   delayMs: number;
-  atMs: number;
+  lastAttemptAtMs: number;
 }
 
 /**
@@ -33,19 +33,19 @@ export class Backoff {
   /** Records another attempt, which doubles the delay. */
   recordAttempt(key: string, nowMs: number): void {
     const entry = this.#entries.get(key);
-    const shouldReset = entry === undefined || nowMs - entry.atMs > resetAfterMs + entry.delayMs;
+    const shouldReset = entry === undefined || nowMs - entry.lastAttemptAtMs > resetAfterMs + entry.delayMs;
     this.#entries.set(key, {
       delayMs: shouldReset ? this.#baseMs : Math.min(Math.max(backoffMaxMs, this.#baseMs), entry.delayMs * 2),
-      atMs: nowMs,
+      lastAttemptAtMs: nowMs,
     });
   }
 
   /**
-   * Restores a delay that was saved before a kubelet restart, for the attempt at `atMs`. Does nothing if
+   * Restores a delay that was saved before a kubelet restart, for the attempt at `lastAttemptAtMs`. Does nothing if
    * `delayMs` is undefined.
    */
-  restore(key: string, delayMs: number | undefined, atMs: number): void {
-    if (delayMs !== undefined && !this.#entries.has(key)) this.#entries.set(key, { delayMs, atMs });
+  restore(key: string, delayMs: number | undefined, lastAttemptAtMs: number): void {
+    if (delayMs !== undefined && !this.#entries.has(key)) this.#entries.set(key, { delayMs, lastAttemptAtMs });
   }
 
   /** Returns the delay to save across kubelet restarts, or undefined if the key never failed. */

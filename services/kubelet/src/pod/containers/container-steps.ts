@@ -73,14 +73,14 @@ export class ContainerSteps {
     podState.traceUntilMs = this.#clock.monotonicMs() + crashLoopWindowMs;
     const reason = `${reasons[run.reason ?? ''] ?? ''}${isFinal ? ', and is not started again' : ''}`;
     // A fault may have skewed the kubelet's clock, but not the tracer's, so use a relative time.
-    const agoMs = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
+    const msSinceExit = Math.max(0, this.#clock.nowMs() - (run.finishedAtMs || this.#clock.nowMs()));
     tracer.recordStep({
       kind: 'container.crashed',
       container: container.name,
       subject,
       text: `finds that container ${container.name} of pod ${keyOf(pod)} exited with code ${run.exitCode}${reason}`,
       causes: exitCauses(context, run, isFinal),
-      timeMs: Math.max(tracer.nowMs() - agoMs, containerState.startMs ?? 0),
+      timeMs: Math.max(tracer.nowMs() - msSinceExit, containerState.startMs ?? 0),
       group: incidentGroupOf(pod),
       isJobAttempt: isJobPod(pod) || undefined,
       endsHere: isFinal ? true : undefined,
@@ -107,7 +107,7 @@ export class ContainerSteps {
       subject,
       text: `${verb} container ${container.name} of pod ${keyOf(pod)}${previousRun === undefined ? '' : ' again'}`,
       causes: [previousRun === undefined ? { kind: 'pod.bound', subject } : restartCause],
-      wait: backOffMs === undefined ? undefined : backOffWait(backOffMs),
+      wait: backOffMs === undefined ? undefined : describeBackOffWait(backOffMs),
       timeMs: containerState.startMs,
       trace: podState.trace,
     });
@@ -187,7 +187,7 @@ function probeWait({ spec }: Pod): StepWait | undefined {
     : { setting: `${name}.periodSeconds`, value: `${periodSeconds} s`, kubernetes: '10 s' };
 }
 
-function backOffWait(delayMs: number): StepWait {
+function describeBackOffWait(delayMs: number): StepWait {
   return {
     setting: 'the back-off (--container-restart-backoff-ms, doubled after each crash)',
     value: formatSeconds(delayMs),

@@ -22,7 +22,7 @@ import { actuatedFromStatus, resizeStepInPod } from '../admission/resize.js';
 import type { ContainerSyncState, PodSyncState } from '../memory.js';
 import type { PodAction } from '../plan.js';
 import { podSpan } from '../pod-spans.js';
-import { ConfigError, containerEnv, type EnvSources, expandVariables } from '../sources/env.js';
+import { ConfigError, buildContainerEnv, type EnvSources, expandVariables } from '../sources/env.js';
 import { goDuration, graceMsOf, mountsOf } from '../spec.js';
 import type { PendingOperations } from '../starts.js';
 import type { StatusReporter } from '../status/report.js';
@@ -103,16 +103,16 @@ export class ContainerManager {
         containerState.waiting = undefined;
         return Number.POSITIVE_INFINITY;
       case 'check':
-        return this.#check(context, action.run);
+        return this.#checkRunning(context, action.run);
       case 'start': {
         if (action.after !== undefined) this.#steps.ended(context, action.after, { isFinal: false });
-        const waitMs = action.after === undefined ? 0 : this.#backOff(context, action.after);
+        const waitMs = action.after === undefined ? 0 : this.#applyBackOff(context, action.after);
         return waitMs > 0 ? waitMs : this.#startContainer(context, action.attempt, action.after);
       }
     }
   }
 
-  async #check(context: ContainerContext, run: ContainerStatus): Promise<number> {
+  async #checkRunning(context: ContainerContext, run: ContainerStatus): Promise<number> {
     const { containerState } = context;
     containerState.waiting = undefined;
     if (!(await this.#applyResize(context, run))) return this.#startContainer(context, run.attempt + 1, run);
@@ -124,7 +124,7 @@ export class ContainerManager {
    * Returns the time until the container may be restarted. If the back-off has expired, returns 0 and
    * increases the next back-off.
    */
-  #backOff(context: ContainerContext, run: ContainerStatus): number {
+  #applyBackOff(context: ContainerContext, run: ContainerStatus): number {
     const { backoff, world } = this.#dependencies;
     const { pod, container, containerState, sandbox } = context;
     const key = `${sandbox.uid}/${container.name}`;
@@ -202,7 +202,7 @@ export class ContainerManager {
     containerState.startMs = undefined;
     containerState.run = undefined;
     try {
-      const config = await this.#config(context, attempt);
+      const config = await this.#buildConfig(context, attempt);
       const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
       event('Normal', 'Created', `Created container: ${container.name}`);
       const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
@@ -238,9 +238,9 @@ export class ContainerManager {
     }
   }
 
-  async #config(context: ContainerContext, attempt: number): Promise<ContainerConfig> {
+  async #buildConfig(context: ContainerContext, attempt: number): Promise<ContainerConfig> {
     const { pod, container, podState, sandbox } = context;
-    const envs = await containerEnv(pod, container, this.#dependencies.sources(pod, podState, sandbox));
+    const envs = await buildContainerEnv(pod, container, this.#dependencies.sources(pod, podState, sandbox));
     const expand = (texts: readonly string[] | undefined) =>
       (texts ?? []).map((text) => expandVariables(text, envs));
     const savedBackoffMs = this.#dependencies.backoff.heldMs(`${sandbox.uid}/${container.name}`);
@@ -347,7 +347,7 @@ export class ContainerManager {
       ticksMs: containerState.probeTicksMs,
       unhealthy: (message: string) => this.#event(context, 'Warning', 'Unhealthy', message),
       span: () => this.#span('probe', context),
-      changed: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
+      onVerdictChange: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
     };
     const outcome = runProbes(dependencies, { container, containerId: run.id, podIp: sandbox.ip }, containerState.run);
     if (outcome.failed === undefined) return outcome.waitMs;

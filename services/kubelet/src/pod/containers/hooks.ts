@@ -27,15 +27,15 @@ export async function runHook(
     return undefined;
   }
   if (httpGet !== undefined) {
-    const requestOptions = { container, podIp, agent: `kube-lifecycle/1.${minorOf(dependencies.world)}` };
+    const requestOptions = { container, podIp, userAgent: `kube-lifecycle/1.${minorOf(dependencies.world)}` };
     const result = await httpGetOnce(httpGet, requestOptions, timeoutMs, dependencies.probeClient);
     // Any HTTP response counts as success, whatever its status code.
-    return result.ok || result.answered === true ? undefined : result.output;
+    return result.ok || result.hasResponse === true ? undefined : result.output;
   }
   // The API accepts tcpSocket hooks only for backward compatibility. They fail in Kubernetes too.
   if (tcpSocket !== undefined) return 'invalid handler: tcpSocket is not supported in hooks';
   if (exec === undefined) return 'invalid handler: no action was specified';
-  const command = (exec.command ?? []).join(' ');
+  const commandLine = (exec.command ?? []).join(' ');
   try {
     const { exitCode, output, timedOut } = await dependencies.runtime.ExecSync(
       containerId,
@@ -44,9 +44,9 @@ export async function runHook(
     );
     if (exitCode === 0 && !timedOut) return undefined;
     const outcome = timedOut ? `timed out after ${timeoutMs} ms` : `exited with ${exitCode}`;
-    return `command '${command}' ${outcome}: ${output}`;
+    return `command '${commandLine}' ${outcome}: ${output}`;
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
-    return `command '${command}': ${error.message}`;
+    return `command '${commandLine}': ${error.message}`;
   }
 }

@@ -62,7 +62,7 @@ export async function ensureImage(
   const { image = '', imagePullPolicy: policy = 'IfNotPresent' } = container;
   if (containerState.pull?.image === image)
     return waitForPull(dependencies, containerState.pull, containerState, backoffKey);
-  const reference = checkName(dependencies, image, containerState);
+  const reference = parseImageName(dependencies, image, containerState);
   if (reference === undefined) return neverPullRetryMs;
   const presence = await presenceOf(dependencies, image, containerState, policy);
   if (presence === 'unpacking') return 1;
@@ -121,7 +121,7 @@ export async function ensureImages(
 }
 
 /** Returns undefined if the text is not a valid image name. */
-function checkName(
+function parseImageName(
   { event }: ImagePullerDependencies,
   image: string,
   containerState: ContainerSyncState,

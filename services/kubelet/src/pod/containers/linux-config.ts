@@ -113,10 +113,10 @@ export function linuxContainer(pod: Pod, container: Container, pidTarget?: strin
  * predates the fields and is still common in manifests.
  */
 function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Container) {
-  const annotated = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
+  const annotation = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
   const { type, localhostProfile = '' } =
     securityContext?.appArmorProfile ??
-    (annotated === undefined ? spec?.securityContext?.appArmorProfile : profileOf(annotated)) ??
+    (annotation === undefined ? spec?.securityContext?.appArmorProfile : profileOf(annotation)) ??
     {};
   if (type === 'Localhost') return { apparmorLocalhost: localhostProfile };
   return type === 'Unconfined' ? { apparmorUnconfined: true } : {};

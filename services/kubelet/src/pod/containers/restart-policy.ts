@@ -18,9 +18,9 @@ export function restarts(
   const isIn = (containers: readonly Container[] = []) => containers.some(({ name }) => name === container.name);
   if (isIn(spec?.ephemeralContainers)) return false;
   if (exitCode === 0 && isIn(spec?.initContainers) && !isSidecar(container)) return false;
-  const byRule = ruleActionOf(container, exitCode) !== undefined;
+  const matchesRule = ruleActionOf(container, exitCode) !== undefined;
   const policy = container.restartPolicy ?? spec?.restartPolicy ?? 'Always';
-  return byRule || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+  return matchesRule || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
 }
 
 /** Returns the action of the first restart rule that matches the exit code. */

@@ -54,8 +54,8 @@ export function unenforcedSettings(
     'env from a fileKeyRef':
       !hasFeature(cluster, 'EnvFiles') && env.some(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined),
   });
-  const common = unenforcedLimits.filter((name) => needsPodLimit(pod, name));
-  return [...settings, ...common.map((name) => `the shared ${name} limit of spec.resources`)];
+  const podLimitNames = unenforcedLimits.filter((name) => needsPodLimit(pod, name));
+  return [...settings, ...podLimitNames.map((name) => `the shared ${name} limit of spec.resources`)];
 }
 
 /** Completes "Container NAME runs without ...", with the remedy. Empty if no capability is missing. */

@@ -37,22 +37,22 @@ export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvC
   const { dnsPolicy = 'ClusterFirst', dnsConfig = {}, hostNetwork = false } = spec ?? {};
   const usesCluster =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
-  let base = parseResolvConf(hostResolvConf);
-  if (dnsPolicy === 'None') base = { servers: [], searches: [], options: [] };
+  let baseConfig = parseResolvConf(hostResolvConf);
+  if (dnsPolicy === 'None') baseConfig = { servers: [], searches: [], options: [] };
   else if (usesCluster && cluster.servers.length > 0) {
     const { domain } = cluster;
     const clusterSearches = [`${metadata.namespace ?? 'default'}.svc.${domain}`, `svc.${domain}`, domain];
-    base = {
+    baseConfig = {
       servers: cluster.servers,
-      searches: [...clusterSearches, ...base.searches],
+      searches: [...clusterSearches, ...baseConfig.searches],
       options: ['ndots:5'],
     };
   } else if (cluster.isolatedPods === true && !hostNetwork)
-    base = { ...base, servers: reachableServers(base.servers, cluster) };
+    baseConfig = { ...baseConfig, servers: reachableServers(baseConfig.servers, cluster) };
   const mergedConfig = {
-    servers: [...new Set([...base.servers, ...(dnsConfig.nameservers ?? [])])],
-    searches: [...new Set([...base.searches, ...(dnsConfig.searches ?? [])])],
-    options: mergedOptions(base.options, dnsConfig.options ?? []),
+    servers: [...new Set([...baseConfig.servers, ...(dnsConfig.nameservers ?? [])])],
+    searches: [...new Set([...baseConfig.searches, ...(dnsConfig.searches ?? [])])],
+    options: mergedOptions(baseConfig.options, dnsConfig.options ?? []),
   };
   return { ...withinLimits(mergedConfig), domain: cluster.domain };
 }
@@ -81,11 +81,11 @@ function parseResolvConf(text: string): DnsConfig {
 
 /** The pod's options replace those of the same name. */
 function mergedOptions(
-  base: readonly string[],
+  baseOptions: readonly string[],
   podOptions: readonly PodDNSConfigOption[],
 ): readonly string[] {
   const nameOf = (option: string) => option.split(':')[0] ?? '';
-  const options = new Map(base.map((option) => [nameOf(option), option]));
+  const options = new Map(baseOptions.map((option) => [nameOf(option), option]));
   for (const { name = '', value = '' } of podOptions)
     options.set(name, value === '' ? name : `${name}:${value}`);
   return [...options.values()];

@@ -1,5 +1,5 @@
 /** `NAME='value'`, or `NAME= ` for an empty value. A comment may follow after white space. */
-const assignment = /^([^=\n]*[^=\s])=(?:'([^']*)'|(?=[ \t]))(?:[ \t]+(?:#[^\n]*)?)?(?:\n|$)/;
+const assignmentPattern = /^([^=\n]*[^=\s])=(?:'([^']*)'|(?=[ \t]))(?:[ \t]+(?:#[^\n]*)?)?(?:\n|$)/;
 
 /**
  * Returns the first value of a key in a file for `fileKeyRef` (KEP-3721), or the number of an invalid line
@@ -11,7 +11,7 @@ export function findInEnvFile(
 ): { readonly value?: string; readonly invalidLine?: number } {
   const text = fileContent.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
   for (let remainingText = text.trimStart(); remainingText !== ''; ) {
-    const [whole, name, value = ''] = /^#[^\n]*/.exec(remainingText) ?? assignment.exec(remainingText) ?? [];
+    const [whole, name, value = ''] = /^#[^\n]*/.exec(remainingText) ?? assignmentPattern.exec(remainingText) ?? [];
     if (whole === undefined) return { invalidLine: text.slice(0, -remainingText.length).split('\n').length };
     if (name === key) return { value };
     remainingText = remainingText.slice(whole.length).trimStart();

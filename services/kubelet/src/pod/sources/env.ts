@@ -91,7 +91,7 @@ export function variablesIn(text: string): string[] {
  * Builds a container's environment from service variables, envFrom and env. Later
  * sources override earlier ones.
  */
-export async function containerEnv(
+export async function buildContainerEnv(
   pod: Pod,
   container: Container,
   sources: EnvSources,

@@ -20,7 +20,7 @@ const ageMaxMs = 1_000;
 class RecentResponses<T> {
   readonly #clock: World['clock'];
   /** Sorted by the time of the request. */
-  readonly #requests = new Map<string, { readonly atMs: number; readonly response: Promise<T | undefined> }>();
+  readonly #requests = new Map<string, { readonly requestedAtMs: number; readonly response: Promise<T | undefined> }>();
 
   constructor(clock: World['clock']) {
     this.#clock = clock;
@@ -32,19 +32,19 @@ class RecentResponses<T> {
    */
   get(key: string, knownSinceMs: number, load: () => Promise<T>): Promise<T | undefined> {
     const nowMs = this.#clock.monotonicMs();
-    for (const [oldKey, { atMs }] of this.#requests) {
-      if (nowMs - atMs <= ageMaxMs) break;
+    for (const [oldKey, { requestedAtMs }] of this.#requests) {
+      if (nowMs - requestedAtMs <= ageMaxMs) break;
       this.#requests.delete(oldKey);
     }
     const cachedRequest = this.#requests.get(key);
-    if (cachedRequest !== undefined && cachedRequest.atMs >= knownSinceMs) return cachedRequest.response;
+    if (cachedRequest !== undefined && cachedRequest.requestedAtMs >= knownSinceMs) return cachedRequest.response;
     const response: Promise<T | undefined> = load().catch((error: unknown) => {
       if (this.#requests.get(key)?.response === response) this.#requests.delete(key);
       if (isNotFound(error)) return undefined;
       throw error;
     });
     this.#requests.delete(key);
-    this.#requests.set(key, { atMs: nowMs, response });
+    this.#requests.set(key, { requestedAtMs: nowMs, response });
     return response;
   }
 }
@@ -81,8 +81,8 @@ export class ObjectCache {
   }
 
   async trustBundles(fieldSelector: string, knownSinceMs: number): Promise<ClusterTrustBundle[]> {
-    const bundles = this.#client.for<ClusterTrustBundle>(trustBundleKind);
-    const load = async () => (await bundles.list({ fieldSelector })).items;
+    const bundleClient = this.#client.for<ClusterTrustBundle>(trustBundleKind);
+    const load = async () => (await bundleClient.list({ fieldSelector })).items;
     return (await this.#trustBundles.get(fieldSelector, knownSinceMs, load)) ?? [];
   }
 

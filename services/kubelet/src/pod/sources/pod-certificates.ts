@@ -124,7 +124,7 @@ export class PodCertificates implements CertificateSource {
     const { name, namespace, uid = '' } = pod.metadata;
     const { nodeName = '', serviceAccountName = 'default' } = pod.spec ?? {};
     const { signerName, maxExpirationSeconds, userAnnotations } = source;
-    const [node, account] = await Promise.all([
+    const [node, serviceAccount] = await Promise.all([
       client.for(nodeKind).get(undefined, nodeName),
       client.for(serviceAccountKind).get(namespace, serviceAccountName),
     ]);
@@ -138,7 +138,7 @@ export class PodCertificates implements CertificateSource {
         podName: name,
         podUID: uid,
         serviceAccountName,
-        serviceAccountUID: account.metadata.uid ?? '',
+        serviceAccountUID: serviceAccount.metadata.uid ?? '',
         nodeName,
         nodeUID: node.metadata.uid ?? '',
         maxExpirationSeconds,

@@ -50,11 +50,11 @@ export async function generatePodKey(keyType: string): Promise<PodKey> {
   const { publicKey, privateKey } = await type.generate();
   const [version, subject] = [der(tags.integer, Buffer.of(0)), der(tags.sequence)];
   const keyInfo = publicKey.export({ type: 'spki', format: 'der' });
-  const content = der(tags.sequence, version, subject, keyInfo, der(tags.attributes));
-  const signature = der(tags.bitString, Buffer.of(0), sign(type.hash, content, privateKey));
+  const requestInfo = der(tags.sequence, version, subject, keyInfo, der(tags.attributes));
+  const signature = der(tags.bitString, Buffer.of(0), sign(type.hash, requestInfo, privateKey));
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
-    stub: der(tags.sequence, content, Buffer.from(type.algorithmHex, 'hex'), signature).toString('base64'),
+    stub: der(tags.sequence, requestInfo, Buffer.from(type.algorithmHex, 'hex'), signature).toString('base64'),
   };
 }
 

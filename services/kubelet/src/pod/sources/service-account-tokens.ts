@@ -45,17 +45,17 @@ export class ServiceAccountTokens {
     const key = `${source.audience ?? ''}/${source.expirationSeconds ?? defaultSeconds}`;
     const podTokens = this.#cache.get(uid) ?? new Map<string, CachedToken>();
     this.#cache.set(uid, podTokens);
-    const cached = podTokens.get(key);
+    const cachedToken = podTokens.get(key);
     const nowMs = this.#world.clock.nowMs();
-    if (cached !== undefined && nowMs < cached.refreshAtMs) return cached.token;
+    if (cachedToken !== undefined && nowMs < cachedToken.refreshAtMs) return cachedToken.token;
     try {
       const fresh = await this.#deduplicate(`${uid}/${key}`, () => this.#requestToken(pod, source));
       podTokens.set(key, fresh);
       return fresh.token;
     } catch (error) {
-      if (cached === undefined || nowMs >= cached.expiresAtMs) throw error;
-      podTokens.set(key, { ...cached, refreshAtMs: nowMs + retryMs });
-      return cached.token;
+      if (cachedToken === undefined || nowMs >= cachedToken.expiresAtMs) throw error;
+      podTokens.set(key, { ...cachedToken, refreshAtMs: nowMs + retryMs });
+      return cachedToken.token;
     }
   }
 

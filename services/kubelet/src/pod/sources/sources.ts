@@ -27,13 +27,13 @@ export function envSources(
 ): EnvSources {
   const { client, services, nodeIp, nodeIpv6, tokens, objects, lastKnown, knownSinceMs } = dependencies;
   const { namespace = 'default' } = pod.metadata;
-  const configMap = (name: string) =>
+  const readConfigMap = (name: string) =>
     lastKnown.read(`configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
   const secret = (name: string) =>
     lastKnown.read(`secret/${name}`, () => objects.secret(namespace, name, knownSinceMs));
   return {
     configMap: async (name) => {
-      const map = await configMap(name);
+      const map = await readConfigMap(name);
       return map && (map.data ?? {});
     },
     secret: async (name) => {
@@ -43,10 +43,10 @@ export function envSources(
     readFiles: async (kind, name) => {
       if (kind === 'secret') {
         const secretObject = await secret(name);
-        return secretObject && bytesOf(secretObject.data ?? {}, 'base64');
+        return secretObject && valuesToBytes(secretObject.data ?? {}, 'base64');
       }
-      const map = await configMap(name);
-      return map && { ...bytesOf(map.data ?? {}, 'utf8'), ...bytesOf(map.binaryData ?? {}, 'base64') };
+      const map = await readConfigMap(name);
+      return map && { ...valuesToBytes(map.data ?? {}, 'utf8'), ...valuesToBytes(map.binaryData ?? {}, 'base64') };
     },
     claim: (name) =>
       lastKnown.read(`claim/${name}`, () =>
@@ -87,7 +87,7 @@ function decodeSecretData(data: Readonly<Record<string, string>>): Record<string
   );
 }
 
-function bytesOf(
+function valuesToBytes(
   data: Readonly<Record<string, string>>,
   encoding: 'utf8' | 'base64',
 ): Record<string, Uint8Array> {

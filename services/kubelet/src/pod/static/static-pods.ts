@@ -14,7 +14,7 @@ export interface StaticPodsOptions {
   /** An absolute path, which need not exist. Undefined: there are no static pods. */
   readonly directory: string | undefined;
   readonly pods: Pick<Informer<Pod>, 'get' | 'list' | 'synced'>;
-  readonly changed: (key: string) => void;
+  readonly onChange: (key: string) => void;
 }
 
 /**
@@ -29,7 +29,7 @@ export class StaticPods {
   readonly #folder: StaticPodFolder;
   /** Pods whose mirror the API has refused, so that each refusal is logged once. */
   readonly #podsWithRejectedMirror = new WeakSet<Pod>();
-  #checking = false;
+  #isSyncing = false;
   #timer: Timer | undefined;
 
   constructor(options: StaticPodsOptions) {
@@ -39,9 +39,9 @@ export class StaticPods {
 
   start(): void {
     if (this.#options.directory === undefined) return;
-    void this.#check();
+    void this.#sync();
     const { world } = this.#options;
-    this.#timer = world.timers.setInterval(() => void this.#check(), timingsOf(world).staticPodCheckMs);
+    this.#timer = world.timers.setInterval(() => void this.#sync(), timingsOf(world).staticPodCheckMs);
   }
 
   stop(): void {
@@ -72,9 +72,9 @@ export class StaticPods {
     return uid;
   }
 
-  async #check(): Promise<void> {
-    if (this.#checking) return;
-    this.#checking = true;
+  async #sync(): Promise<void> {
+    if (this.#isSyncing) return;
+    this.#isSyncing = true;
     try {
       await this.#readFolder();
       if (this.#options.pods.synced) await this.#syncMirrorPods();
@@ -82,26 +82,26 @@ export class StaticPods {
       if (!(error instanceof ApiError) && !(error instanceof DiskError)) throw error;
       this.#options.log.debug({ error: error.message }, 'the static pods could not be read; will retry');
     } finally {
-      this.#checking = false;
+      this.#isSyncing = false;
     }
   }
 
   async #readFolder(): Promise<void> {
-    const { directory = '', changed } = this.#options;
+    const { directory = '', onChange } = this.#options;
     const manifestPods = await this.#folder.read(directory);
     for (const key of new Set([...this.#staticPods.keys(), ...manifestPods.keys()])) {
       const manifestPod = manifestPods.get(key);
       if (manifestPod?.metadata.uid === this.#staticPods.get(key)?.metadata.uid) continue;
       if (manifestPod === undefined) this.#staticPods.delete(key);
       else this.#staticPods.set(key, manifestPod);
-      changed(key);
+      onChange(key);
     }
   }
 
   /** Creates missing mirrors in the API and deletes outdated ones. */
   async #syncMirrorPods(): Promise<void> {
     const { pods, client, nodeName } = this.#options;
-    const api = client.for<Pod>(podKind);
+    const podClient = client.for<Pod>(podKind);
     for (const pod of pods.list()) {
       if (pod.metadata.annotations?.[mirrorAnnotation] === undefined) continue;
       const staticPod = this.#staticPods.get(keyOf(pod));
@@ -109,7 +109,7 @@ export class StaticPods {
         staticPod !== undefined && isMirrorOf(pod, staticPod) && pod.metadata.deletionTimestamp === undefined;
       if (isCurrent || pod.spec?.nodeName !== nodeName) continue;
       const { namespace, name, uid } = pod.metadata;
-      await api
+      await podClient
         .delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } })
         .catch((error: unknown) => {
           if (!isNotFound(error)) throw error;
@@ -119,7 +119,7 @@ export class StaticPods {
     if (podsWithoutMirror.length === 0) return;
     const node = await client.for<Node>(nodeKind).get(undefined, nodeName);
     for (const [, pod] of podsWithoutMirror)
-      await api.create(mirrorOf(pod, node)).catch((error: unknown) => this.#handleMirrorError(pod, error));
+      await podClient.create(mirrorOf(pod, node)).catch((error: unknown) => this.#handleMirrorError(pod, error));
   }
 
   /**

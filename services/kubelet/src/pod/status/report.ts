@@ -108,13 +108,13 @@ export class StatusReporter {
     const nowMs = world.clock.monotonicMs();
     const { slowWrite } = podState;
     if (slowWrite !== undefined) {
-      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedMs >= outdatedWriteMs) slowWrite.cancel.abort();
+      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedMs >= outdatedWriteMs) slowWrite.abortController.abort();
       return undefined;
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
     const isNewMirror = pod.status?.podIP === undefined && podState.written !== undefined && isStaticPod(pod);
     if (podState.written === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
-    const write = { statusJson, startedMs: nowMs, cancel: new AbortController() };
+    const write = { statusJson, startedMs: nowMs, abortController: new AbortController() };
     return { ...write, done: this.#patchStatus(pod, podState, status, write) };
   }
 
@@ -122,7 +122,7 @@ export class StatusReporter {
     pod: Pod,
     podState: PodSyncState,
     status: PodStatus,
-    { statusJson, cancel }: Omit<StatusWrite, 'done'>,
+    { statusJson, abortController }: Omit<StatusWrite, 'done'>,
   ): Promise<void> {
     const { world, client, tracer } = this.#dependencies;
     const { namespace, name } = pod.metadata;
@@ -133,7 +133,7 @@ export class StatusReporter {
       const sentAtMs = tracer?.nowMs();
       const updated = await client
         .for<Pod>(podKind)
-        .patch(target, 'strategic', patch, { trace: podState.trace, signal: cancel.signal, ...limit });
+        .patch(target, 'strategic', patch, { trace: podState.trace, signal: abortController.signal, ...limit });
       recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
       podState.written = statusJson;
       podState.writtenVersion = updated.metadata.resourceVersion;

@@ -65,14 +65,14 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
   const isTerminal = phase === 'Succeeded' || phase === 'Failed';
   const waitingReason = initialized ? 'ContainerCreating' : 'PodInitializing';
   const statuses = main.map((container) =>
-    containerStatus(container, view.containers.get(container.name), waitingReason),
+    computeContainerStatus(container, view.containers.get(container.name), waitingReason),
   );
   const initStatuses = init.map((container) =>
-    containerStatus(container, view.containers.get(container.name), 'PodInitializing'),
+    computeContainerStatus(container, view.containers.get(container.name), 'PodInitializing'),
   );
   // The pod's readiness does not depend on ephemeral containers, so they always count as not ready.
   const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((container) => ({
-    ...containerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
+    ...computeContainerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
     ready: false,
   }));
   const sidecars = initStatuses.filter((_, index) => init[index] !== undefined && isSidecar(init[index]));
@@ -91,8 +91,8 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
   // Nothing is started in the sandbox of a pod that has terminated (KEP-3085).
   const hasSandbox = view.podIp !== undefined && !isTerminal;
   const conditions = [
-    condition('PodReadyToStartContainers', hasSandbox ? undefined : {}),
-    condition(
+    buildCondition('PodReadyToStartContainers', hasSandbox ? undefined : {}),
+    buildCondition(
       'Initialized',
       initialized
         ? phase === 'Succeeded'
@@ -103,9 +103,9 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
             message: `containers with incomplete status: [${incomplete.join(' ')}]`,
           },
     ),
-    condition('Ready', podProblem),
-    condition('ContainersReady', containersProblem),
-    condition('PodScheduled', undefined),
+    buildCondition('Ready', podProblem),
+    buildCondition('ContainersReady', containersProblem),
+    buildCondition('PodScheduled', undefined),
     ...disruptionOf(view),
     ...(mayRestartAll(pod) ? [restartConditionOf(view, isTerminal ? notReady : {})] : []),
     ...(isTerminal ? [] : resizeConditionsOf(view)),
@@ -139,7 +139,7 @@ function disruptionOf({ failure }: PodView): PodCondition[] {
 function restartConditionOf({ isRestartingAll }: PodView, otherwise: { reason?: string }): PodCondition {
   const message = 'container exited with restart policy rule';
   const started = { status: 'True', reason: 'RestartAllContainersStarted', message };
-  return condition('AllContainersRestarting', isRestartingAll ? started : otherwise);
+  return buildCondition('AllContainersRestarting', isRestartingAll ? started : otherwise);
 }
 
 /** Returns the allocated and the actuated amounts of a pod that sets pod-level resources (KEP-5419). */
@@ -186,11 +186,11 @@ function resizeConditionsOf({ resizePending, containers }: PodView): PodConditio
   return [
     ...(resizePending === undefined
       ? []
-      : [condition('PodResizePending', { status: 'True', ...resizePending })]),
+      : [buildCondition('PodResizePending', { status: 'True', ...resizePending })]),
     ...(resizingViews.length === 0
       ? []
       : [
-          condition('PodResizeInProgress', {
+          buildCondition('PodResizeInProgress', {
             status: 'True',
             ...(error === undefined ? {} : { reason: 'Error', message: error }),
           }),
@@ -218,7 +218,7 @@ function gatesNotReady(pod: Pod): { reason: string; message: string } | undefine
     : { reason: 'ReadinessGatesNotReady', message: unmetGates.join(', ') };
 }
 
-function condition(
+function buildCondition(
   type: string,
   problem: { status?: string; reason?: string; message?: string } | undefined,
 ): PodCondition {
@@ -280,7 +280,7 @@ function isInitialized(container: Container, view: ContainerView | undefined): b
   return run?.state === 'CONTAINER_EXITED' && run.exitCode === 0;
 }
 
-function containerStatus(container: Container, view: ContainerView | undefined, waitingReason: string) {
+function computeContainerStatus(container: Container, view: ContainerView | undefined, waitingReason: string) {
   const run = view?.runs[0];
   const previousRun = view?.runs[1];
   const waitingState =

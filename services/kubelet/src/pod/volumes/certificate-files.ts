@@ -31,11 +31,11 @@ export async function trustAnchors(
         ? `while getting ClusterTrustBundle: clustertrustbundle.certificates.k8s.io "${name}" not found`
         : 'combination of signerName and labelSelector matched zero ClusterTrustBundles',
     );
-  return [...new Set(bundles.flatMap(({ spec }) => certificatesIn(spec.trustBundle)))].sort().join('');
+  return [...new Set(bundles.flatMap(({ spec }) => extractCertificates(spec.trustBundle)))].sort().join('');
 }
 
 /** Returns the files of a pod's key and certificate (KEP-4317). */
-export async function credentialFiles(
+export async function buildCredentialFiles(
   slot: string,
   source: PodCertificateProjection,
   { pod, sources, fail }: Context,
@@ -44,7 +44,7 @@ export async function credentialFiles(
   const credential = await sources.certificates.get(pod, slot, source);
   if (typeof credential === 'string') throw fail(credential);
   const { credentialBundlePath = '', keyPath = '', certificateChainPath = '' } = source;
-  const chain = certificatesIn(credential.chain).join('');
+  const chain = extractCertificates(credential.chain).join('');
   const files = [
     [credentialBundlePath, credential.key + chain],
     [keyPath, credential.key],
@@ -54,7 +54,7 @@ export async function credentialFiles(
 }
 
 /** Drops comments and headers, and wraps the lines as RFC 7468 demands. */
-function certificatesIn(pem: string): string[] {
+function extractCertificates(pem: string): string[] {
   return pemBlocks(Buffer.from(pem).toString('base64')).map(({ text }) =>
     text.replace(/.{64}(?=.)/g, '$&\n'),
   );

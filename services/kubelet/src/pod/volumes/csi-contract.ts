@@ -28,7 +28,7 @@ export interface CsiRequest {
   readonly pod: Pod;
   readonly volume: Volume;
   /** The PVC and its bound PersistentVolume. Undefined for an inline volume. */
-  readonly bound?: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume };
+  readonly binding?: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume };
   readonly token: EnvSources['serviceAccountToken'];
   /** Whether containers may already use this folder. */
   readonly isInUse?: ((path: string) => Promise<boolean>) | undefined;

@@ -15,7 +15,7 @@ export async function checkHostPath(path: string, type: string): Promise<string 
     await chmod(path, 0o644);
   }
   stats ??= await stat(path).catch(ignoreMissing);
-  const checks: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
+  const checksByType: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
     DirectoryOrCreate: ['a directory', stats?.isDirectory()],
     Directory: ['a directory', stats?.isDirectory()],
     FileOrCreate: ['a file', stats?.isFile()],
@@ -24,7 +24,7 @@ export async function checkHostPath(path: string, type: string): Promise<string 
     CharDevice: ['a character device', stats?.isCharacterDevice()],
     BlockDevice: ['a block device', stats?.isBlockDevice()],
   };
-  const [expected, matches] = checks[type] ?? ['of a known type', false];
+  const [expected, matches] = checksByType[type] ?? ['of a known type', false];
   return matches === true ? undefined : `hostPath type check failed: ${path} is not ${expected}`;
 }
 

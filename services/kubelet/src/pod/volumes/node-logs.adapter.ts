@@ -23,13 +23,13 @@ export const podLogFolders = ['pods', 'containers'];
 const varLogOf = ({ directory }: PodSandbox) => `${dirname(dirname(directory))}/var/log`;
 
 /** Returns the part after /var/log, or undefined if the path is not one of the node's logs. */
-function belowVarLog(path: string): string | undefined {
+function varLogSuffixOf(path: string): string | undefined {
   const match = /^\/var\/log(\/(?:pods|containers)(?:\/.*)?)?$/.exec(posix.resolve('/', path));
   return match === null ? undefined : (match[1] ?? '');
 }
 
 export function collectsLogs({ spec }: Pod): boolean {
-  return (spec?.volumes ?? []).some(({ hostPath }) => hostPath && belowVarLog(hostPath.path) !== undefined);
+  return (spec?.volumes ?? []).some(({ hostPath }) => hostPath && varLogSuffixOf(hostPath.path) !== undefined);
 }
 
 /**
@@ -37,7 +37,7 @@ export function collectsLogs({ spec }: Pod): boolean {
  * returned unchanged.
  */
 export async function redirectLogPath(path: string, sandbox: PodSandbox): Promise<string> {
-  const suffix = belowVarLog(path);
+  const suffix = varLogSuffixOf(path);
   if (suffix === undefined) return path;
   const root = varLogOf(sandbox);
   await makeFolder(dirname(root), 0o700);

@@ -1,6 +1,6 @@
 import { ApiError, type Pod, type Volume, type VolumeProjection } from '@kubelab/api';
 import { type ConfigError, type EnvSources, resolveFieldRef, resolveResourceFieldRef } from '../sources/env.js';
-import { credentialFiles, trustAnchors } from './certificate-files.js';
+import { buildCredentialFiles, trustAnchors } from './certificate-files.js';
 import { effectiveOwner, volumeOwnerOf } from './volume-owner.adapter.js';
 
 /** A file that the kubelet writes to a volume. */
@@ -36,22 +36,22 @@ export async function volumeFiles(
 ): Promise<VolumeFiles | undefined> {
   const { configMap, secret, downwardAPI, projected } = volume;
   const files: VolumeFiles = new Map();
-  const context = (defaultMode: number | undefined) => ({
+  const contextWithMode = (defaultMode: number | undefined) => ({
     ...dependencies,
     defaultMode: defaultMode ?? modeDefault,
   });
-  if (configMap !== undefined) await addObject(files, 'configmap', configMap, context(configMap.defaultMode));
+  if (configMap !== undefined) await addObjectFiles(files, 'configmap', configMap, contextWithMode(configMap.defaultMode));
   else if (secret !== undefined) {
     const { secretName: name, items, optional } = secret;
-    await addObject(files, 'secret', { name, items, optional }, context(secret.defaultMode));
+    await addObjectFiles(files, 'secret', { name, items, optional }, contextWithMode(secret.defaultMode));
   } else if (downwardAPI !== undefined)
-    addDownwardApiFiles(files, downwardAPI.items, context(downwardAPI.defaultMode));
+    addDownwardApiFiles(files, downwardAPI.items, contextWithMode(downwardAPI.defaultMode));
   else if (projected === undefined) return undefined;
   for (const [index, source] of (projected?.sources ?? []).entries()) {
-    const projectedContext = context(projected?.defaultMode);
+    const projectedContext = contextWithMode(projected?.defaultMode);
     if (source.configMap !== undefined)
-      await addObject(files, 'configmap', source.configMap, projectedContext);
-    else if (source.secret !== undefined) await addObject(files, 'secret', source.secret, projectedContext);
+      await addObjectFiles(files, 'configmap', source.configMap, projectedContext);
+    else if (source.secret !== undefined) await addObjectFiles(files, 'secret', source.secret, projectedContext);
     else if (source.downwardAPI !== undefined)
       addDownwardApiFiles(files, source.downwardAPI.items, projectedContext);
     else if (source.serviceAccountToken !== undefined)
@@ -61,19 +61,19 @@ export async function volumeFiles(
       );
     else await addCertificates(files, `${volume.name}/${index}`, source, projectedContext);
   }
-  return new Map([...files].map(([path, file]) => [cleanPath(path, dependencies.fail), file]));
+  return new Map([...files].map(([path, file]) => [normalizePath(path, dependencies.fail), file]));
 }
 
 /** `./a//b` -> `a/b`. Names that begin with `..` are reserved for the kubelet, as in `..data`. */
-function cleanPath(path: string, fail: SourceContext['fail']): string {
+function normalizePath(path: string, fail: SourceContext['fail']): string {
   const segments = path.split('/').filter((name) => name !== '' && name !== '.');
-  const clean = segments.join('/');
-  if (clean === '' || path.startsWith('/') || clean.startsWith('..') || segments.includes('..'))
+  const normalizedPath = segments.join('/');
+  if (normalizedPath === '' || path.startsWith('/') || normalizedPath.startsWith('..') || segments.includes('..'))
     throw fail(`invalid path: "${path}"`);
-  return clean;
+  return normalizedPath;
 }
 
-async function addObject(
+async function addObjectFiles(
   files: VolumeFiles,
   kind: 'configmap' | 'secret',
   source: {
@@ -116,7 +116,7 @@ function addDownwardApiFiles(
  * A credential file gets mode 0600 only if the pod sets fsGroup, or one runAsUser for all containers
  * (KEP-1205).
  */
-function credentialFile(text: string, { pod, defaultMode }: SourceContext): VolumeFile {
+function toCredentialFile(text: string, { pod, defaultMode }: SourceContext): VolumeFile {
   const owner = volumeOwnerOf(pod);
   const mode = owner.uid === undefined && owner.gid === undefined ? defaultMode : 0o600;
   return { data: new TextEncoder().encode(text), mode, uid: effectiveOwner(owner).uid };
@@ -127,7 +127,7 @@ async function tokenFile(
   context: SourceContext,
 ): Promise<VolumeFile> {
   try {
-    return credentialFile(await context.sources.serviceAccountToken(source), context);
+    return toCredentialFile(await context.sources.serviceAccountToken(source), context);
   } catch (error) {
     if (error instanceof ApiError) throw context.fail(`failed to fetch token: ${error.message}`);
     throw error;
@@ -140,10 +140,10 @@ async function addCertificates(
   { clusterTrustBundle, podCertificate }: VolumeProjection,
   context: SourceContext,
 ): Promise<void> {
-  const addFile = (path: string, text: string) => files.set(path, credentialFile(text, context));
+  const addFile = (path: string, text: string) => files.set(path, toCredentialFile(text, context));
   try {
     if (clusterTrustBundle) addFile(clusterTrustBundle.path, await trustAnchors(clusterTrustBundle, context));
-    if (podCertificate) for (const file of await credentialFiles(slot, podCertificate, context)) addFile(...file);
+    if (podCertificate) for (const file of await buildCredentialFiles(slot, podCertificate, context)) addFile(...file);
   } catch (error) {
     throw error instanceof ApiError ? context.fail(error.message) : error;
   }

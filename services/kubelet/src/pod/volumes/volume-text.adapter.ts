@@ -3,7 +3,7 @@ import { open, readlink, realpath } from 'node:fs/promises';
 import { ConfigError } from '../sources/env.js';
 import { systemCodeOf } from './volume-owner.adapter.js';
 
-const bytesMax = 2 ** 20;
+const fileBytesMax = 2 ** 20;
 
 /**
  * Reads a file that a container has written to a volume. Returns undefined if there is none. Rejects with
@@ -24,7 +24,7 @@ export async function readVolumeText(directory: string, path: string): Promise<s
       // realpath().
       if (process.platform === 'linux') requireInVolume(await readlink(`/proc/self/fd/${file.fd}`));
       const stat = await file.stat();
-      if (!stat.isFile() || stat.size > bytesMax)
+      if (!stat.isFile() || stat.size > fileBytesMax)
         throw readError('it must be a regular file of at most 1 MiB');
       const { buffer, bytesRead } = await file.read(Buffer.alloc(stat.size), 0, stat.size, 0);
       return buffer.toString('utf8', 0, bytesRead);

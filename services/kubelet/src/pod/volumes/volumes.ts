@@ -107,7 +107,7 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   return directory;
 }
 
-function setUpCsi(volume: Pick<CsiRequest, 'volume' | 'bound'>, context: VolumeContext): Promise<string> {
+function setUpCsi(volume: Pick<CsiRequest, 'volume' | 'binding'>, context: VolumeContext): Promise<string> {
   const { pod, csi, sources, isInUse, fail } = context;
   if (csi === undefined) throw fail('this kind of volume is not supported: csi');
   return csi.setUp({ ...volume, pod, isInUse, token: (source) => sources.serviceAccountToken(source) });
@@ -174,7 +174,7 @@ async function setUpHostPath(requestedPath: string, type: string, context: Volum
 }
 
 /** Returns the PVC of a pod's volume. Rejects with ConfigError unless it is bound. */
-export async function boundClaim(
+export async function requireBoundClaim(
   { name, persistentVolumeClaim }: Volume,
   pod: Pod,
   sources: EnvSources,
@@ -205,12 +205,12 @@ export async function boundClaim(
 async function setUpClaim(podVolume: Volume, context: VolumeContext): Promise<string> {
   const { persistentVolumeClaim } = podVolume;
   const { pod, sources, fail, isInUse } = context;
-  const { claim, volumeName } = await boundClaim(podVolume, pod, sources);
+  const { claim, volumeName } = await requireBoundClaim(podVolume, pod, sources);
   const volume: PersistentVolume | undefined = await sources.persistentVolume(volumeName);
   const { local, hostPath, volumeMode, mountOptions = [] } = volume?.spec ?? {};
   if (volumeMode === 'Block') throw fail('volumeMode Block is not supported');
   if (volume?.spec?.csi !== undefined)
-    return setUpCsi({ volume: podVolume, bound: { claim, volume } }, context);
+    return setUpCsi({ volume: podVolume, binding: { claim, volume } }, context);
   // Ignoring the `ro` option would let the pod change read-only data, so reject it.
   if (mountOptions.includes('ro') && persistentVolumeClaim?.readOnly !== true)
     throw fail('the mount option ro is not supported; set readOnly next to claimName');

@@ -48,7 +48,7 @@ interface HollowSandbox {
 export class HollowRuntime implements SimulatedRuntime {
   readonly #options: HollowRuntimeOptions;
   readonly #sandboxes = new Map<string, HollowSandbox>();
-  readonly #addresses = new Set<string>();
+  readonly #usedAddresses = new Set<string>();
   #onExit: (sandbox: PodSandbox) => void = () => {};
   #lastAddress = 1;
 
@@ -84,13 +84,13 @@ export class HollowRuntime implements SimulatedRuntime {
     const createdAtMs = this.#options.world.clock.nowMs();
     const sandbox = { ...config, id: config.uid, ip, directory: '', createdAtMs };
     this.#sandboxes.set(config.uid, { sandbox, containers: new Map() });
-    if (!config.hostNetwork) this.#addresses.add(ip);
+    if (!config.hostNetwork) this.#usedAddresses.add(ip);
     return sandbox;
   }
 
   #takeAddress(): string {
     const { podCidr } = this.#options;
-    const index = nextAddress(podCidr, this.#addresses, this.#lastAddress);
+    const index = nextAddress(podCidr, this.#usedAddresses, this.#lastAddress);
     const address = index === undefined ? undefined : addressAt(podCidr, index);
     if (index === undefined || address === undefined)
       throw new RuntimeError(`no IP addresses available in range set: ${podCidr}`);
@@ -108,7 +108,7 @@ export class HollowRuntime implements SimulatedRuntime {
     const hollowSandbox = this.#sandboxes.get(podSandboxId);
     if (hollowSandbox === undefined) return;
     this.#sandboxes.delete(podSandboxId);
-    if (!hollowSandbox.sandbox.hostNetwork) this.#addresses.delete(hollowSandbox.sandbox.ip);
+    if (!hollowSandbox.sandbox.hostNetwork) this.#usedAddresses.delete(hollowSandbox.sandbox.ip);
   }
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
@@ -319,17 +319,17 @@ export class HollowRuntime implements SimulatedRuntime {
     const startedAt = state?.running?.startedAt ?? terminated?.startedAt;
     if (startedAt === undefined) return;
     const startedAtMs = Date.parse(startedAt);
-    const common = { podSandboxId, name, image, ...createdStatus, createdAtMs: startedAtMs, startedAtMs };
+    const commonFields = { podSandboxId, name, image, ...createdStatus, createdAtMs: startedAtMs, startedAtMs };
     const id = `${podSandboxId}_${name}_${attempt}`;
     if (state?.running !== undefined) {
-      const status: ContainerStatus = { ...common, id, attempt, state: 'CONTAINER_RUNNING' };
+      const status: ContainerStatus = { ...commonFields, id, attempt, state: 'CONTAINER_RUNNING' };
       const elapsedMs = Math.max(0, this.#options.world.clock.nowMs() - startedAtMs);
       this.#markRunning(this.#addContainer(status), status, elapsedMs);
     } else if (terminated !== undefined) {
       const finishedAtMs = Date.parse(terminated.finishedAt ?? startedAt);
       const { exitCode = 0, reason = '' } = terminated;
       const exited = { state: 'CONTAINER_EXITED', exitCode, reason, finishedAtMs } as const;
-      this.#addContainer({ ...common, id, attempt, ...exited });
+      this.#addContainer({ ...commonFields, id, attempt, ...exited });
     }
   }
 

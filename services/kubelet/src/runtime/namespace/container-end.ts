@@ -70,9 +70,9 @@ export async function observeExit(
 ): Promise<ContainerFile> {
   const { config, podSandboxId, process: shim } = file;
   const directory = inventory.directory(id);
-  const alive = shim !== undefined && (await world.processes.isAlive(shim));
+  const isShimAlive = shim !== undefined && (await world.processes.isAlive(shim));
   const exitText = await readText(world, `${directory}/exit`);
-  if (exitText === undefined && alive) return file;
+  if (exitText === undefined && isShimAlive) return file;
   // The container's first process still runs if only its monitor was killed.
   await killRecordedProcesses(world, directory, exitText === undefined ? undefined : [monitorFiles.record]);
   // When PID 1 exits, the kernel kills all processes in its PID namespace. A container that shares a PID

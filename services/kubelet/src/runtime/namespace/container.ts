@@ -91,7 +91,7 @@ export async function prepareContainer(
   const protection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
   const mounts = await Promise.all(protection.mounts.map((mount) => withImageFolder(node, mount, directory)));
   const volumes = await volumesOf({ ...target, config: { ...config, mounts } }, image);
-  const bundle = await bundleOf(node, target, { image, volumes: volumes.mounts, layered: rootfs.layered });
+  const bundle = await buildBundle(node, target, { image, volumes: volumes.mounts, layered: rootfs.layered });
   const { spec, runtime, cgroups } = bundle;
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
   const stage = {
@@ -146,7 +146,7 @@ async function volumesOf(
       mount.readonly === true ? await lockedOptions(table, mount.subPath?.volume ?? mount.hostPath) : [],
     ...mount,
   }));
-  const imageVolumes = volumes.map(async (path) => ({ path, content: await folderWithin(rootfs, path) }));
+  const imageVolumes = volumes.map(async (path) => ({ path, contentFolder: await folderWithin(rootfs, path) }));
   const paths = [
     ...config.mounts.map(({ containerPath }) => containerPath),
     ...Object.keys(podFiles),
@@ -172,24 +172,24 @@ async function volumesOf(
   });
 }
 
-async function bundleOf(
+async function buildBundle(
   node: NodeContext,
   { config, directory, sandbox, pause, targetPid }: ContainerTarget,
   filesystem: Pick<Parameters<typeof ociSpec>[0], 'image' | 'volumes' | 'layered'>,
 ): Promise<Bundle> {
   const { world, cgroups } = node;
   const { user: imageUser = '', rootfs = '' } = filesystem.image;
-  const context = config.linux?.securityContext;
-  const identity = await identityOf(world, { context, imageUser, rootfs, container: config.name });
+  const securityContext = config.linux?.securityContext;
+  const identity = await identityOf(world, { context: securityContext, imageUser, rootfs, container: config.name });
   assertIdsExist(identity, sandbox);
-  if (context?.apparmorLocalhost !== undefined && !context.privileged) await assertAppArmor(world);
-  const capabilities = capabilitiesOf(context, node.capabilities);
+  if (securityContext?.apparmorLocalhost !== undefined && !securityContext.privileged) await assertAppArmor(world);
+  const capabilities = capabilitiesOf(securityContext, node.capabilities);
   const runcCanJoin = node.ociRuntime.name === 'runc' && cgroups?.controlsDevices === true;
   // Without runc's device cgroup, only `nodev` stops a container from opening device nodes that it creates.
   // Only the built-in runtime keeps that option on all mounts.
   const needsNodev =
     capabilities.includes('CAP_MKNOD') &&
-    context?.privileged !== true &&
+    securityContext?.privileged !== true &&
     !runcCanJoin &&
     !isInUserNamespace();
   // A user namespace also needs the built-in runtime: crun and runc mount from within a user namespace, whose
@@ -205,10 +205,10 @@ async function bundleOf(
     targetPid,
     identity,
     capabilities,
-    seccomp: await seccompProfileOf(node, context, capabilities),
-    devices: context?.privileged === true ? await hostDevices() : [],
+    seccomp: await seccompProfileOf(node, securityContext, capabilities),
+    devices: securityContext?.privileged === true ? await hostDevices() : [],
     cgroups: (await cgroups?.mounts(...cgroupKey)) ?? {},
-    writableSysfs: context?.privileged === true && (await allowsWritableSysfs()),
+    writableSysfs: securityContext?.privileged === true && (await allowsWritableSysfs()),
     cgroupsPath: runcCanJoin && runtime.name === 'runc' ? cgroups.path(...cgroupKey) : undefined,
     needsNodev,
     hasSingleId: hasSingleId(),

@@ -67,11 +67,11 @@ export function runCommand(
     assertNoZeroBytes(spec.process);
     const command =
       runtime.name === 'built-in'
-        ? await launcher.command(
+        ? await launcher.prepareCommand(
             `${directory}/${planFile}`,
             runPlan(spec, { architecture: launcher.architecture, planFile }),
           )
-        : commandLine(bundle, runtime.path, spec.process, ['run', ...flags, '--bundle', directory]);
+        : buildOciCommandLine(bundle, runtime.path, spec.process, ['run', ...flags, '--bundle', directory]);
     return monitorCommand(dependencies, bundle, {
       directory,
       stage,
@@ -98,21 +98,21 @@ export function execCommand(
   const { world, launcher } = dependencies;
   const { spec, runtime } = bundle;
   const { terminal } = process;
-  const commandOf = async () => {
+  const buildRuntimeCommand = async () => {
     if (runtime.name === 'built-in')
-      return launcher.command(
+      return launcher.prepareCommand(
         `${directory}/${planFile}`,
         execPlan(spec, process, { architecture: launcher.architecture, planFile, pid }),
       );
     await writeScratch(world, `${directory}/${processFile}`, JSON.stringify(process));
-    return commandLine(bundle, runtime.path, process, ['exec', '--process', processFile]);
+    return buildOciCommandLine(bundle, runtime.path, process, ['exec', '--process', processFile]);
   };
   return withRuntimeErrors(spec, async () => {
     assertNoZeroBytes(process);
-    const command = await commandOf();
+    const command = await buildRuntimeCommand();
     return monitorCommand(
       dependencies,
-      { ...bundle, cgroups: await cgroupsOfCommand(world, bundle, pid) },
+      { ...bundle, cgroups: await findExecCgroups(world, bundle, pid) },
       {
         directory,
         stage: { steps: [] },
@@ -124,7 +124,7 @@ export function execCommand(
   });
 }
 
-function commandLine(
+function buildOciCommandLine(
   { directory, runtime, spec }: Bundle,
   program: string,
   { terminal }: Process,
@@ -169,7 +169,7 @@ async function monitorCommand(
     cgroups: bundle.spec.linux.cgroupsPath === undefined ? bundle.cgroups : [],
     env: [`PATH=${systemPath}`],
   });
-  return launcher.command(`${directory}/monitor.plan`, plan);
+  return launcher.prepareCommand(`${directory}/monitor.plan`, plan);
 }
 
 /** Prepares the runtime's view of cgroups. */
@@ -189,7 +189,7 @@ async function planCgroupMounts({ disk }: World, { runtime, spec }: Bundle): Pro
  * in cgroup v2 their parent then cannot hold processes. So the command joins the current cgroup of the
  * container's init process.
  */
-async function cgroupsOfCommand(world: World, { cgroups }: Bundle, pid: number): Promise<readonly string[]> {
+async function findExecCgroups(world: World, { cgroups }: Bundle, pid: number): Promise<readonly string[]> {
   const [firstCgroup] = cgroups;
   if (firstCgroup === undefined || cgroups.length > 1) return cgroups;
   const [, path] = /^0::(.*)$/m.exec((await readText(world, `/proc/${pid}/cgroup`)) ?? '') ?? [];

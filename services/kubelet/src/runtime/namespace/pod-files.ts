@@ -13,7 +13,7 @@ export async function podFiles(
 ): Promise<Readonly<Record<'etc-hosts' | 'etc-hostname' | 'resolv.conf', string>>> {
   const hostname = linux?.hostname ?? name.slice(0, 63);
   const readHostFile = async (path: string) => (await readText(world, path)) ?? '';
-  const aliases = (linux?.hostAliases ?? []).map(
+  const aliasLines = (linux?.hostAliases ?? []).map(
     ({ ip: aliasIp, hostnames }) => `${aliasIp}\t${hostnames.join('\t')}`,
   );
   const hosts = [
@@ -29,7 +29,7 @@ export async function podFiles(
             [address, ...namesOf(hostname, linux?.domain)].join('\t'),
           ),
         ]),
-    ...(aliases.length === 0 ? [] : ['', '# Entries added by HostAliases.', ...aliases]),
+    ...(aliasLines.length === 0 ? [] : ['', '# Entries added by HostAliases.', ...aliasLines]),
   ];
   const { dnsConfig } = linux ?? {};
   return {

@@ -67,22 +67,22 @@ export function rootfsOf(options: RootfsOptions): Rootfs {
 function hostRootfs(options: RootfsOptions): Rootfs {
   const { parts, secret } = options.host;
   const inRoot = (path: string) => `${rootfsName}${path}`;
-  const pathsOf = (kind: string) => parts.filter(({ as }) => as === kind).map(({ path }) => path);
+  const pathsOf = (kind: string) => parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
   const folders = new Set(
     [...emptyFolders, ...parts.map(({ path }) => posix.dirname(path))].flatMap(withParents),
   );
   // Every user must be able to run Node.js, even if it is installed below /root.
   const modeOf = (path: string) =>
     path === '/root' && parts.some((part) => isWithin(part.path, path)) ? undefined : modes[path];
-  const stepsForPart = ({ path, as, target }: HostLayout['parts'][number], index: number): StageStep[] => {
+  const stepsForPart = ({ path, exposure, target }: HostLayout['parts'][number], index: number): StageStep[] => {
     const at = inRoot(path);
-    if (as === 'overlay') return overlay(options, { lower: path, at, index });
-    if (as === 'readOnly')
+    if (exposure === 'overlay') return overlay(options, { lower: path, at, index });
+    if (exposure === 'readOnly')
       return [
         { type: 'bind', at, source: path },
         { type: 'readOnly', at },
       ];
-    return as === 'link' ? [{ type: 'link', at, target }] : [];
+    return exposure === 'link' ? [{ type: 'link', at, target }] : [];
   };
   return {
     copies: pathsOf('copy').map((path) => [path, `${options.directory}/${inRoot(path)}`]),

@@ -22,7 +22,7 @@ import { type ContainerStats, isRequested, type PodSandboxStats, type StatsReque
 import { Inventory, type SharedNode } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
-import { attachTo } from '../process/attach.js';
+import { attachToContainer } from '../process/attach.js';
 import { execPids, killExecs } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
@@ -31,7 +31,7 @@ import { type NodeIpv6Config, podIpv6Address } from '../second-family.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { Cgroups, describeUnenforcedLimits, unlimited } from './cgroups/cgroup.adapter.js';
-import { cgroupStats, sandboxStats } from './cgroups/stats.js';
+import { readCgroupStats, sandboxStats } from './cgroups/stats.js';
 import {
   cgroupNameOf,
   readInitProcess,
@@ -123,17 +123,17 @@ export class NamespaceRuntime implements ContainerRuntime {
     dependencies: {
       readonly network: PodNetwork;
       readonly cgroups: Cgroups | string;
-      readonly containment: NodeContext;
+      readonly nodeContext: NodeContext;
     },
   ) {
     this.#options = options;
     this.#logs = options.shared?.logs ?? new LogWriterProcess(options);
     this.#inventory = new Inventory(options, (id, file) => this.#observe(id, file));
     this.#network = dependencies.network;
-    this.#nodeContext = dependencies.containment;
-    this.#images = dependencies.containment.images;
-    this.#cgroups = dependencies.containment.cgroups;
-    this.ociRuntime = dependencies.containment.ociRuntime.name;
+    this.#nodeContext = dependencies.nodeContext;
+    this.#images = dependencies.nodeContext.images;
+    this.#cgroups = dependencies.nodeContext.cgroups;
+    this.ociRuntime = dependencies.nodeContext.ociRuntime.name;
     this.unlimited = describeUnenforcedLimits(dependencies.cgroups);
   }
 
@@ -159,7 +159,7 @@ export class NamespaceRuntime implements ContainerRuntime {
         scratch: `${dataDirectory}/overlay-probe`,
         launcher,
         // `/opt/node/bin/node` needs `/opt/node`.
-        alsoShared: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
+        extraFolders: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
       }),
       Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
       copyTools(world, `${dataDirectory}/tools`),
@@ -167,7 +167,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       refusesPivotRoot(world),
       setUpPodNetwork(world, network),
     ]);
-    const containment = {
+    const nodeContext = {
       world,
       launcher,
       ociRuntime,
@@ -178,7 +178,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       cgroups: typeof cgroups === 'string' ? undefined : cgroups,
       profilesDirectory: `${dataDirectory}/seccomp`,
     };
-    const runtime = new NamespaceRuntime(options, { network, cgroups, containment });
+    const runtime = new NamespaceRuntime(options, { network, cgroups, nodeContext });
     await runtime.#inventory.loadFromDisk({
       // Pods started by older kubelab versions have no bundles, so they are restarted, as after a restart of
       // the machine.
@@ -309,7 +309,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     await this.#setLimits(file);
     const notices = new Notices(world, 'ok');
     const child = await world.processes.spawn({
-      ...shimCommand({ directory, input, logWriter: this.#logs.control }, command),
+      ...shimCommand({ directory, input, logWriter: this.#logs.controlPipe }, command),
       env: { PATH: systemPath },
       workingDirectory: '/',
       outputPath: `${directory}/shim.err`,
@@ -330,9 +330,9 @@ export class NamespaceRuntime implements ContainerRuntime {
     const file = this.#inventory.requireContainer(containerId);
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
-    const changed = { ...file, config: { ...config, linux: { ...config.linux, resources, podResources } } };
-    await this.#inventory.save(containerId, changed);
-    await this.#setLimits(changed);
+    const updatedFile = { ...file, config: { ...config, linux: { ...config.linux, resources, podResources } } };
+    await this.#inventory.save(containerId, updatedFile);
+    await this.#setLimits(updatedFile);
   }
 
   /** Creates the container's cgroups, if the node has any, or changes their limits. */
@@ -379,7 +379,7 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
     const runningContainers = this.#inventory.runningContainers().filter(([id]) => isRequested(request, id));
-    if (this.#cgroups !== undefined) return cgroupStats(this.#cgroups, runningContainers, request);
+    if (this.#cgroups !== undefined) return readCgroupStats(this.#cgroups, runningContainers, request);
     return processStats(runningContainers, (id, file) => this.#rootPids(id, file), request);
   }
 
@@ -408,8 +408,8 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   /** Returns the processes from which all processes of a container descend. */
   async #rootPids(id: string, { process: shim }: ContainerFile): Promise<number[]> {
-    const commands = await execPids(this.#options.world, this.#inventory.directory(id));
-    return shim === undefined ? commands : [shim.pid, ...commands];
+    const commandPids = await execPids(this.#options.world, this.#inventory.directory(id));
+    return shim === undefined ? commandPids : [shim.pid, ...commandPids];
   }
 
   /** Restarts a log writer that has exited. To be called every second. */
@@ -450,7 +450,7 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   Attach(containerId: string): Promise<CommandStreams> {
     const directory = this.#inventory.directory(containerId);
-    return attachTo(this.#options.world, {
+    return attachToContainer(this.#options.world, {
       file: this.#inventory.requireContainer(containerId),
       directory,
       status: () => this.ContainerStatus(containerId),
@@ -478,6 +478,6 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   CollectImages(isShort: () => Promise<boolean>): Promise<void> {
-    return this.#images.collect(isShort);
+    return this.#images.collectGarbage(isShort);
   }
 }

@@ -37,7 +37,7 @@ export async function startPauseProcess(
   const log = `${directory}/pause.log`;
   const files = Object.entries(await podFiles(world, sandbox));
   const [[command, ...args]] = await Promise.all([
-    launcher.command(`${directory}/${pausePlanFile}`, planOf(sandbox, launcher.architecture)),
+    launcher.prepareCommand(`${directory}/${pausePlanFile}`, planOf(sandbox, launcher.architecture)),
     disk.makeDirectory(shmPathOf(sandbox)),
     disk.remove(log),
     // Remove each file first, because an existing one would keep its old mode.

@@ -34,7 +34,7 @@ const deniedSyscalls: readonly (readonly [capability: string, names: string])[] 
   ['perfmon', 'perf_event_open'],
 ];
 /** CLONE_NEW* of the kernel's `linux/sched.h`: mounts, cgroups, uts, ipc, users, pids, network. */
-const cloneNamespaces = [0x20000, 0x2000000, 0x4000000, 0x8000000, 0x10000000, 0x20000000, 0x40000000];
+const cloneNamespaceFlags = [0x20000, 0x2000000, 0x4000000, 0x8000000, 0x10000000, 0x20000000, 0x40000000];
 /** The refused families of sockets: the kernel's cryptography, and connections to a hypervisor. */
 const deniedSocketFamilies = { alg: 38, vsock: 40 };
 /** Allowed arguments of personality(2): PER_LINUX, PER_LINUX32, each of them with UNAME26, and the query. */
@@ -46,11 +46,11 @@ const personalities = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
  */
 export async function seccompProfileOf(
   { world, launcher, profilesDirectory }: MonitorDependencies & { readonly profilesDirectory: string },
-  context: LinuxContainerConfig['securityContext'] | undefined,
+  securityContext: LinuxContainerConfig['securityContext'] | undefined,
   capabilities: readonly string[],
 ): Promise<SeccompProfile | undefined> {
-  if (context === undefined || context.privileged) return undefined;
-  const { seccompDefault, seccompLocalhost: name } = context;
+  if (securityContext === undefined || securityContext.privileged) return undefined;
+  const { seccompDefault, seccompLocalhost: name } = securityContext;
   if (name === undefined)
     return seccompDefault === true ? defaultProfile(launcher.architecture, capabilities) : undefined;
   const path = `${profilesDirectory}/${name}`;
@@ -88,7 +88,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
     names: [name],
     args: [{ index: 0, op, value, valueTwo }],
   });
-  const allowed = [
+  const allowRules = [
     { names: [...knownSyscalls].filter((name) => !denied.has(name) && !filteredByArgument.includes(name)) },
     // crun and runc cannot combine two conditions on one argument, so three rules allow the families below,
     // between and above the two refused ones.
@@ -102,7 +102,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
           withArgument(
             'clone',
             'SCMP_CMP_MASKED_EQ',
-            cloneNamespaces.reduce((all, flag) => all | flag),
+            cloneNamespaceFlags.reduce((all, flag) => all | flag),
           ),
         ]),
   ];
@@ -111,7 +111,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
     ...Object.values(deniedSocketFamilies).map((family) => withArgument('socket', 'SCMP_CMP_EQ', family)),
     ...(isAdmin
       ? []
-      : cloneNamespaces.map((flag) => withArgument('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
+      : cloneNamespaceFlags.map((flag) => withArgument('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
   ];
   return {
     // C libraries fall back to an older call only after ENOSYS. So ENOSYS is returned for calls that this
@@ -121,7 +121,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
     defaultErrnoRet: errnoNoSuchCall,
     architectures: tables.map(({ name }) => name),
     syscalls: [
-      ...allowed.map((rule) => ({ ...rule, action: 'SCMP_ACT_ALLOW' })),
+      ...allowRules.map((rule) => ({ ...rule, action: 'SCMP_ACT_ALLOW' })),
       ...forbidden.map((rule) => ({ ...rule, action: 'SCMP_ACT_ERRNO', errnoRet: errnoNotPermitted })),
     ],
   };

@@ -72,10 +72,10 @@ export interface SpecInput {
 /** Pure. Throws RuntimeError if the container has no command. */
 export function ociSpec(input: SpecInput): Spec {
   const { config, sandbox, seccomp, volumes, cgroupsPath } = input;
-  const context = config.linux?.securityContext;
-  const privileged = context?.privileged === true;
-  const isMasked = !privileged && context?.unmaskedProc !== true;
-  const readonly = context?.readonlyRootfs === true;
+  const securityContext = config.linux?.securityContext;
+  const privileged = securityContext?.privileged === true;
+  const isMasked = !privileged && securityContext?.unmaskedProc !== true;
+  const readonly = securityContext?.readonlyRootfs === true;
   const isVolume = (path: string) => volumes.some(({ destination }) => destination === path);
   const isReplaced = ({ destination }: Mount) =>
     isVolume(destination) || (isVolume('/dev') && destination.startsWith('/dev/'));
@@ -114,22 +114,22 @@ export function ociSpec(input: SpecInput): Spec {
  * Returns a container's capabilities, in containerd's order: add ALL, drop ALL, add single ones, drop single
  * ones. Names that are unknown, or that the kubelet itself lacks, are ignored. Pure.
  */
-export function capabilitiesOf(context: SecurityContext | undefined, available: readonly string[]): string[] {
-  if (context?.privileged === true) return [...available];
-  const addedNames = (context?.addCapabilities ?? []).map(normalizeCapability);
-  const drop = (context?.dropCapabilities ?? []).map(normalizeCapability);
-  const baseSet = drop.includes('CAP_ALL') ? [] : addedNames.includes('CAP_ALL') ? available : defaultCapabilities;
-  return available.filter((name) => (baseSet.includes(name) || addedNames.includes(name)) && !drop.includes(name));
+export function capabilitiesOf(securityContext: SecurityContext | undefined, availableCapabilities: readonly string[]): string[] {
+  if (securityContext?.privileged === true) return [...availableCapabilities];
+  const addedNames = (securityContext?.addCapabilities ?? []).map(normalizeCapability);
+  const drop = (securityContext?.dropCapabilities ?? []).map(normalizeCapability);
+  const baseSet = drop.includes('CAP_ALL') ? [] : addedNames.includes('CAP_ALL') ? availableCapabilities : defaultCapabilities;
+  return availableCapabilities.filter((name) => (baseSet.includes(name) || addedNames.includes(name)) && !drop.includes(name));
 }
 
 /** Returns the capabilities that a container adds by name and that the kubelet cannot grant. Pure. */
 export function missingCapabilities(
-  context: SecurityContext | undefined,
-  available: readonly string[],
+  securityContext: SecurityContext | undefined,
+  availableCapabilities: readonly string[],
 ): string[] {
-  const added = (context?.addCapabilities ?? []).map(normalizeCapability);
-  return capabilitiesOf(context, capabilityNames)
-    .filter((name) => added.includes(name) && !available.includes(name))
+  const addedNames = (securityContext?.addCapabilities ?? []).map(normalizeCapability);
+  return capabilitiesOf(securityContext, capabilityNames)
+    .filter((name) => addedNames.includes(name) && !availableCapabilities.includes(name))
     .map((name) => name.replace('CAP_', ''));
 }
 
@@ -228,13 +228,13 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
     source: type,
     options,
   });
-  const bind = (source: string, destination: string, ...options: string[]) => ({
+  const bindMount = (source: string, destination: string, ...options: string[]) => ({
     destination,
     type: 'bind',
     source,
     options: ['rbind', 'rprivate', ...options],
   });
-  const access = privileged ? 'rw' : 'ro';
+  const cgroupAccess = privileged ? 'rw' : 'ro';
   const terminalHostGid = (firstHostIdOf(sandbox) ?? 0) + terminalGroup;
   const terminals = hasSingleId || terminalHostGid > devptsGroupMax ? [] : [`gid=${terminalHostGid}`];
   const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
@@ -255,12 +255,12 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
     ...(sandbox.linux?.namespaceOptions.ipc === 'NODE'
       ? []
       : [mountOfType('mqueue', '/dev/mqueue', ...restricted)]),
-    ...devices.map((path) => bind(path, path)),
+    ...devices.map((path) => bindMount(path, path)),
     mountOfType('sysfs', '/sys', ...restricted, writableSysfs ? 'rw' : 'ro'),
     ...(hasHierarchies ? [mountOfType('tmpfs', cgroupMountPoint, ...restricted, 'mode=755', 'size=4k')] : []),
     // A whole hierarchy is shared with the node, so it is always read-only.
     ...Object.entries(cgroups).map(([path, folder]) =>
-      bind(folder, path, ...restricted, folder === path ? 'ro' : access),
+      bindMount(folder, path, ...restricted, folder === path ? 'ro' : cgroupAccess),
     ),
   ];
 }

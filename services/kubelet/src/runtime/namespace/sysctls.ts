@@ -19,11 +19,11 @@ export function findSysctlProblem(
   { linux, hostNetwork }: PodSandboxConfig,
   cluster: Versioned = {},
 ): string | undefined {
-  const allowed = hasFeature(cluster, 'SafeTcpTuningSysctls') ? [...safe, ...safeForTuning] : safe;
+  const allowedSysctls = hasFeature(cluster, 'SafeTcpTuningSysctls') ? [...safe, ...safeForTuning] : safe;
   const affectsHost = (path: string) =>
     path.startsWith('net/') ? hostNetwork : linux?.namespaceOptions.ipc === 'NODE';
   const unsafe = Object.keys(linux?.sysctls ?? {}).find(
-    (name) => !allowed.includes(pathOf(name)) || affectsHost(pathOf(name)),
+    (name) => !allowedSysctls.includes(pathOf(name)) || affectsHost(pathOf(name)),
   );
   return unsafe === undefined
     ? undefined

@@ -26,8 +26,8 @@ export interface VolumeMountsOptions {
    * onto a dangling symlink.
    */
   readonly resolved: ReadonlyMap<string, string>;
-  /** The image's VOLUMEs. `content` is the folder's path without links; undefined if the image has none. */
-  readonly imageVolumes: readonly { readonly path: string; readonly content: string | undefined }[];
+  /** The image's VOLUMEs. `contentFolder` is the folder's path without links; undefined if the image has none. */
+  readonly imageVolumes: readonly { readonly path: string; readonly contentFolder: string | undefined }[];
   /**
    * The pod's shared memory, in the mount namespace of its pause process. If undefined, the host's /dev/shm
    * is used.
@@ -91,12 +91,12 @@ export function volumeMounts(options: VolumeMountsOptions): {
     );
   // containerd copies the image's files to such a volume. Here a bind mount of the folder in the container's
   // own root filesystem has the same effect.
-  for (const { path, content } of options.imageVolumes)
+  for (const { path, contentFolder } of options.imageVolumes)
     addMount(path, () =>
       staged((at) =>
-        content === undefined
+        contentFolder === undefined
           ? { type: 'folder', at }
-          : { type: 'bind', at, source: rootfsName, subPath: content },
+          : { type: 'bind', at, source: rootfsName, subPath: contentFolder },
       ),
     );
   const resolvedMounts = [...mounts.values()].map((mount) => {
@@ -116,8 +116,8 @@ function optionsOf({
   locked,
   image,
 }: VolumeMountsOptions['mounts'][number]): string[] {
-  const access =
+  const accessOptions =
     readonly === true ? ['ro', ...locked, ...(recursiveReadOnly === true ? ['rro'] : [])] : ['rw'];
-  if (image !== undefined) access.push('nodev');
-  return [propagation === 'PROPAGATION_HOST_TO_CONTAINER' ? 'rslave' : 'rprivate', ...access];
+  if (image !== undefined) accessOptions.push('nodev');
+  return [propagation === 'PROPAGATION_HOST_TO_CONTAINER' ? 'rslave' : 'rprivate', ...accessOptions];
 }

@@ -27,7 +27,7 @@ export interface AttachOptions {
  * writes to it, so a container that does not read its input blocks only that process, not a thread of the
  * kubelet.
  */
-export async function attachTo(world: World, options: AttachOptions): Promise<CommandStreams> {
+export async function attachToContainer(world: World, options: AttachOptions): Promise<CommandStreams> {
   const { file: container, directory } = options;
   const { stdin, stdinOnce, tty } = container.config;
   const input =

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { codeOf } from '@kubelab/world/helpers';
 import type { ContainerDetails } from '../cri-stats.js';
-import { anonymousBytes, statFields } from './proc.adapter.js';
+import { readAnonymousBytes, statFields } from './proc.adapter.js';
 
 const ticksPerSecond = 100;
 /** Reads are synchronous, so the loop yields to the event loop after this many processes. */
@@ -42,7 +42,7 @@ export async function processDetails(pids: readonly number[]): Promise<Container
     pageFaults: sumStatFields(10, 11, 12, 13),
     majorPageFaults: sumStatFields(12, 13),
     threads: sumStatFields(20),
-    rssBytes: await anonymousBytes(pids),
+    rssBytes: await readAnonymousBytes(pids),
     readBytes: sumIo(/^read_bytes: (\d+)$/m),
     writtenBytes: sumIo(/^write_bytes: (\d+)$/m),
   };

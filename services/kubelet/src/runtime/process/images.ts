@@ -57,8 +57,8 @@ export interface CatalogueEntry {
 export function imageName(reference: string): string {
   const [withoutDigest = ''] = reference.split('@');
   const lastSlash = withoutDigest.lastIndexOf('/');
-  const colon = withoutDigest.indexOf(':', lastSlash + 1);
-  const name = colon < 0 ? withoutDigest : withoutDigest.slice(0, colon);
+  const colonIndex = withoutDigest.indexOf(':', lastSlash + 1);
+  const name = colonIndex < 0 ? withoutDigest : withoutDigest.slice(0, colonIndex);
   return name.replace(/^(docker\.io|index\.docker\.io)\//, '').replace(/^library\//, '');
 }
 

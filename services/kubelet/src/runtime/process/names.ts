@@ -1,4 +1,4 @@
-import { currentOf, type MayChange } from '@kubelab/wire';
+import { currentValueOf, type MayChange } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
 import { formatResolvConf } from '../resolv-conf.js';
@@ -38,7 +38,7 @@ const withResolvConf = (resolvConfPath: string) => [
 export class PodDnsSetup {
   readonly #world: World;
   readonly #servers: DnsServers;
-  #canBind: Promise<boolean> | undefined;
+  #bindCheckResult: Promise<boolean> | undefined;
 
   constructor(world: World, servers: DnsServers) {
     this.#world = world;
@@ -57,12 +57,12 @@ export class PodDnsSetup {
     const { serviceIps, endpoints } = this.#servers;
     const { servers = [], searches, options } = linux?.dnsConfig ?? {};
     if (!servers.some((server) => serviceIps.includes(server))) return {};
-    const allServers = [...servers, ...currentOf(endpoints)];
+    const allServers = [...servers, ...currentValueOf(endpoints)];
     return { KUBELAB_DNS: JSON.stringify({ servers: allServers, searches, options }) };
   }
 
   /** Returns the command line that runs `argv` with the pod's resolv.conf. */
-  async command({ directory }: PodSandbox, argv: readonly string[]): Promise<readonly string[]> {
+  async wrapCommand({ directory }: PodSandbox, argv: readonly string[]): Promise<readonly string[]> {
     const resolvConfPath = `${directory}/${fileName}`;
     // Pods of earlier releases have no such file. Pods that ran in the namespace runtime have one even if it
     // cannot be mounted.
@@ -75,8 +75,8 @@ export class PodDnsSetup {
    * resolv.conf would be useless.
    */
   #mayBind(): Promise<boolean> {
-    this.#canBind ??= this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBind();
-    return this.#canBind;
+    this.#bindCheckResult ??= this.#servers.serviceIps.length === 0 ? Promise.resolve(false) : this.#tryBind();
+    return this.#bindCheckResult;
   }
 
   async #tryBind(): Promise<boolean> {

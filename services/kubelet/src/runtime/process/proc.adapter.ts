@@ -52,7 +52,7 @@ function readStat(pid: string): string {
  * per process. In /proc/PID/statm the second field is resident memory, and the third is its part that
  * consists of files (mostly the program's code) and shared memory.
  */
-export async function anonymousBytes(pids: readonly number[]): Promise<number> {
+export async function readAnonymousBytes(pids: readonly number[]): Promise<number> {
   let pages = 0;
   for (let batchStart = 0; batchStart < pids.length; batchStart += readsMax) {
     const texts = pids
@@ -67,15 +67,15 @@ export async function anonymousBytes(pids: readonly number[]): Promise<number> {
 }
 
 /**
- * Like `anonymousBytes`, but shared pages count only once, as in a cgroup. The kernel has to walk every page,
- * so this takes much longer. Falls back to `anonymousBytes` on kernels before 5.3.
+ * Like `readAnonymousBytes`, but shared pages count only once, as in a cgroup. The kernel has to walk every page,
+ * so this takes much longer. Falls back to `readAnonymousBytes` on kernels before 5.3.
  */
 export async function proportionalAnonymousBytes(pids: readonly number[]): Promise<number> {
   let bytes = 0;
   for (const pid of pids) {
     const text = await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(() => '');
     const [, kilobytes] = /^Pss_Anon: +(\d+) kB$/m.exec(text) ?? [];
-    bytes += kilobytes === undefined ? await anonymousBytes([pid]) : Number(kilobytes) * 1_024;
+    bytes += kilobytes === undefined ? await readAnonymousBytes([pid]) : Number(kilobytes) * 1_024;
   }
   return bytes;
 }

@@ -28,7 +28,7 @@ import { killOverMemoryLimit } from '../memory-limits.js';
 import { recordedProcess } from '../recorded.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
-import { attachTo } from './attach.js';
+import { attachToContainer } from './attach.js';
 import { execArgv, execPids, execSync, killExecs, startExec } from './exec.js';
 import { readText } from './files.js';
 import { commandOf, type Image, ImageCatalogue } from './images.js';
@@ -74,7 +74,7 @@ interface Command {
   readonly env: Record<string, string>;
   readonly workingDirectory: string;
   /** Wraps a command, such as an exec, so that it runs with the container's resolv.conf and environment. */
-  complete(commandParts: readonly string[]): Promise<readonly string[]>;
+  wrapCommand(commandParts: readonly string[]): Promise<readonly string[]>;
 }
 
 /**
@@ -183,7 +183,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const file = this.#inventory.requireContainer(containerId);
     const { world } = this.#options;
     const directory = this.#inventory.directory(containerId);
-    const { argv, env, workingDirectory } = await this.#commandOf(file);
+    const { argv, env, workingDirectory } = await this.#buildCommand(file);
     const { tty, stdin } = file.config;
     const command = tty === true ? await inTerminal(world, { argv, env }, `${directory}/tty`) : argv;
     // A terminal needs an open input even if no client writes to it, because a closed input would be taken
@@ -195,7 +195,7 @@ export class ProcessRuntime implements ContainerRuntime {
     await world.disk.remove(`${directory}/${interruptedFile}`);
     await this.#logs.ensure();
     const child = await world.processes.spawn({
-      ...shimCommand({ directory, input, logWriter: this.#logs.control }, command),
+      ...shimCommand({ directory, input, logWriter: this.#logs.controlPipe }, command),
       env,
       workingDirectory,
       outputPath: `${directory}/shim.err`,
@@ -210,7 +210,7 @@ export class ProcessRuntime implements ContainerRuntime {
     });
   }
 
-  async #commandOf(file: ContainerFile): Promise<Command> {
+  async #buildCommand(file: ContainerFile): Promise<Command> {
     const { config, podSandboxId } = file;
     const { path, preloadPath } = this.#options;
     const sandbox = this.#inventory.findSandbox(podSandboxId);
@@ -254,8 +254,8 @@ export class ProcessRuntime implements ContainerRuntime {
     const nonShellVariables = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name));
     const pairs = nonShellVariables.map(([name, value]) => `${name}=${value}`);
     const prefix = pairs.length === 0 ? [] : ['/usr/bin/env', ...pairs];
-    const complete: Command['complete'] = (commandParts) => this.#dns.command(sandbox, [...prefix, ...commandParts]);
-    return { argv: await complete(argv), env, workingDirectory, complete };
+    const wrapCommand: Command['wrapCommand'] = (commandParts) => this.#dns.wrapCommand(sandbox, [...prefix, ...commandParts]);
+    return { argv: await wrapCommand(argv), env, workingDirectory, wrapCommand };
   }
 
   async #assertExecutable(program: string, path: string): Promise<void> {
@@ -390,9 +390,9 @@ export class ProcessRuntime implements ContainerRuntime {
     const { process } = file;
     if (process !== undefined && this.#events.isKnownRunning(id)) return file;
     // `process` is undefined if the command exited before its reference could be read.
-    const alive = process !== undefined && (await world.processes.isAlive(process));
+    const isShimAlive = process !== undefined && (await world.processes.isAlive(process));
     const text = await readText(world, `${this.#inventory.directory(id)}/exit`);
-    if (text === undefined && alive) return file;
+    if (text === undefined && isShimAlive) return file;
     if (text === undefined && process !== undefined)
       await world.processes.signal(process, 'SIGKILL', { group: true });
     await killExecs(world, this.#inventory.directory(id));
@@ -408,8 +408,8 @@ export class ProcessRuntime implements ContainerRuntime {
 
   async ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {
     const file = this.#inventory.requireContainer(containerId);
-    const { env, workingDirectory, complete } = await this.#commandOf(file);
-    const argv = await complete(command.map((text) => hostPathOf(text, file.config.mounts)));
+    const { env, workingDirectory, wrapCommand } = await this.#buildCommand(file);
+    const argv = await wrapCommand(command.map((text) => hostPathOf(text, file.config.mounts)));
     return execSync(this.#options.world, { argv, env, workingDirectory, timeoutMs });
   }
 
@@ -419,10 +419,10 @@ export class ProcessRuntime implements ContainerRuntime {
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
     const file = this.#inventory.requireContainer(containerId);
-    const { env, workingDirectory, complete } = await this.#commandOf(file);
+    const { env, workingDirectory, wrapCommand } = await this.#buildCommand(file);
     const commandParts = execArgv(command, file.config.mounts);
     await this.#assertExecutable(commandParts[0] ?? '', env.PATH ?? this.#options.path);
-    const argv = await complete(commandParts);
+    const argv = await wrapCommand(commandParts);
     const environment = tty ? { TERM: 'xterm', ...env } : env;
     const { world } = this.#options;
     return startExec(world, this.#inventory.directory(containerId), {
@@ -434,7 +434,7 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   Attach(containerId: string): Promise<CommandStreams> {
-    return attachTo(this.#options.world, {
+    return attachToContainer(this.#options.world, {
       file: this.#inventory.requireContainer(containerId),
       directory: this.#inventory.directory(containerId),
       status: () => this.ContainerStatus(containerId),

@@ -65,10 +65,10 @@ export function processUsageOf(table: readonly ProcessRow[], leaders: readonly n
 }
 
 export function processTreeOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessRow[] {
-  const children = new Map<number, ProcessRow[]>();
+  const childrenByPid = new Map<number, ProcessRow[]>();
   for (const row of table) {
-    const siblings = children.get(row.parent);
-    if (siblings === undefined) children.set(row.parent, [row]);
+    const siblings = childrenByPid.get(row.parent);
+    if (siblings === undefined) childrenByPid.set(row.parent, [row]);
     else siblings.push(row);
   }
   const members = new Map<number, ProcessRow>();
@@ -76,7 +76,7 @@ export function processTreeOf(table: readonly ProcessRow[], leaders: readonly nu
   for (let row = pendingRows.pop(); row !== undefined; row = pendingRows.pop()) {
     if (members.has(row.pid)) continue;
     members.set(row.pid, row);
-    pendingRows.push(...(children.get(row.pid) ?? []));
+    pendingRows.push(...(childrenByPid.get(row.pid) ?? []));
   }
   return [...members.values()];
 }

@@ -12,7 +12,7 @@ const cgroupfsParent = '/k8s.io';
  * Returns the `cgroup_parent` for pods. The value depends on the CRI runtime's cgroup driver: the systemd
  * driver requires a slice. Rejects with GrpcError.
  */
-export async function cgroupParentOf(channel: GrpcChannel, timeoutMs: number): Promise<string> {
+export async function detectCgroupParent(channel: GrpcChannel, timeoutMs: number): Promise<string> {
   try {
     const { linux } = await channel.call(criMethods.runtimeConfig, {}, timeoutMs);
     return linux?.cgroupDriver === 'SYSTEMD' ? systemdParent : cgroupfsParent;
@@ -31,7 +31,7 @@ interface ContainerdConfig {
   };
 }
 
-function usesSystemd(config = '{}'): boolean {
-  const { containerd }: ContainerdConfig = JSON.parse(config);
+function usesSystemd(configJson = '{}'): boolean {
+  const { containerd }: ContainerdConfig = JSON.parse(configJson);
   return containerd?.runtimes?.[containerd.defaultRuntimeName ?? '']?.options?.SystemdCgroup === true;
 }

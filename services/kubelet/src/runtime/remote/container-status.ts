@@ -9,7 +9,7 @@ import { type Container, fromPairs, type RemoteStatus } from './messages.js';
  * Converts a CRI runtime's container status to the kubelet's type. If the container has exited, also writes
  * its exit code to `directory`.
  */
-export async function containerStatus(
+export async function toContainerStatus(
   world: World,
   { id, directory }: { readonly id: string; readonly directory: string },
   container: Container,

@@ -198,17 +198,17 @@ const containerStatus = message({
 });
 export type RemoteStatus = Message<typeof containerStatus>;
 
-const amount = (id: number) => packedReader(id, () => wholeNumber);
+const intValueField = (id: number) => packedReader(id, () => wholeNumber);
 const statsAttributes = message({ id: text(1) });
-const cpuUsage = message({ usageCoreNanoSeconds: amount(2) });
+const cpuUsage = message({ usageCoreNanoSeconds: intValueField(2) });
 const memoryUsage = message({
-  workingSetBytes: amount(2),
-  usageBytes: amount(4),
-  rssBytes: amount(5),
-  pageFaults: amount(6),
-  majorPageFaults: amount(7),
+  workingSetBytes: intValueField(2),
+  usageBytes: intValueField(4),
+  rssBytes: intValueField(5),
+  pageFaults: intValueField(6),
+  majorPageFaults: intValueField(7),
 });
-const filesystemUsage = message({ usedBytes: amount(3) });
+const filesystemUsage = message({ usedBytes: intValueField(3) });
 const containerStats = message({
   attributes: packedReader(1, () => statsAttributes),
   cpu: packedReader(2, () => cpuUsage),
@@ -217,10 +217,10 @@ const containerStats = message({
 });
 const interfaceUsage = message({
   name: text(1),
-  rxBytes: amount(2),
-  rxErrors: amount(3),
-  txBytes: amount(4),
-  txErrors: amount(5),
+  rxBytes: intValueField(2),
+  rxErrors: intValueField(3),
+  txBytes: intValueField(4),
+  txErrors: intValueField(5),
 });
 const networkUsage = message({ defaultInterface: packedReader(2, () => interfaceUsage) });
 const linuxSandboxStats = message({ network: packedReader(3, () => networkUsage) });

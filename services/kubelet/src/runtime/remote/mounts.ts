@@ -7,7 +7,7 @@ import { bindSubPath } from './sub-path.adapter.js';
  * Returns a container's mounts for a CRI runtime. Adds /etc/hosts and /etc/resolv.conf unless a volume
  * replaces them, bind-mounts each subPath below `subPaths`, and resolves image volumes to image ids.
  */
-export async function containerMounts(
+export async function prepareContainerMounts(
   world: World,
   { directory: podDirectory }: PodSandbox,
   config: ContainerConfig,

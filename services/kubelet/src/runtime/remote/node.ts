@@ -68,7 +68,7 @@ export async function endRemoteNode(world: World, dataDirectory: string): Promis
   await removeWithMounts(world, `${dataDirectory}/${subPathsFolder}`);
   const runtime = new RemoteRuntime({ world, dataDirectory, socket: nodeFile.socket, nodeIp: '' });
   try {
-    const problem = await connectionProblem(runtime);
+    const problem = await findConnectionProblem(runtime);
     if (problem !== undefined) {
       await removePodNetwork(world, nodeFile.network);
       return `${nodeFile.socket} is not responding, so its remaining pods were not stopped: ${problem}`;
@@ -99,7 +99,7 @@ export async function stopRemotePod(
   }
 }
 
-async function connectionProblem(runtime: RemoteRuntime): Promise<string | undefined> {
+async function findConnectionProblem(runtime: RemoteRuntime): Promise<string | undefined> {
   try {
     await runtime.version();
     return undefined;

@@ -19,8 +19,8 @@ import { podFiles } from '../namespace/pod-files.js';
 import { writeScratch } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import type { SocketSource } from '../socket-sources.js';
-import { cgroupParentOf } from './cgroup-parent.js';
-import { containerStatus } from './container-status.js';
+import { detectCgroupParent } from './cgroup-parent.js';
+import { toContainerStatus } from './container-status.js';
 import {
   configAnnotation,
   inputsAnnotation,
@@ -43,7 +43,7 @@ import {
   type Sandbox,
   toPairs,
 } from './messages.js';
-import { containerMounts } from './mounts.js';
+import { prepareContainerMounts } from './mounts.js';
 import { networkNamespaceOf } from './network-namespace.js';
 import { findContainerProblem } from './refusals.js';
 import { listPodStats, toSandboxStats, toStats } from './stats.js';
@@ -115,7 +115,7 @@ export class RemoteRuntime implements ContainerRuntime {
     readonly handlers: readonly RuntimeHandler[];
   }> {
     const { status, runtimeHandlers } = await this.#call(criMethods.status, {});
-    this.#cgroupParent = await cgroupParentOf(this.#channel, callTimeoutMs).catch(rethrowAsRuntimeError);
+    this.#cgroupParent = await detectCgroupParent(this.#channel, callTimeoutMs).catch(rethrowAsRuntimeError);
     const failedConditions = (status?.conditions ?? []).filter(
       ({ type, status }) => !status && requiredConditions.has(type),
     );
@@ -233,7 +233,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#directory(id);
     await createLog(world, directory);
-    const mounts = await containerMounts(world, sandbox, config, this.#subPaths(id), image);
+    const mounts = await prepareContainerMounts(world, sandbox, config, this.#subPaths(id), image);
     const logPath = `containers/${config.name}_${config.attempt}/${logLink}`;
     const placement = { node, logDirectory: sandbox.directory, attempt: sandbox.attempt ?? 0 };
     const { containerId } = await this.#call(criMethods.createContainer, {
@@ -302,7 +302,7 @@ export class RemoteRuntime implements ContainerRuntime {
   async #status(id: string, container: Container): Promise<ContainerStatus | undefined> {
     const detail = await this.#cachedStatus(container);
     if (detail === undefined) return undefined;
-    return containerStatus(this.#options.world, { id, directory: this.#directory(id) }, container, detail);
+    return toContainerStatus(this.#options.world, { id, directory: this.#directory(id) }, container, detail);
   }
 
   /** Requests the details of a container only after its state has changed. */

@@ -33,7 +33,7 @@ interface SampleTime {
  */
 export class FlowTracker {
   /** The connections of the previous reading, by socket cookie (the kernel's unique id of a socket). */
-  #byCookie = new Map<number, TrackedConnection>();
+  #connectionsByCookie = new Map<number, TrackedConnection>();
 
   addReading(
     { tcp, udp = [], isLate }: SocketLists,
@@ -41,9 +41,9 @@ export class FlowTracker {
   ): Pick<PodSockets, 'listening' | 'flows' | 'isTruncated'> {
     const listeners = tcp.filter(({ state }) => state === 'listening');
     const serverPorts = new Set(listeners.map(({ local }) => local.port));
-    const earlier = this.#byCookie;
-    const byPeer = new Map<string, SocketFlow>();
-    this.#byCookie = new Map();
+    const earlier = this.#connectionsByCookie;
+    const flowsByPeer = new Map<string, SocketFlow>();
+    this.#connectionsByCookie = new Map();
     for (const socket of tcp) {
       if (!isExternalConnection(socket, serverPorts)) continue;
       const previousConnection = earlier.get(socket.cookie);
@@ -52,11 +52,11 @@ export class FlowTracker {
       const periodMs = isLate && previousConnection === undefined ? 0 : sampleTime.periodMs;
       const flow = flowOf(socket, { direction, previousConnection, periodMs, timeMs: sampleTime.timeMs });
       const key = `${direction} ${flow.peerAddress} ${flow.port}`;
-      this.#byCookie.set(socket.cookie, { socket, flow });
-      byPeer.set(key, mergeFlows(flow, byPeer.get(key)));
+      this.#connectionsByCookie.set(socket.cookie, { socket, flow });
+      flowsByPeer.set(key, mergeFlows(flow, flowsByPeer.get(key)));
     }
     const listening = [...listeningOf('TCP', listeners), ...listeningOf('UDP', udp)];
-    const flows = [...byPeer.values()].sort((a, b) => b.stalled - a.stalled);
+    const flows = [...flowsByPeer.values()].sort((a, b) => b.stalled - a.stalled);
     return {
       listening: listening.slice(0, entriesMax),
       flows: flows.slice(0, entriesMax),

@@ -32,15 +32,15 @@ export class SharedNetwork {
       sockets.some((socket) => this.#previousCookies.has(socket.cookie) && isNew(socket));
     this.#previousCookies = new Set(sockets.map(({ cookie }) => cookie));
     if (needsSearch) await this.#search(pods);
-    const byPod = new Map<string, { tcp: KernelSocket[]; udp: KernelSocket[] | undefined }>();
+    const socketsByPod = new Map<string, { tcp: KernelSocket[]; udp: KernelSocket[] | undefined }>();
     for (const { sandbox } of pods) {
-      if (!this.#unreadable.has(sandbox.id)) byPod.set(sandbox.id, { tcp: [], udp: nodeSockets.udp && [] });
+      if (!this.#unreadable.has(sandbox.id)) socketsByPod.set(sandbox.id, { tcp: [], udp: nodeSockets.udp && [] });
     }
     for (const protocol of ['tcp', 'udp'] as const) {
       for (const socket of nodeSockets[protocol] ?? [])
-        byPod.get(this.#sandboxByInode.get(socket.inode) ?? '')?.[protocol]?.push(socket);
+        socketsByPod.get(this.#sandboxByInode.get(socket.inode) ?? '')?.[protocol]?.push(socket);
     }
-    return byPod;
+    return socketsByPod;
   }
 
   async #search(pods: readonly SharedNetworkPod[]): Promise<void> {

@@ -58,13 +58,13 @@ export class SocketSampler {
     const sources = (await runtime.ListSocketSources?.()) ?? [];
     const timeMs = Math.round(telemetry.tracer.nowMs());
     const sampleTime = { timeMs, periodMs: Math.max(0, timeMs - (this.#previousMs ?? timeMs)) };
-    const byPod = await this.#readPods(sources);
+    const socketsByPod = await this.#readPods(sources);
     const earlier = this.#trackers;
     this.#trackers = new Map();
     this.#previousMs = timeMs;
     const pods = sources.flatMap(({ sandbox }): PodSockets | [] => {
       const { id, uid, namespace, name, ip, additionalIps = [], hostNetwork } = sandbox;
-      const socketLists = byPod.get(id);
+      const socketLists = socketsByPod.get(id);
       if (socketLists === undefined) return [];
       const tracker = earlier.get(id) ?? new FlowTracker();
       this.#trackers.set(id, tracker);
@@ -102,7 +102,7 @@ export class SocketSampler {
   async #readPods(sources: readonly SocketSource[]): Promise<Map<string, SocketLists>> {
     if (sources.length === 0) this.#table.close();
     const sharedNetworkPods = sources.filter((source) => 'leaders' in source);
-    const byPod =
+    const socketsByPod =
       sharedNetworkPods.length === 0
         ? new Map<string, SocketLists>()
         : await this.#sharedNetwork.split(await this.#nodeReader.read({ scan: true }), sharedNetworkPods);
@@ -117,11 +117,11 @@ export class SocketSampler {
     this.#readers = new Map(namespaces.map(({ path, reader }) => [path, reader]));
     const readResults = await Promise.allSettled(
       namespaces.map(async ({ id, reader }, index) =>
-        byPod.set(id, await reader.read({ scan: index < scansPerSample })),
+        socketsByPod.set(id, await reader.read({ scan: index < scansPerSample })),
       ),
     );
     const failure = readResults.find((read) => read.status === 'rejected');
-    if (failure !== undefined && byPod.size === 0) throw failure.reason;
-    return byPod;
+    if (failure !== undefined && socketsByPod.size === 0) throw failure.reason;
+    return socketsByPod;
   }
 }

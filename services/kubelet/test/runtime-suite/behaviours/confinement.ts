@@ -63,14 +63,14 @@ export const confinement: readonly Behaviour[] = [
           ...neverRestart,
           containers: [scriptContainer(inspection, withSeccomp(type, addedCapabilities))],
         }).output();
-      const [filtered, admin, unconfined] = await Promise.all([
+      const [filtered, adminOutput, unconfined] = await Promise.all([
         runCheckScript('filtered', 'RuntimeDefault', []),
         runCheckScript('admin', 'RuntimeDefault', ['SYS_ADMIN']),
         runCheckScript('free', 'Unconfined', ['SYS_ADMIN']),
       ]);
       assert.match(filtered, /Seccomp:\s+2/);
       assert.doesNotMatch(filtered, /unshared/);
-      assert.match(admin, /Seccomp:\s+2[\s\S]*unshared/);
+      assert.match(adminOutput, /Seccomp:\s+2[\s\S]*unshared/);
       const execPod = createPod(node, 'served', {
         containers: [scriptContainer('exec sleep 300', withSeccomp('RuntimeDefault', []))],
       });

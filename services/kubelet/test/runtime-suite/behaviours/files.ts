@@ -28,16 +28,16 @@ export const fileBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const createGreetingPod = (name: string, overrides: object) =>
         createPod(node, name, { ...neverRestart, containers: [{ name: 'main', image: 'greeting', ...overrides }] });
-      const args = createGreetingPod('args', {
+      const argsPod = createGreetingPod('args', {
         args: ['a b', '$(X)', '$$(X)'],
         env: [{ name: 'X', value: 'one' }],
       });
-      const command = createGreetingPod('command', {
+      const commandPod = createGreetingPod('command', {
         command: ['sh', '-c', 'echo "$GREETING" $0'],
         args: ['zero'],
       });
-      assert.equal(await args.output(), 'image: hello a b one $(X)\n');
-      assert.equal(await command.output(), 'hello zero\n');
+      assert.equal(await argsPod.output(), 'image: hello a b one $(X)\n');
+      assert.equal(await commandPod.output(), 'hello zero\n');
     },
   },
   {
@@ -270,11 +270,11 @@ export const fileBehaviours: readonly Behaviour[] = [
       assert.equal(await linesOfStream('out'), 'out 1,out 2,out 3');
       assert.equal(await linesOfStream('err'), 'err 1,err 2,err 3');
       assert.match(await pod.output(), /last/);
-      const again = createPod(node, 'logs-again', {
+      const reopeningPod = createPod(node, 'logs-again', {
         ...neverRestart,
         containers: [scriptContainer('echo one; echo two >/dev/stdout; echo three >>/dev/stdout; printf four')],
       });
-      assert.equal(await again.output(), 'one\ntwo\nthree\nfour');
+      assert.equal(await reopeningPod.output(), 'one\ntwo\nthree\nfour');
     },
   },
   {

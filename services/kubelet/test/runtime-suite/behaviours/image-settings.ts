@@ -156,13 +156,13 @@ export const imageSettings: readonly Behaviour[] = [
       const odd = createAppPod(node, 'odd-path', { name: 'main', command: ['/opt/k=v/run', 'echo', 'x'] });
       const plain = createAppPod(node, 'no-interpreter', { name: 'main', command: ['/opt/no-interpreter'] });
       const folder = createAppPod(node, 'folder-command', { name: 'main', command: ['/opt'] });
-      const absent = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
+      const missingPathPod = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
       assert.equal(await odd.output(), 'script echo x\n');
       assert.match(await plain.output(), /exec format error/i);
       assert.ok([1, 255].includes((await plain.terminated()).exitCode), 'runc has 255 from version 1.2 on');
       assert.match((await folder.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
       assert.match(
-        (await absent.terminated()).message ?? '',
+        (await missingPathPod.terminated()).message ?? '',
         /stat \/opt\/absent: no such file or directory/,
       );
     },

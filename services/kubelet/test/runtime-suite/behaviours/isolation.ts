@@ -138,10 +138,10 @@ export const isolation: readonly Behaviour[] = [
         ...neverRestart,
         containers: [scriptContainer('ls /sys/class/net; ip -4 -o addr show eth0')],
       });
-      const bits = node.runtimeName === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
+      const prefixLength = node.runtimeName === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
       assert.equal(
         (await pod.output()).replace(/ +/g, ' ').split(' brd')[0]?.split(' scope')[0],
-        `eth0\nlo\n2: eth0 inet ${pod.pod?.status?.podIP}/${bits}`,
+        `eth0\nlo\n2: eth0 inet ${pod.pod?.status?.podIP}/${prefixLength}`,
       );
     },
   },
@@ -328,21 +328,21 @@ export const isolation: readonly Behaviour[] = [
     not: { process: kubeletUserReason },
     run: async (node) => {
       const text = 'grep -E "CapBnd|NoNewPrivs" /proc/self/status';
-      const capabilities = (add: string[], drop: string[]) => ({
+      const withCapabilities = (add: string[], drop: string[]) => ({
         securityContext: { capabilities: { add, drop }, allowPrivilegeEscalation: false },
       });
       const defaults = createPod(node, 'caps-usual', { ...neverRestart, containers: [scriptContainer(text)] });
       const none = createPod(node, 'caps-none', {
         ...neverRestart,
-        containers: [scriptContainer(text, capabilities([], ['ALL']))],
+        containers: [scriptContainer(text, withCapabilities([], ['ALL']))],
       });
       const withOneCapability = createPod(node, 'caps-one', {
         ...neverRestart,
-        containers: [scriptContainer(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
+        containers: [scriptContainer(text, withCapabilities(['NET_BIND_SERVICE'], ['ALL']))],
       });
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
-      const bits = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
-      assert.match(await defaults.output(), new RegExp(`CapBnd:\\t00000000${bits}\\nNoNewPrivs:\\t0`));
+      const defaultMask = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
+      assert.match(await defaults.output(), new RegExp(`CapBnd:\\t00000000${defaultMask}\\nNoNewPrivs:\\t0`));
       assert.match(await none.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
       assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
     },

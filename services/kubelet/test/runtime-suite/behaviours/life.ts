@@ -39,15 +39,15 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'exit codes determine the status and the phase',
     run: async (node) => {
-      const codes = [0, 3, 255];
+      const exitCodes = [0, 3, 255];
       // containerd records the start time late, so without the sleep a container could finish before its
       // start.
-      const pods = codes.map((code) =>
+      const pods = exitCodes.map((code) =>
         createTestPod(node, `exits-${code}`, { ...neverRestart, containers: [scriptContainer(`sleep 0.5; exit ${code}`)] }),
       );
       for (const [index, pod] of pods.entries()) {
         const { exitCode, reason, startedAt, finishedAt } = await pod.terminated();
-        assert.equal(exitCode, codes[index]);
+        assert.equal(exitCode, exitCodes[index]);
         assert.equal(reason, exitCode === 0 ? 'Completed' : 'Error');
         assert.ok(startedAt !== undefined && finishedAt !== undefined && startedAt <= finishedAt);
         await pod.until('over', () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'));
@@ -269,13 +269,13 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
   {
     name: 'termination messages: from the file, or with FallbackToLogsOnError from the end of the log',
     run: async (node) => {
-      const createPod = (name: string, text: string, overrides = {}) =>
+      const createScriptPod = (name: string, text: string, overrides = {}) =>
         createTestPod(node, name, { ...neverRestart, containers: [scriptContainer(text, overrides)] });
-      const defaultPathPod = createPod('message', 'echo why >/dev/termination-log; exit 1');
-      const customPathPod = createPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
+      const defaultPathPod = createScriptPod('message', 'echo why >/dev/termination-log; exit 1');
+      const customPathPod = createScriptPod('message-elsewhere', 'echo there >/tmp/said; exit 0', {
         terminationMessagePath: '/tmp/said',
       });
-      const log = createPod('message-log', 'echo the log; exit 1', {
+      const log = createScriptPod('message-log', 'echo the log; exit 1', {
         terminationMessagePolicy: 'FallbackToLogsOnError',
       });
       assert.equal((await defaultPathPod.terminated()).message, 'why\n');

@@ -77,17 +77,17 @@ export const limits: readonly Behaviour[] = [
         terminationGracePeriodSeconds: 0,
       });
       await pod.untilReady();
-      const cpuUsedNs = async () =>
+      const readCpuUsageNs = async () =>
         (await node.kubelet.runtime.ListContainerStats()).find(
           ({ podSandboxId }) => podSandboxId === 'uid-cpu',
         )?.cpuNanoSeconds ?? 0;
-      const [startedAtMs, startCpuNs] = [world.clock.monotonicMs(), await cpuUsedNs()];
+      const [startedAtMs, startCpuNs] = [world.clock.monotonicMs(), await readCpuUsageNs()];
       await world.timers.sleep(1_500);
       const tookMs = world.clock.monotonicMs() - startedAtMs;
       // A limit of 50m allows 5 ms of CPU time per 100 ms. The margin covers container startup.
       assert.ok(
-        ((await cpuUsedNs()) - startCpuNs) / 1e6 < tookMs * 0.15 + 20,
-        `${((await cpuUsedNs()) - startCpuNs) / 1e6} of ${tookMs} ms`,
+        ((await readCpuUsageNs()) - startCpuNs) / 1e6 < tookMs * 0.15 + 20,
+        `${((await readCpuUsageNs()) - startCpuNs) / 1e6} of ${tookMs} ms`,
       );
       if (node.runtimeName === 'namespace') {
         const metricValue = await scrapeCadvisor(node, 'cpu');

@@ -5,7 +5,7 @@ import { linesOf } from '../../system/pipe.js';
 import { inputOf, pathOf, readFile } from '../../system/task.js';
 import { type Jump, Machine } from './machine.js';
 import { parseAwk } from './parse.js';
-import { checkName } from './source.js';
+import { requireSupportedName } from './source.js';
 import type { Rule } from './syntax.js';
 import { inputValue, unescapeString } from './values.js';
 
@@ -44,7 +44,7 @@ function applyOptions({ memory }: Machine, options: Options): void {
   for (const assignment of options.all('v')) {
     const [, name, value = ''] = assignmentSyntax.exec(assignment) ?? [];
     if (name === undefined) throw new ProgramError(`-v requires NAME=VALUE, not '${assignment}'`, 2);
-    checkName(name);
+    requireSupportedName(name);
     memory.variable(name).set(inputValue(unescapeString(value)));
   }
 }

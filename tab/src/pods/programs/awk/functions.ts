@@ -115,14 +115,14 @@ export function substitute(
 ): { text: string; count: number } {
   if (replacement.includes('\\\\'))
     throw new UnsupportedError('two backslashes in the replacement of sub() or gsub()');
-  const [leadingPart = '', ...afterMatches] = replacement
+  const [leadingPart = '', ...partsAfterAmpersand] = replacement
     .split(/(?<!\\)&/)
     .map((part) => part.replaceAll('\\&', '&'));
   let count = 0;
   const result = replaceMatches(regex, text, ([match = ''], position) => {
     if (position > 0 && !isGlobal) return match;
     count += 1;
-    return afterMatches.reduce((output, part) => checkLength(output + match + part), leadingPart);
+    return partsAfterAmpersand.reduce((output, part) => checkLength(output + match + part), leadingPart);
   });
   return { text: result, count };
 }

@@ -108,7 +108,7 @@ export class Machine {
         return expression.operator === '-' ? -toNumber(operand) : toNumber(operand);
       }
       case 'binary':
-        return this.#binary(expression);
+        return this.#evaluateBinary(expression);
       case 'in':
         return Number(this.memory.array(expression.array).has(this.#join(expression.subscripts, 'SUBSEP')));
       case 'conditional':
@@ -132,7 +132,7 @@ export class Machine {
     }
   }
 
-  #binary({ operator, left, right }: ExpressionOf<'binary'>): Value {
+  #evaluateBinary({ operator, left, right }: ExpressionOf<'binary'>): Value {
     if (operator === '&&') return Number(this.holds(left) && this.holds(right));
     if (operator === '||') return Number(this.holds(left) || this.holds(right));
     if (!operator.endsWith('~')) return applyOperator(operator, this.#evaluate(left), this.#evaluate(right));

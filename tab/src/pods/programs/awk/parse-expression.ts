@@ -12,7 +12,7 @@ import { compileRegex, unescapeString } from './values.js';
 
 const regexLiteral = /\/(\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]\\\n])*\]|[^/\\\n[])*\//y;
 
-const bareAssignment = (place: string) => new UnsupportedError(`an assignment ${place} without parentheses`);
+const bareAssignmentError = (place: string) => new UnsupportedError(`an assignment ${place} without parentheses`);
 
 /**
  * A recursive-descent parser for awk expressions. Each method parses one level of precedence, from the lowest
@@ -34,9 +34,9 @@ export class ExpressionParser {
   }
 
   /** Reads a list up to and including its closing bracket. */
-  enclosed(closing: RegExp): Expression[] {
+  enclosed(closingBracket: RegExp): Expression[] {
     const items = this.#parseList({ isPrinting: false });
-    this.#source.expect(closing);
+    this.#source.expect(closingBracket);
     return items;
   }
 
@@ -70,7 +70,7 @@ export class ExpressionParser {
   }
 
   #membership(): Expression {
-    const left = this.#leftAssociative(/!?~/y, () => this.#comparison());
+    const left = this.#leftAssociative(/!?~/y, () => this.#parseComparison());
     if (left.kind === 'binary' && left.operator.endsWith('~') && left.right.kind === 'constant') {
       // Reports an unsupported expression before the program runs.
       compileRegex(String(left.right.value));
@@ -83,19 +83,19 @@ export class ExpressionParser {
     };
   }
 
-  #comparison(): Expression {
-    const left = this.#concatenation();
+  #parseComparison(): Expression {
+    const left = this.#parseConcatenation();
     const operator = this.#source.token(this.#isPrinting ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
-    return operator === undefined ? left : { kind: 'binary', operator, left, right: this.#concatenation() };
+    return operator === undefined ? left : { kind: 'binary', operator, left, right: this.#parseConcatenation() };
   }
 
-  #concatenation(): Expression {
+  #parseConcatenation(): Expression {
     const product = () => this.#leftAssociative(/[*/%](?![=*])/y, () => this.#unary());
     const sum = () => this.#leftAssociative(/\+(?![=+])|-(?![=-])/y, product);
     let left = sum();
     while (this.#source.has(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
       const right = sum();
-      if (right.kind === 'assignment') throw bareAssignment('in a concatenation');
+      if (right.kind === 'assignment') throw bareAssignmentError('in a concatenation');
       left = { kind: 'binary', operator: '', left, right };
     }
     return left;
@@ -115,7 +115,7 @@ export class ExpressionParser {
     const operator = source.token(/!|\+(?!\+)|-(?!-)/y);
     if (operator !== undefined) {
       const operand = source.nested(() => this.#unary());
-      if (operand.kind === 'assignment') throw bareAssignment(`after a unary ${operator}`);
+      if (operand.kind === 'assignment') throw bareAssignmentError(`after a unary ${operator}`);
       return { kind: 'unary', operator, operand };
     }
     const left = this.#update();

@@ -38,7 +38,7 @@ class Parser {
       const phase = source.token(/(BEGIN|END)\b/y);
       this.#isInRule = phase === undefined;
       if (phase === undefined) rules.push(this.#rule());
-      else (phase === 'BEGIN' ? begin : end).push(this.#block());
+      else (phase === 'BEGIN' ? begin : end).push(this.#parseBlock());
       source.token(/;/y);
     }
     return { begin, rules, end };
@@ -48,12 +48,12 @@ class Parser {
     const source = this.#source;
     const pattern = source.has(/(?=\{)/y) ? undefined : this.#expressions.expression();
     const endPattern = source.has(/,\s*/y) ? this.#expressions.expression() : undefined;
-    if (source.has(/(?=\{)/y)) return { pattern, endPattern, action: this.#block() };
+    if (source.has(/(?=\{)/y)) return { pattern, endPattern, action: this.#parseBlock() };
     source.expect(/(?=$|[;\n])/y);
     return { pattern, endPattern, action: printRecord };
   }
 
-  #block(): Statement {
+  #parseBlock(): Statement {
     const source = this.#source;
     const statements: Statement[] = [];
     source.expect(/\{/y);
@@ -67,11 +67,11 @@ class Parser {
     return source.nested(() => {
       source.skipNewlines();
       if (source.has(/;/y)) return emptyStatement;
-      if (source.has(/(?=\{)/y)) return this.#block();
+      if (source.has(/(?=\{)/y)) return this.#parseBlock();
       if (source.has(/if\b/y)) return this.#if();
       if (source.has(/for\b/y)) return this.#for();
       if (source.has(/while\b/y)) {
-        return { kind: 'while', condition: this.#condition(), body: this.#loopBody(), step: emptyStatement };
+        return { kind: 'while', condition: this.#parseCondition(), body: this.#loopBody(), step: emptyStatement };
       }
       const statement = this.#simpleStatement();
       source.expect(/;|(?=[}\n])/y);
@@ -116,7 +116,7 @@ class Parser {
     }
   }
 
-  #condition(): Expression {
+  #parseCondition(): Expression {
     this.#source.expect(/\(/y);
     const condition = this.#expressions.expression();
     this.#source.expect(/\)/y);
@@ -125,7 +125,7 @@ class Parser {
 
   #if(): Statement {
     const source = this.#source;
-    const condition = this.#condition();
+    const condition = this.#parseCondition();
     const body = this.#statement();
     source.skipNewlines();
     return {
@@ -146,15 +146,15 @@ class Parser {
       source.expect(/\)/y);
       return { kind: 'forIn', variable, array, body: this.#loopBody() };
     }
-    const clause = (closing: RegExp): Expression => {
-      if (source.has(closing)) return { kind: 'constant', value: 1 };
+    const parseClause = (terminator: RegExp): Expression => {
+      if (source.has(terminator)) return { kind: 'constant', value: 1 };
       const expression = this.#expressions.expression();
-      source.expect(closing);
+      source.expect(terminator);
       return expression;
     };
-    const initializer: Statement = { kind: 'expression', expression: clause(/;/y) };
-    const condition = clause(/;/y);
-    const step: Statement = { kind: 'expression', expression: clause(/\)/y) };
+    const initializer: Statement = { kind: 'expression', expression: parseClause(/;/y) };
+    const condition = parseClause(/;/y);
+    const step: Statement = { kind: 'expression', expression: parseClause(/\)/y) };
     return { kind: 'block', statements: [initializer, { kind: 'while', condition, body: this.#loopBody(), step }] };
   }
 

@@ -12,7 +12,7 @@ const unsupportedNames: readonly (readonly [names: RegExp, kind: string])[] = [
 ];
 
 /** Throws UnsupportedError if the name is an awk built-in that this interpreter lacks. */
-export function checkName(name: string): void {
+export function requireSupportedName(name: string): void {
   const unsupportedEntry = unsupportedNames.find(([names]) => names.test(name));
   if (unsupportedEntry !== undefined) throw new UnsupportedError(`the ${unsupportedEntry[1]} ${name}`);
 }
@@ -45,7 +45,7 @@ export class Source extends Scanner {
   /** Reads the name of a variable or an array. */
   readName(): string {
     const name = this.expect(/[A-Za-z_]\w*/y);
-    checkName(name);
+    requireSupportedName(name);
     if (!keywords.test(name) && !isFunctionName(name)) return name;
     this.position -= name.length;
     throw this.unexpected();

@@ -41,29 +41,29 @@ interface CertificateFields {
 
 export function keyPem({ fields }: RsaKey): string {
   const privateKey = der('octets', sequence(...fields.map(integer)));
-  return pem('PRIVATE KEY', sequence(integer(0n), algorithm(oids.rsa), privateKey));
+  return pem('PRIVATE KEY', sequence(integer(0n), encodeAlgorithm(oids.rsa), privateKey));
 }
 
-export function certificatePem(key: RsaKey, { subject, hosts, validity }: CertificateFields): string {
-  const name = sequence(...subject.split('/').filter(Boolean).map(attribute));
+export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: CertificateFields): string {
+  const name = sequence(...subject.split('/').filter(Boolean).map(encodeAttribute));
   const hostNames = hosts.map((host) => der('dnsName', hexOf(host))).join('');
-  const alternatives = hostNames && extension(oids.alternativeNames, hostNames);
+  const altNamesExtension = hostNames && extension(oids.alternativeNames, hostNames);
   const content = sequence(
     der('version', integer(2n)),
     integer(BigInt.asUintN(64, key.modulus)),
-    algorithm(oids.rsaWithSha256),
+    encodeAlgorithm(oids.rsaWithSha256),
     name,
     sequence(...validity.map(encodeTime)),
     name,
-    sequence(algorithm(oids.rsa), bits(sequence(integer(key.modulus), integer(publicExponent)))),
-    der('extensions', sequence(extension(oids.basicConstraints, trueValue), alternatives)),
+    sequence(encodeAlgorithm(oids.rsa), derBitString(sequence(integer(key.modulus), integer(publicExponent)))),
+    der('extensions', sequence(extension(oids.basicConstraints, trueValue), altNamesExtension)),
   );
   const digest = createHash('sha256').update(Buffer.from(content, 'hex')).digest('hex');
-  const signature = sign(key, sequence(algorithm(oids.sha256), der('octets', digest)));
-  return pem('CERTIFICATE', sequence(content, algorithm(oids.rsaWithSha256), bits(signature)));
+  const signature = sign(key, sequence(encodeAlgorithm(oids.sha256), der('octets', digest)));
+  return pem('CERTIFICATE', sequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)));
 }
 
-function attribute(text: string): string {
+function encodeAttribute(text: string): string {
   const [name = '', value] = text.split(/=(.*)/);
   const oid = attributeOids.get(name);
   if (oid === undefined || !value)
@@ -77,11 +77,11 @@ function encodeTime(date: Date): string {
 }
 
 function der(tag: keyof typeof tags, content: string): string {
-  const length = bytesOf(content.length / 2);
-  return `${tags[tag]}${content.length / 2 < 128 ? '' : bytesOf(128 + length.length / 2)}${length}${content}`;
+  const length = hexBytesOf(content.length / 2);
+  return `${tags[tag]}${content.length / 2 < 128 ? '' : hexBytesOf(128 + length.length / 2)}${length}${content}`;
 }
 
-function bytesOf(value: number | bigint): string {
+function hexBytesOf(value: number | bigint): string {
   const digits = value.toString(16);
   return digits.length % 2 === 0 ? digits : `0${digits}`;
 }
@@ -95,7 +95,7 @@ function pem(type: string, value: string): string {
 
 const hexOf = (text: string) => Buffer.from(text).toString('hex');
 const sequence = (...values: string[]) => der('sequence', values.join(''));
-const integer = (value: bigint) => der('integer', bytesOf(value).replace(/^[89a-f]/, '00$&'));
-const bits = (value: string) => der('bits', `00${value}`);
-const algorithm = (oid: string) => sequence(der('oid', oid), nullValue);
+const integer = (value: bigint) => der('integer', hexBytesOf(value).replace(/^[89a-f]/, '00$&'));
+const derBitString = (value: string) => der('bits', `00${value}`);
+const encodeAlgorithm = (oid: string) => sequence(der('oid', oid), nullValue);
 const extension = (oid: string, items: string) => sequence(der('oid', oid), der('octets', sequence(items)));

@@ -5,7 +5,7 @@ import type { Program } from '../../system/contract.js';
 import { ProgramError } from '../../system/errors.js';
 import { Options, parseNumber } from '../../system/options.js';
 import { pathOf, printLines } from '../../system/task.js';
-import { certificatePem, keyPem } from './certificate.js';
+import { createCertificatePem, keyPem } from './certificate.js';
 import { generateKey } from './rsa.js';
 
 const countMax = 100_000;
@@ -33,13 +33,13 @@ const selfSign: Program = (task, args) => {
   const options = new Options(args, 'x509 new nodes|noenc sha256 days= newkey= keyout= out= subj= addext=');
   const { world, files } = task.system;
   const subject = options.text('subj');
-  const [, bits] = /^rsa:(2048|3072|4096)$/.exec(options.text('newkey') ?? 'rsa:2048') ?? [];
-  if (!options.has('nodes') || !subject || bits === undefined) throw new ProgramError(usage);
+  const [, keyBits] = /^rsa:(2048|3072|4096)$/.exec(options.text('newkey') ?? 'rsa:2048') ?? [];
+  if (!options.has('nodes') || !subject || keyBits === undefined) throw new ProgramError(usage);
   const hosts = options.all('addext').flatMap(parseAltNames);
   const nowMs = world.clock.nowMs();
   const notAfter = new Date(nowMs + parseCount(options.text('days') ?? '30') * 86_400_000);
-  const key = generateKey(world.random, Number(bits));
-  const certificate = certificatePem(key, { subject, hosts, validity: [new Date(nowMs), notAfter] });
+  const key = generateKey(world.random, Number(keyBits));
+  const certificate = createCertificatePem(key, { subject, hosts, validity: [new Date(nowMs), notAfter] });
   const [keyFile = 'privkey.pem', certificateFile] = [options.text('keyout'), options.text('out')];
   files.write(pathOf(task, keyFile), keyPem(key));
   if (certificateFile === undefined) task.stdout(certificate);

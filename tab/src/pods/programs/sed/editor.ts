@@ -26,7 +26,7 @@ export class Editor {
   readonly #openRanges = new Map<Command, number>();
   /** A range that starts at a line number opens only once. */
   readonly #startedRanges = new Set<Command>();
-  readonly #appended: string[] = [];
+  readonly #appendQueue: string[] = [];
   #lookahead: IteratorResult<Line> | undefined;
   #patternSpace: Line = { text: '', hasNewline: true };
   #lineNumber = 0;
@@ -83,7 +83,7 @@ export class Editor {
         return this.#runCommands(action.commands);
       case 'n':
       case 'N':
-        return this.#advance(action.kind);
+        return this.#loadNextLine(action.kind);
       case 'q':
         return 'quit';
       case 'd':
@@ -105,13 +105,13 @@ export class Editor {
         this.#printText(action.text);
         break;
       case 'a':
-        this.#appended.push(action.text);
+        this.#appendQueue.push(action.text);
         break;
     }
     return 'proceed';
   }
 
-  async #advance(kind: 'n' | 'N'): Promise<Outcome> {
+  async #loadNextLine(kind: 'n' | 'N'): Promise<Outcome> {
     const line = (await this.#isLastLine()) ? undefined : await this.#readLine();
     if (line === undefined) return 'end';
     if (kind === 'n') this.#autoprint();
@@ -196,7 +196,7 @@ export class Editor {
   }
 
   #flushAppended(): void {
-    for (const text of this.#appended.splice(0)) this.#printText(text);
+    for (const text of this.#appendQueue.splice(0)) this.#printText(text);
   }
 
   #printText(text: string): void {

@@ -16,7 +16,7 @@ const bracketExpression = /\[\^?\]?(\[:\w+:\]|[^\]\n])*\]/y;
  */
 export function parseSed(script: string, { isExtended }: { readonly isExtended: boolean }): Command[] {
   if (/^#n(\n|$)/.test(script)) throw new UnsupportedError('#n on the first line; use -n');
-  return new Parser(script, isExtended).commands(0);
+  return new Parser(script, isExtended).parseCommands(0);
 }
 
 class Parser {
@@ -29,7 +29,7 @@ class Parser {
   }
 
   /** Reads to the end of the script, or of the current block. */
-  commands(depth: number): Command[] {
+  parseCommands(depth: number): Command[] {
     if (depth > depthMax) throw new ProgramError(`blocks may be nested at most ${depthMax} deep`);
     const scanner = this.#scanner;
     const commands: Command[] = [];
@@ -37,26 +37,26 @@ class Parser {
       scanner.accept(/([\s;]|#.*)*/y);
       if (scanner.isAtEnd && depth > 0) throw new ProgramError("unmatched '{'");
       if (scanner.isAtEnd || (depth > 0 && scanner.accept(/\}/y))) return commands;
-      commands.push(this.#command(depth));
+      commands.push(this.#parseCommand(depth));
     }
   }
 
-  #command(depth: number): Command {
+  #parseCommand(depth: number): Command {
     const scanner = this.#scanner;
-    const startAddress = this.#address();
+    const startAddress = this.#parseAddress();
     const endAddress = startAddress !== undefined && scanner.accept(/[ \t]*,[ \t]*/y) ? this.#endAddress() : undefined;
     if (startAddress?.kind === 'line' && startAddress.number === 0 && endAddress?.kind !== 'match') {
       throw new ProgramError('invalid usage of line address 0');
     }
     const isNegated = scanner.accept(/[ \t]*!/y);
     scanner.accept(/[ \t]*/y);
-    const action = this.#action(depth);
+    const action = this.#parseAction(depth);
     if (action.kind === 'q' && endAddress !== undefined) throw new ProgramError('q accepts only one address');
     if (!scanner.accept(/[ \t]*(?=$|[;\n}#])/y)) throw new ProgramError('extra characters after command');
     return { startAddress, endAddress, isNegated, action };
   }
 
-  #address(): Address | undefined {
+  #parseAddress(): Address | undefined {
     const scanner = this.#scanner;
     if (scanner.sees(/\d* *~/y)) throw new UnsupportedError('addresses with ~');
     if (scanner.sees(/\\/y)) throw new UnsupportedError('addresses with a custom delimiter, \\%REGEX%');
@@ -73,12 +73,12 @@ class Parser {
   #endAddress(): EndAddress {
     const offset = this.#scanner.take(/\+[ \t]*\d*/y);
     if (offset !== undefined) return { kind: 'offset', count: Number(offset.slice(1)) };
-    const address = this.#address();
+    const address = this.#parseAddress();
     if (address === undefined) throw new ProgramError("unexpected ','");
     return address;
   }
 
-  #action(depth: number): Action {
+  #parseAction(depth: number): Action {
     const letter = this.#scanner.next();
     switch (letter) {
       case undefined:
@@ -86,7 +86,7 @@ class Parser {
       case '#':
         throw new UnsupportedError('a comment after an address');
       case '{':
-        return { kind: 'block', commands: this.commands(depth + 1) };
+        return { kind: 'block', commands: this.parseCommands(depth + 1) };
       case 's':
         return this.#substitution();
       case 'a':

@@ -64,8 +64,8 @@ const unalias: Builtin = (_task, args, { state }) => {
 
 /** Returns what `type` and `command -v` print about a name. */
 function describe(task: Task, state: ShellState, name: string): { long: string; short: string } | undefined {
-  const aliased = state.aliases.get(name);
-  if (aliased !== undefined) return { long: `an alias for ${aliased}`, short: `alias ${name}='${aliased}'` };
+  const aliasText = state.aliases.get(name);
+  if (aliasText !== undefined) return { long: `an alias for ${aliasText}`, short: `alias ${name}='${aliasText}'` };
   if (state.functions.has(name)) return { long: 'a shell function', short: name };
   if (builtins.has(name) || builtinPrograms.includes(name)) return { long: 'a shell builtin', short: name };
   if (findProgram(task, name) === undefined) return undefined;

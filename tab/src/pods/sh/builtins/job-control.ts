@@ -2,7 +2,7 @@
 
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { containerOf, fork, notFoundCode, onAbort, printLines, runProgram } from '../../system/task.js';
+import { requireContainer, fork, notFoundCode, onAbort, printLines, runProgram } from '../../system/task.js';
 import type { Builtin } from './contract.js';
 
 const jobs: Builtin = (task, args, { state }) => {
@@ -17,8 +17,8 @@ const wait: Builtin = (task, args, { state }) => {
   const { positionals } = new Options(args, '');
   return fork(task, 'wait', async () => {
     if (positionals.length === 0) return Promise.all(state.jobs.runningJobs.map(({ ended }) => ended)).then(() => 0);
-    const codes = await Promise.all(positionals.map((jobSpec) => state.jobs.exitCode(jobSpec)));
-    return codes.at(-1) ?? notFoundCode;
+    const exitCodes = await Promise.all(positionals.map((jobSpec) => state.jobs.exitCode(jobSpec)));
+    return exitCodes.at(-1) ?? notFoundCode;
   });
 };
 
@@ -63,7 +63,7 @@ const trap: Builtin = (task, [script = '', ...signals], shell) => {
   if (!signals.some((name) => /^((SIG)?TERM|15)$/.test(name)))
     throw new UnsupportedError('trap without TERM');
   if (task.system.container === undefined) throw new UnsupportedError('trap outside of a pod');
-  containerOf(task).onTerminate(() => shell.runTrap(task, script));
+  requireContainer(task).onTerminate(() => shell.runTrap(task, script));
   return 0;
 };
 

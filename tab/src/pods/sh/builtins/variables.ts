@@ -2,7 +2,7 @@
 
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { assign, define, takeOptions } from '../state.js';
+import { assignVariable, define, takeOptions } from '../state.js';
 import type { Builtin } from './contract.js';
 
 /** Returns the variable name in an argument of `export` or `local`. */
@@ -18,7 +18,7 @@ const exportVariables: Builtin = (task, args) => {
   if (args.length === 0) throw new UnsupportedError('export without arguments; use env');
   for (const argument of args) {
     declaredName('export', argument);
-    assign(task, argument);
+    assignVariable(task, argument);
   }
   return 0;
 };
@@ -32,7 +32,7 @@ const local: Builtin = (task, args, { state: { hidden } }) => {
       define(hidden, name, task.env.get(name));
       task.env.delete(name);
     }
-    assign(task, argument);
+    assignVariable(task, argument);
   }
   return 0;
 };

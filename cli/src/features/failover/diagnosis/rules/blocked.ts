@@ -10,25 +10,25 @@ import { stateAt, eventsOf, isHit, isInUse, nameOf, outagesOf, periodsWhere, pod
 
 const pendingMsMin = 10_000;
 
-export function blockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
   const fault = row.result.faults.at(-1);
   if (row.result.name !== 'drain' || !violates(row.result, 'completes')) return [];
   const pod = podsOf(row, workload).find((item) => isHit(fault, item) && !item.changes.at(-1)?.isTerminating);
   const budgets = budgetsOf(row, workload);
   if (pod === undefined || workload.kind === 'DaemonSet') return [];
-  const base = { id: 'budget-blocks-drain', certainty: 'observed', workload } as const;
+  const baseFinding = { id: 'budget-blocks-drain', certainty: 'observed', workload } as const;
   const stayed = `${nameOf(pod)} was not evicted from ${pod.node}.`;
   if (budgets.length > 1) {
     const budgetNames = budgets.map(({ name }) => name).join(', ');
     const evidence = `${stayed} Several PodDisruptionBudgets select it: ${budgetNames}.`;
-    return [{ ...base, evidence, advice: 'Select each pod with only one budget.' }];
+    return [{ ...baseFinding, evidence, advice: 'Select each pod with only one budget.' }];
   }
   return budgets
-    .filter((budget) => budget.disruptionsAllowed === 0 && allowedBy(budget, workload) <= 0)
+    .filter((budget) => budget.disruptionsAllowed === 0 && allowedDisruptions(budget, workload) <= 0)
     .map((budget) => {
       const replica = workload.replicas === 1 ? addReplica(row, workload) : undefined;
       return {
-        ...base,
+        ...baseFinding,
         evidence: `${stayed} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
         advice: `Set maxUnavailable: 1 in the budget. ${replica?.advice ?? ''}`.trim(),
         changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 }), ...(replica?.changes ?? [])],
@@ -36,7 +36,7 @@ export function blockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
     });
 }
 
-function allowedBy(
+function allowedDisruptions(
   { spec: { minAvailable = 0, maxUnavailable } }: BudgetRecord,
   workload: WorkloadRecord,
 ): number {
@@ -49,7 +49,7 @@ export function budgetText({ spec: { minAvailable = 0, maxUnavailable } }: Budge
   return maxUnavailable === undefined ? `minAvailable: ${minAvailable}` : `maxUnavailable: ${maxUnavailable}`;
 }
 
-export function blockedRollout(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Finding[] {
   const fault = row.result.faults.at(-1);
   const pods = podsOf(row, workload);
   const maxUnavailable = workload.strategy?.rollingUpdate?.maxUnavailable ?? 1;
@@ -80,7 +80,7 @@ export function blockedRollout(row: Row, workload: WorkloadRecord): Finding[] {
   ];
 }
 
-export function blockedReplacement(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Finding[] {
   const isDrainBlocked = row.result.name === 'drain' && violates(row.result, 'completes');
   const mayBlockDrain =
     isDrainBlocked &&

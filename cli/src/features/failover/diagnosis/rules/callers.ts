@@ -53,7 +53,7 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
     )
       return [];
     const evidence = `Operations still failed ${humanDuration(period.toMs - (fault?.fromMs ?? row.startMs))} after the fault began, although ${workload.name} had a ready pod.`;
-    const base = { certainty: 'likely', workload, explains } as const;
+    const baseFinding = { certainty: 'likely', workload, explains } as const;
     const callerKeys = servicesOf(row, workload).flatMap(({ callers }) => callers);
     const callers = row.pods.filter((pod) => callerKeys.includes(pod.key) && !pods.includes(pod));
     const logged = [...callers, ...pods].map((pod) => loggedError(pod, period)).find(Boolean) ?? '';
@@ -64,14 +64,14 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
       const quorum =
         availableCount * 2 <= workload.replicas ? ' The remaining replicas were no majority.' : '';
       const advice = 'Check that another replica is promoted automatically, and that callers switch to it.';
-      return [{ ...base, id: 'no-failover', evidence: `${evidence}${quorum}${logged}`, advice }];
+      return [{ ...baseFinding, id: 'no-failover', evidence: `${evidence}${quorum}${logged}`, advice }];
     }
     const advice = `After an error or a timeout, the callers of ${workload.name} must close the connection, resolve the name again and reconnect.`;
-    return [{ ...base, id: 'no-reconnect', evidence: `${evidence}${logged}`, advice }];
+    return [{ ...baseFinding, id: 'no-reconnect', evidence: `${evidence}${logged}`, advice }];
   });
 }
 
-export function apiDependency(row: Row): Finding[] {
+export function detectApiDependency(row: Row): Finding[] {
   return row.result.faults
     .filter((fault) => fault.kind === 'api' && (successRate(row, fault) ?? 0) < 0.9)
     .map((fault) => ({

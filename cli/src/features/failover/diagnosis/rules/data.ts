@@ -46,22 +46,22 @@ export function lostWrites(row: Row): Finding[] {
     (item) => statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isHit(fault, pod)),
   );
   const workload = stores.length === 1 ? stores[0] : undefined;
-  const age = (ms: number): string => `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
-  const timingText = `The lost writes were acknowledged between ${age(oldestMs)} and ${age(newestMs)} the start of ${isTotal || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
-  const base = {
+  const formatOffset = (ms: number): string => `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
+  const timingText = `The lost writes were acknowledged between ${formatOffset(oldestMs)} and ${formatOffset(newestMs)} the start of ${isTotal || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
+  const baseFinding = {
     certainty: 'likely',
     workload,
     symptom: `${lost.length} of ${writes.length} acknowledged writes were lost.`,
     evidence: `${timingText} ${isTotal ? 'No write from before it' : 'Other writes from before it'} survived.`,
   } as const;
   if (isTotal || oldestMs > lagMsMax)
-    return [{ ...base, ...explainLostData(base.evidence, workload, fault, isTotal) }];
+    return [{ ...baseFinding, ...explainLostData(baseFinding.evidence, workload, fault, isTotal) }];
   if (fault.healedMs !== undefined && newestMs < -propagationMs && workload?.replicas !== 1)
     return [
-      { ...base, id: 'split-brain', advice: 'Acknowledge a write only after a majority has stored it.' },
+      { ...baseFinding, id: 'split-brain', advice: 'Acknowledge a write only after a majority has stored it.' },
     ];
   const advice = 'Acknowledge a write only after it is on disk and, with replicas, on another replica.';
-  return [{ ...base, id: 'acknowledged-too-early', advice }];
+  return [{ ...baseFinding, id: 'acknowledged-too-early', advice }];
 }
 
 function explainLostData(
@@ -70,16 +70,16 @@ function explainLostData(
   fault: FaultPeriod,
   isTotal: boolean,
 ): Pick<Finding, 'id' | 'advice' | 'evidence' | 'certainty'> {
-  const base = { certainty: 'likely', evidence } as const;
+  const baseFinding = { certainty: 'likely', evidence } as const;
   const hitCount = fault.pods?.filter((key) => key.includes(`/${workload?.name}-`)).length ?? 1;
   if (workload !== undefined && workload.replicas > hitCount) {
     const advice =
       'Raise the replication factor of the data, and wait for the copies before acknowledging a write.';
-    return { ...base, id: 'data-not-replicated', advice };
+    return { ...baseFinding, id: 'data-not-replicated', advice };
   }
   if (workload === undefined || hasPersistentVolume(workload)) {
     const advice = 'Check that the server saves each write to its persistent volume before acknowledging it.';
-    return { ...base, id: 'data-not-persistent', advice };
+    return { ...baseFinding, id: 'data-not-persistent', advice };
   }
   const [mount] = workload.mounts;
   return {
@@ -90,7 +90,7 @@ function explainLostData(
   };
 }
 
-export function appliedFailedWrites({ result }: Row): Finding[] {
+export function detectAppliedFailedWrites({ result }: Row): Finding[] {
   const count = result.figures?.refusedValues;
   if (!count || !violates(result, 'keeps-data')) return [];
   return [

@@ -9,7 +9,7 @@ import { type Attempt, type Finding, overlaps, type Row, successRate } from '../
  * Returns whether most symptoms are timeouts or stalls. Some error responses are allowed, because under
  * overload a backend's timeout can reach the client as an error.
  */
-function areMostlySlow(symptoms: readonly Attempt[]): boolean {
+function areMostlyTimeouts(symptoms: readonly Attempt[]): boolean {
   return (
     symptoms.filter(({ result }) => result === 'timeout' || result === 'stall').length > 0.6 * symptoms.length
   );
@@ -26,7 +26,7 @@ export function overloadedMachine(row: Row): Finding[] {
       (successRate(row, fault) ?? 0) < 0.6 &&
       (successRate(row, { fromMs: fault.toMs + healthyMs, toMs: result.toMs }) ?? 0) > 0.9,
   );
-  if (overloadReport === undefined || followsFault || !areMostlySlow(symptoms)) return [];
+  if (overloadReport === undefined || followsFault || !areMostlyTimeouts(symptoms)) return [];
   return [
     {
       id: 'overload',
@@ -54,7 +54,7 @@ export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => F
 export function downgradeTimeoutFindings(findings: readonly Finding[]): readonly Finding[] {
   if (!findings.some(({ id }) => id === 'overload')) return findings;
   return findings.map((finding) =>
-    finding.certainty === 'observed' && areMostlySlow(finding.explains ?? [])
+    finding.certainty === 'observed' && areMostlyTimeouts(finding.explains ?? [])
       ? { ...finding, certainty: 'likely' }
       : finding,
   );

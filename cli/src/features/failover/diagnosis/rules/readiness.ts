@@ -7,7 +7,7 @@ import { socketSampleMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import {
   addReadinessProbe,
-  awaitStartup,
+  fixEarlyReadiness,
   specChange,
   containerChange,
   knownRequest,
@@ -135,14 +135,14 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
   const probe = container.readinessProbe;
   return podsOf(row, workload).flatMap((pod) =>
     firstReadyTimes(row, pod).flatMap((readyMs): Finding[] => {
-      const burst = findErrorBurst(row, readyMs);
+      const errorBurst = findErrorBurst(row, readyMs);
       const firstOpenSample = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyMs && listening.includes(port ?? 0),
       );
       const isClosed = firstOpenSample && stateAt(pod.sockets, firstOpenSample.timeMs - 1)?.listening.includes(port ?? 0) === false;
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
       const closedMs = isClosed ? firstOpenSample.timeMs - socketSampleMs - readyMs : 0;
-      const period = { fromMs: readyMs, toMs: burst.at(-1)?.toMs ?? readyMs };
+      const period = { fromMs: readyMs, toMs: errorBurst.at(-1)?.toMs ?? readyMs };
       // Errors that never stop, or that began before the pod became ready, have another cause.
       if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + propagationMs))
         return [];
@@ -156,17 +156,17 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`
         : `The errors came in the ${humanDuration(period.toMs - readyMs)} after ${nameOf(pod)} became ready.${logged}`;
       const certainty = isLate && isInUse(row, workload) ? 'observed' : 'likely';
-      const base = { certainty, workload, explains: burst } as const;
+      const baseFinding = { certainty, workload, explains: errorBurst } as const;
       if (probe === undefined) {
         const evidence = `${observation} Container ${container.name} has no readiness probe.`;
-        return [{ ...base, id: 'no-readiness-probe', evidence, ...addReadinessProbe(row, workload) }];
+        return [{ ...baseFinding, id: 'no-readiness-probe', evidence, ...addReadinessProbe(row, workload) }];
       }
       return [
         {
-          ...base,
+          ...baseFinding,
           id: 'ready-too-early',
           evidence: `${observation} Its readiness probe (${describeProbe(probe)}) had already succeeded.`,
-          ...awaitStartup(row, workload),
+          ...fixEarlyReadiness(row, workload),
         },
       ];
     }),
@@ -175,18 +175,18 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
 
 /** When the pod first became ready after its creation, and after each restart. */
 function firstReadyTimes({ startMs }: Row, { changes }: PodRecord): number[] {
-  const byRun = new Map<string, number>();
+  const readyTimeByRun = new Map<string, number>();
   for (const { timeMs, containers } of changes.filter(({ isReady }) => isReady).reverse())
-    byRun.set(containers.map(({ restarts }) => restarts).join(), timeMs);
-  return [...byRun.values()].filter((timeMs) => timeMs > startMs);
+    readyTimeByRun.set(containers.map(({ restarts }) => restarts).join(), timeMs);
+  return [...readyTimeByRun.values()].filter((timeMs) => timeMs > startMs);
 }
 
 /** Returns the uninterrupted series of errors that follows `startMs`. */
 function findErrorBurst({ symptoms }: Row, startMs: number): Attempt[] {
-  const burst: Attempt[] = [];
+  const errorBurst: Attempt[] = [];
   for (const symptom of symptoms.filter(({ fromMs }) => fromMs >= startMs - 200)) {
-    if (symptom.fromMs > (burst.at(-1)?.toMs ?? startMs) + propagationMs) break;
-    burst.push(symptom);
+    if (symptom.fromMs > (errorBurst.at(-1)?.toMs ?? startMs) + propagationMs) break;
+    errorBurst.push(symptom);
   }
-  return burst;
+  return errorBurst;
 }

@@ -48,7 +48,7 @@ function shutdownsOf(row: Row, workload: WorkloadRecord): Shutdown[] {
   });
 }
 
-export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
   const { container } = serverOf(row, workload);
   return shutdownsOf(row, workload).map((shutdown): Finding => {
     const { pod, deletedMs, exitedMs, delayMs, wasKilled, hasHookFailed } = shutdown;
@@ -61,10 +61,10 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
     const isRejected = ({ fromMs, result }: Attempt): boolean => fromMs >= deletedMs || result === 'refused';
     const lifetime = humanDuration(exitedMs - deletedMs);
     const certainty = isInUse(row, workload) ? 'observed' : 'likely';
-    const base = { certainty, workload, ...delayShutdown(row, workload, hasHookFailed) } as const;
+    const baseFinding = { certainty, workload, ...delayShutdown(row, workload, hasHookFailed) } as const;
     if (wasKilled && interrupted.length > 0) {
       const evidence = `${nameOf(pod)} was stopped with requests in progress when its grace period of ${graceSeconds(workload)} s ended.`;
-      return { ...base, id: 'grace-period-too-short', explains: interrupted, evidence };
+      return { ...baseFinding, id: 'grace-period-too-short', explains: interrupted, evidence };
     }
     const isQuick = exitedMs - deletedMs <= propagationMs;
     if (
@@ -75,7 +75,7 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
       const isRefused = container.readinessProbe && routed.some(({ result }) => result === 'refused');
       const hook = hasHookFailed ? 'Its preStop hook failed.' : 'Its preStop hook did not keep it serving.';
       return {
-        ...base,
+        ...baseFinding,
         id: 'no-shutdown-delay',
         certainty: exitedMs - deletedMs <= statusDelayMs || isRefused ? certainty : 'likely',
         explains: routed,
@@ -86,7 +86,7 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
       ({ result, toMs }) => result === 'error' && toMs <= exitedMs + statusDelayMs,
     );
     return {
-      ...base,
+      ...baseFinding,
       id: 'requests-dropped',
       certainty: explains.some(({ fromMs }) => fromMs < deletedMs) ? certainty : 'likely',
       explains,

@@ -46,9 +46,9 @@ export function withEvent(run: LabRun, event: ScenarioEvent): LabRun {
 
 /** Returns the slides that the lab has reached. */
 export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
-  const between = (firstStep: number, endStep = Number.POSITIVE_INFINITY) =>
+  const stepsBetween = (firstStep: number, endStep = Number.POSITIVE_INFINITY) =>
     [...steps.keys()].filter((step) => step >= firstStep && step < endStep);
-  const slides: LabSlide[] = [{ kind: 'goal', steps: between(0, lessons[0]?.step) }];
+  const slides: LabSlide[] = [{ kind: 'goal', steps: stepsBetween(0, lessons[0]?.step) }];
   for (const [index, reached] of lessons.entries()) {
     slides.push({ kind: 'question', ...reached });
     // Stop at an unanswered question. A reload loses predictions, so a question also counts as answered if
@@ -56,7 +56,7 @@ export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
     if (reached.expected === undefined && !steps.has(reached.step)) break;
     const endStep = lessons[index + 1]?.step;
     const isComplete = endStep !== undefined || result !== undefined;
-    slides.push({ kind: 'outcome', steps: between(reached.step, endStep), isComplete, ...reached });
+    slides.push({ kind: 'outcome', steps: stepsBetween(reached.step, endStep), isComplete, ...reached });
   }
   return slides;
 }

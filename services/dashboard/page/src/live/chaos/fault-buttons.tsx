@@ -60,16 +60,16 @@ export function FaultButtons(props: {
   /** Whether a fault affects this target. */
   readonly affectsTarget: (record: FaultRecord) => boolean;
 }) {
-  const busy = useSignal(false);
+  const isInjecting = useSignal(false);
   useEffect(subscribeToChaos, []);
   // Clear the status message when the target changes, because the message refers to the previous target.
   useLayoutEffect(() => {
     chaosMessage.value = '';
   }, [props.name]);
   const injectButtonFault = async ({ title, fault }: FaultButton) => {
-    busy.value = true;
+    isInjecting.value = true;
     await inject(fault, `${title} ${props.name}`);
-    busy.value = false;
+    isInjecting.value = false;
   };
   return (
     <>
@@ -80,7 +80,7 @@ export function FaultButtons(props: {
             key={button.title}
             class="button button-danger"
             title={button.hint}
-            disabled={busy.value || chaosError.value !== ''}
+            disabled={isInjecting.value || chaosError.value !== ''}
             onClick={() => void injectButtonFault(button)}
           >
             {button.title}

@@ -8,7 +8,7 @@ import {
   withPresentNames,
 } from '../../model/fault-fields.js';
 import { route } from '../../router.js';
-import { Check } from '../../ui/check.js';
+import { Checkbox } from '../../ui/check.js';
 import { components } from '../live.js';
 import { chaosError, inject } from './chaos.js';
 
@@ -24,7 +24,7 @@ export function FaultForm() {
   const typed = useSignal<Readonly<Record<string, string>>>(
     Object.fromEntries(Object.entries(requested).map(([name, text]) => [`${kind.peek()}.${name}`, text])),
   );
-  const busy = useSignal(false);
+  const isSubmitting = useSignal(false);
   const choice = faultChoices.find((option) => option.kind === kind.value);
   if (choice === undefined) return null;
   const componentNames = components.value.map(({ name }) => name);
@@ -38,9 +38,9 @@ export function FaultForm() {
   const collectValues = () => Object.fromEntries(visibleFields.map((field) => [field.name, getFieldValue(field)]));
   const submit = async (event: Event) => {
     event.preventDefault();
-    busy.value = true;
+    isSubmitting.value = true;
     await inject(faultOf(choice.kind, collectValues()), choice.submitText(collectValues()));
-    busy.value = false;
+    isSubmitting.value = false;
   };
   return (
     <section class="card" aria-label="Break something">
@@ -48,8 +48,8 @@ export function FaultForm() {
         <h2>Break something</h2>
       </div>
       <form class="card-body fault-form" onSubmit={(event) => void submit(event)}>
-        <KindChoice selectedKind={choice.kind} choose={(chosen) => (kind.value = chosen)} />
-        <p class="muted">{choice.about}</p>
+        <KindChoice selectedKind={choice.kind} onSelect={(chosen) => (kind.value = chosen)} />
+        <p class="muted">{choice.description}</p>
         <div class="fault-fields" data-kind={choice.kind}>
           {visibleFields.map((field) => (
             <Field
@@ -63,7 +63,7 @@ export function FaultForm() {
         <button
           type="submit"
           class="button button-primary button-danger fault-submit"
-          disabled={busy.value || chaosError.value !== ''}
+          disabled={isSubmitting.value || chaosError.value !== ''}
         >
           {choice.submitText(collectValues())}
         </button>
@@ -72,7 +72,7 @@ export function FaultForm() {
   );
 }
 
-function KindChoice(props: { readonly selectedKind: FaultKind; readonly choose: (kind: FaultKind) => void }) {
+function KindChoice(props: { readonly selectedKind: FaultKind; readonly onSelect: (kind: FaultKind) => void }) {
   return (
     <div class="fault-kinds">
       {faultGroups.map((group) => (
@@ -88,7 +88,7 @@ function KindChoice(props: { readonly selectedKind: FaultKind; readonly choose: 
                   type="button"
                   key={kind}
                   aria-pressed={kind === props.selectedKind}
-                  onClick={() => props.choose(kind)}
+                  onClick={() => props.onSelect(kind)}
                 >
                   {title}
                 </button>
@@ -110,7 +110,7 @@ function Field(props: {
   const { field, value, onChange } = props;
   const { type, label, hint } = field;
   if (type === 'flag')
-    return <Check label={label} isOn={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
+    return <Checkbox label={label} isOn={value === 'true'} onChange={(isOn) => onChange(String(isOn))} />;
   if (type === 'target' || type === 'link-end' || type === 'choice') {
     const componentNames = components.value.map(({ name }) => name);
     const { choices = [] } = field;

@@ -1,6 +1,6 @@
 import type { Counterexample, VerdictReport } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
-import { clockText, counted, countText, durationText } from '../../model/format.js';
+import { clockText, pluralize, countText, durationText } from '../../model/format.js';
 import { setVerdict, verdict } from './chaos.js';
 
 const stateBadges: Readonly<Record<VerdictReport['state'], readonly [string, string]>> = {
@@ -15,14 +15,14 @@ const stateBadges: Readonly<Record<VerdictReport['state'], readonly [string, str
  * Shows the verdict: the results of the correctness checks that test clients run while faults are injected.
  */
 export function VerdictPanel() {
-  const busy = useSignal(false);
+  const isToggling = useSignal(false);
   const report = verdict.value;
   const [title, tone] = stateBadges[report?.state ?? 'off'];
   const on = report !== undefined && report.state !== 'off';
   const toggle = async () => {
-    busy.value = true;
+    isToggling.value = true;
     await setVerdict(!on);
-    busy.value = false;
+    isToggling.value = false;
   };
   return (
     <section class={`card verdict verdict-${tone}`} aria-label="Verdict">
@@ -35,7 +35,7 @@ export function VerdictPanel() {
         <button
           type="button"
           class={`button button-small ${on ? '' : 'button-primary'}`}
-          disabled={busy.value}
+          disabled={isToggling.value}
           onClick={() => void toggle()}
         >
           {on ? 'Stop watching' : 'Start watching'}
@@ -75,7 +75,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
       <CheckResult
         good={watch.watches === 0 ? null : watchViolations === 0}
         title="Watches miss no events"
-        text={`${countText(watch.events)} events on ${watch.watches} watches: ${counted(watch.gaps, 'gap')}, ${counted(watch.duplicates, 'duplicate')}, ${watch.backwards} in the wrong order`}
+        text={`${countText(watch.events)} events on ${watch.watches} watches: ${pluralize(watch.gaps, 'gap')}, ${pluralize(watch.duplicates, 'duplicate')}, ${watch.backwards} in the wrong order`}
       />
       <CheckResult
         good={controllers.converged ? true : null}

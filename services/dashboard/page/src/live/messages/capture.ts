@@ -15,7 +15,7 @@ const openViews = signal(0);
 
 export const mayCapture = computed(() => optOut.value.length === 0);
 
-export function allowCapture(isAllowed: boolean): void {
+export function setCaptureAllowed(isAllowed: boolean): void {
   optOut.value = isAllowed ? [] : ['off'];
 }
 

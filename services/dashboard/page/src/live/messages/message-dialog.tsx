@@ -1,5 +1,5 @@
 import {
-  bodyLines,
+  formatBodyLines,
   type ListedMessage,
   type OpenedMessage,
   type OpenedPart,
@@ -81,13 +81,13 @@ export function MessageDialog({
       {opened === undefined ? (
         <p role="status">{error === '' ? 'Opening …' : `The message could not be opened: ${error}.`}</p>
       ) : (
-        <Contents message={opened} />
+        <MessageContents message={opened} />
       )}
     </dialog>
   );
 }
 
-function Contents({ message }: { readonly message: OpenedMessage }) {
+function MessageContents({ message }: { readonly message: OpenedMessage }) {
   const { purpose, writes, answer, expectsAnswer, body } = message;
   return (
     <>
@@ -132,7 +132,7 @@ function MessageBody({ title, part }: { readonly title: string; readonly part: O
         </p>
       ) : (
         <pre>
-          {bodyLines(part.body).map((line, index) => {
+          {formatBodyLines(part.body).map((line, index) => {
             // Match the leading `key:` of the line, which is shown in bold.
             const [keyPrefix = ''] = /^[- ]*[^\s"(]+:(?= |$)/.exec(line) ?? [];
             return (

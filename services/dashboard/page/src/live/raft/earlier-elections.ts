@@ -27,13 +27,13 @@ export function useEarlierElections(): EarlierElections {
   const [result, setResult] = useState<EarlierElections>({ elections: [], error: '' });
   const isHistoryReady = components.value.some(({ component, ready }) => component === 'history' && ready);
   useEffect(() => {
-    const closed = new AbortController();
-    readElections(closed.signal).then(
+    const abortController = new AbortController();
+    readElections(abortController.signal).then(
       (elections) => setResult({ elections, error: '' }),
       (error: unknown) =>
-        closed.signal.aborted || setResult(({ elections }) => ({ elections, error: messageOf(error) })),
+        abortController.signal.aborted || setResult(({ elections }) => ({ elections, error: messageOf(error) })),
     );
-    return () => closed.abort();
+    return () => abortController.abort();
   }, [isHistoryReady]);
   return result;
 }

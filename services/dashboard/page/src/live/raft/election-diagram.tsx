@@ -3,13 +3,13 @@ import type { RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 
 import type { Box } from '../../model/boxes.js';
-import { cardOf } from '../../model/cards.js';
+import { buildCard } from '../../model/cards.js';
 import { electionLayout, lineBetween } from '../../model/election-layout.js';
 import { useSize } from '../../ui/use-size.js';
 import { activeFaults } from '../chaos/chaos.js';
 import { components, onFlow } from '../live.js';
 import { nextMessage } from '../next-message.js';
-import { brokenLinks } from '../topology/broken-links.js';
+import { findBrokenLinks } from '../topology/broken-links.js';
 import { ElectionMember } from './election-member.js';
 import { raftChanges, raftHistory, raftNowMs } from './history.js';
 
@@ -19,7 +19,7 @@ const dotsMax = 40;
 /** The label of a message moves above the cards if its line is shorter than this many times the font size. */
 const labelRoom = 12;
 
-type Boxes = ReadonlyMap<string, Box>;
+type BoxesByMember = ReadonlyMap<string, Box>;
 
 /**
  * Draws the etcd members with their terms, election timers and logs. Replaces the topology diagram when a
@@ -38,7 +38,7 @@ export function ElectionDiagram(props: {
   const memberNames = states.map(({ name }) => name);
   const moments = raftHistory.membersAt(Number.POSITIVE_INFINITY);
   const layout = electionLayout(memberNames.length, size);
-  const boxes: Boxes = new Map(layout.boxes.map((box, index) => [memberNames[index] ?? '', box]));
+  const boxes: BoxesByMember = new Map(layout.boxes.map((box, index) => [memberNames[index] ?? '', box]));
   const dots = useDots(props.showsMessages ? boxes : new Map());
   const lastIndex = Math.max(entriesShown, ...moments.map(({ status }) => status?.lastIndex ?? 0));
   const indexes = Array.from({ length: entriesShown }, (_, offset) => lastIndex - entriesShown + 1 + offset);
@@ -57,7 +57,7 @@ export function ElectionDiagram(props: {
                 key={name}
                 moment={{ name, status: moments.find((moment) => moment.name === name)?.status }}
                 momentMs={raftNowMs()}
-                card={cardOf(name, states[index], moments)}
+                card={buildCard(name, states[index], moments)}
                 box={box}
                 indexes={indexes}
                 isSelected={props.selected === name}
@@ -75,8 +75,8 @@ export function ElectionDiagram(props: {
   );
 }
 
-function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (selection: string) => void }) {
-  const broken = brokenLinks(
+function Links({ boxes, select }: { readonly boxes: BoxesByMember; readonly select: (selection: string) => void }) {
+  const brokenLinkKeys = findBrokenLinks(
     activeFaults.value,
     components.value.map(({ name }) => name),
   );
@@ -89,7 +89,7 @@ function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (sel
     <svg class="election-links" aria-hidden="true">
       {lines.map(({ key, ends: [start, end] }) => (
         // biome-ignore lint/a11y/noStaticElementInteractions: keyboard users open a member's panel.
-        <g key={key} class={broken.has(key) ? 'election-link-broken' : ''} onClick={() => select(key)}>
+        <g key={key} class={brokenLinkKeys.has(key) ? 'election-link-broken' : ''} onClick={() => select(key)}>
           <line class="election-link-target" x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
           <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
         </g>
@@ -99,7 +99,7 @@ function Links({ boxes, select }: { readonly boxes: Boxes; readonly select: (sel
 }
 
 /** Draws the next message of a paused cluster as an arrow from its sender to its receiver. */
-function NextMessage({ boxes, fontPixels }: { readonly boxes: Boxes; readonly fontPixels: number }) {
+function NextMessage({ boxes, fontPixels }: { readonly boxes: BoxesByMember; readonly fontPixels: number }) {
   const message = nextMessage.value;
   const fromBox = boxes.get(message?.from ?? '');
   const to = boxes.get(message?.to ?? '');
@@ -123,7 +123,7 @@ function NextMessage({ boxes, fontPixels }: { readonly boxes: Boxes; readonly fo
 }
 
 /** Returns the element in which a dot moves along a link whenever the members exchange messages. */
-function useDots(boxes: Boxes): RefObject<HTMLDivElement | null> {
+function useDots(boxes: BoxesByMember): RefObject<HTMLDivElement | null> {
   const layer = useRef<HTMLDivElement>(null);
   const latest = useRef(boxes);
   latest.current = boxes;

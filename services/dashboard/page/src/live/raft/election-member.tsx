@@ -81,8 +81,8 @@ function Dial({
 function Vote({ status, momentMs }: { readonly status: RaftMemberStatus; readonly momentMs: number }) {
   const ballots = raftHistory.ballotsFor(status, momentMs);
   if (ballots.length > 0) return <Votes ballots={ballots} />;
-  const choice = status.vote === status.name ? 'itself' : shortName(status.vote);
-  return <span>{status.vote === '' ? 'has not voted' : `voted for ${choice}`}</span>;
+  const votedFor = status.vote === status.name ? 'itself' : shortName(status.vote);
+  return <span>{status.vote === '' ? 'has not voted' : `voted for ${votedFor}`}</span>;
 }
 
 function Log({

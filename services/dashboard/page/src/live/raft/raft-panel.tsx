@@ -44,15 +44,15 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
   const endMs = Math.max(span?.toMs ?? 0, nowMs);
   const momentMs = atMs ?? selectedTime.value ?? endMs;
   const isLive = (atMs ?? selectedTime.value) === undefined;
-  const configured = isLive ? states : [];
-  const moments = addUnreportedMembers(history.membersAt(momentMs), configured);
+  const configuredMembers = isLive ? states : [];
+  const moments = addUnreportedMembers(history.membersAt(momentMs), configuredMembers);
   return (
     <div class="raft">
       {title === undefined ? null : (
         <Header
           title={title}
           moments={moments}
-          quorum={quorumAt(history, momentMs, configured)}
+          quorum={quorumAt(history, momentMs, configuredMembers)}
           momentMs={momentMs}
           selectedTime={selectedTime}
         />
@@ -65,7 +65,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
           <Member
             key={moment.name}
             moment={moment}
-            state={configured.find(({ name }) => name === moment.name)}
+            state={configuredMembers.find(({ name }) => name === moment.name)}
             momentMs={momentMs}
             ballots={moment.status ? history.ballotsFor(moment.status, momentMs) : []}
           >
@@ -81,7 +81,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
           history={history}
           earlier={earlier}
           momentMs={momentMs}
-          choose={atMs === undefined ? (ms) => (selectedTime.value = ms) : undefined}
+          selectTime={atMs === undefined ? (ms) => (selectedTime.value = ms) : undefined}
         />
       </div>
     </div>
@@ -147,12 +147,12 @@ function Member(props: {
   const { name, status } = props.moment;
   const { state, sinceMs } = props.state ?? {};
   const role = status?.role ?? (state === 'running' || state === 'starting' ? 'loading' : 'gone');
-  const absence = state === 'down' ? 'down' : 'no response';
+  const outageLabel = state === 'down' ? 'down' : 'no response';
   return (
     <section class={`card raft-member raft-${role}`} aria-label={name}>
       <div class="raft-member-head">
         <h2>{name}</h2>
-        <span class="badge raft-role">{role === 'gone' ? absence : roleText(role)}</span>
+        <span class="badge raft-role">{role === 'gone' ? outageLabel : roleText(role)}</span>
       </div>
       <dl class="raft-facts">
         <Fact label="Term" value={status?.term} />
@@ -231,9 +231,9 @@ function Events(props: {
   readonly earlier: EarlierElections | undefined;
   readonly history: RaftHistory;
   readonly momentMs: number;
-  readonly choose: ((ms: number) => void) | undefined;
+  readonly selectTime: ((ms: number) => void) | undefined;
 }) {
-  const { history, momentMs, choose } = props;
+  const { history, momentMs, selectTime } = props;
   const eventsNewestFirst = history.events.toReversed();
   const { elections = [], error = '' } = props.earlier ?? {};
   const olderElections = elections.filter(({ atMs }) => atMs < (history.span()?.fromMs ?? 0));
@@ -249,7 +249,7 @@ function Events(props: {
         <ul>
           {eventsNewestFirst.map(({ atMs, member, text, tone }) => (
             <li key={`${atMs} ${member} ${text}`} class={atMs > momentMs ? 'raft-future' : ''}>
-              <button type="button" disabled={choose === undefined} onClick={() => choose?.(atMs)}>
+              <button type="button" disabled={selectTime === undefined} onClick={() => selectTime?.(atMs)}>
                 <span class="number muted">{clockText(atMs)}</span>
                 <span class={`dot raft-event-${tone}`} aria-hidden="true" />
                 <span>

@@ -59,7 +59,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
   const activeFaults = faults.filter(({ state }) => state === 'active' || state === 'injecting');
   const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
   const links = useMemo(() => linksOf(playback, t.value), [playback, Math.round(t.value / 100)]);
-  const broken = useMemo(
+  const parsedFaults = useMemo(
     () => activeFaults.flatMap(({ fault, injectedAtMs }) => faultOrNone(fault, playback.elected(injectedAtMs))),
     [activeFaults.map(({ id, state }) => `${id} ${state}`).join()],
   );
@@ -90,10 +90,10 @@ export function Player({ playback }: { readonly playback: Playback }) {
       {tab.value === 'Topology' ? (
         <Plane
           states={states}
-          faults={broken}
+          faults={parsedFaults}
           onFlow={onFlow}
           componentNames={componentNames}
-          members={playback.raft.membersAt(playback.clock(t.value))}
+          members={playback.raft.membersAt(playback.wallClockMs(t.value))}
           placement={undefined}
           links={links}
           hidden={nothingHidden}
@@ -106,15 +106,15 @@ export function Player({ playback }: { readonly playback: Playback }) {
       ) : tab.value === 'Raft' ? (
         <RaftPanel
           history={playback.raft}
-          nowMs={playback.clock(playback.lengthMs)}
-          atMs={playback.clock(t.value)}
+          nowMs={playback.wallClockMs(playback.lengthMs)}
+          atMs={playback.wallClockMs(t.value)}
         />
       ) : tab.value === 'Messages' ? (
         <RecordedMessages
           playback={playback}
           t={t.value}
           selected={selected.value}
-          clear={() => (selected.value = '')}
+          clearSelection={() => (selected.value = '')}
         />
       ) : (
         <Faults playback={playback} t={t.value} />
@@ -150,15 +150,15 @@ function linksOf(playback: Playback, t: number): LinkRate[] {
   return [...links.values()];
 }
 
-interface Cell<T> {
+interface MutableValue<T> {
   value: T;
 }
 
 function Controls(props: {
   readonly playback: Playback;
-  readonly t: Cell<number>;
-  readonly playing: Cell<boolean>;
-  readonly speed: Cell<number>;
+  readonly t: MutableValue<number>;
+  readonly playing: MutableValue<boolean>;
+  readonly speed: MutableValue<number>;
 }) {
   const { playback, t, playing, speed } = props;
   const toggle = () => {
@@ -222,7 +222,7 @@ function Controls(props: {
         </fieldset>
       </div>
       <p class="muted player-note" aria-live="polite">
-        <span class="number">{clockText(playback.clock(t.value))}</span>
+        <span class="number">{clockText(playback.wallClockMs(t.value))}</span>
         {note === undefined ? '' : ` · ${note.text}`}
       </p>
     </section>

@@ -12,17 +12,17 @@ export function RecordedMessages(props: {
   readonly t: number;
   /** A component name, a link such as `apiserver-0|etcd-raft-1`, or '' for all messages. */
   readonly selected: string;
-  readonly clear: () => void;
+  readonly clearSelection: () => void;
 }) {
-  const { playback, t, selected, clear } = props;
+  const { playback, t, selected, clearSelection } = props;
   const filter = useSignal('');
-  const [a, b] = selected.split('|');
+  const [firstComponent, secondComponent] = selected.split('|');
   const filterText = filter.value.toLowerCase();
   const matches = playback.messages(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
     const [sender, receiver] = [playback.endOf(from), playback.endOf(to)];
     const isSelected =
       selected === '' ||
-      (b === undefined ? sender === a || receiver === a : (sender === a && receiver === b) || (sender === b && receiver === a));
+      (secondComponent === undefined ? sender === firstComponent || receiver === firstComponent : (sender === firstComponent && receiver === secondComponent) || (sender === secondComponent && receiver === firstComponent));
     return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(filterText);
   });
   const visibleMessages = matches.slice(-rowsMax).reverse();
@@ -38,7 +38,7 @@ export function RecordedMessages(props: {
           onInput={(event) => (filter.value = event.currentTarget.value)}
         />
         {selected === '' ? null : (
-          <button type="button" class="button button-small" onClick={clear}>
+          <button type="button" class="button button-small" onClick={clearSelection}>
             Only {selected.replace('|', ' ↔ ')} ✕
           </button>
         )}

@@ -40,17 +40,17 @@ async function textOf(file: File): Promise<string> {
 export default function RecordingView() {
   const error = useSignal('');
   const isDraggingOver = useSignal(false);
-  const busy = useSignal(false);
+  const isLoading = useSignal(false);
   const openFile = async (file: File | undefined) => {
     if (file === undefined) return;
-    busy.value = true;
+    isLoading.value = true;
     try {
       opened.value = { name: file.name, playback: new Playback(parseRecording(await textOf(file))) };
       error.value = '';
     } catch (failure) {
       error.value = messageOf(failure);
     }
-    busy.value = false;
+    isLoading.value = false;
   };
   const recording = opened.value;
   return (
@@ -88,7 +88,7 @@ export default function RecordingView() {
         </Notice>
       )}
       {recording === undefined ? (
-        <Notice title={busy.value ? 'Reading …' : 'Drop a recording here'}>
+        <Notice title={isLoading.value ? 'Reading …' : 'Drop a recording here'}>
           <code>kubelab trace record FILE</code> records a running cluster. A failed run of{' '}
           <code>npm run sim</code> writes a recording, too. The file stays in your browser.
         </Notice>

@@ -33,8 +33,8 @@ export function Bands(props: {
     (connection) => hasFailed(connection) && lastSeenMs(connection) > sinceMs,
   );
   const outcomes = new Map(recentFailures.map(({ service, outcome }) => [service, outcome]));
-  const callers = callersOf(chart, sinceMs);
-  const card = (placed: PlacedHeader) => {
+  const callersByService = collectCallers(chart, sinceMs);
+  const renderHeader = (placed: PlacedHeader) => {
     const { kind, key, pods, endpoints } = placed.head;
     const [namespace, name] = key.split('/');
     const [failure, rate = 0] = kind === 'service' ? [outcomes.get(key), rates.get(key)] : [];
@@ -69,8 +69,8 @@ export function Bands(props: {
         .filter(({ y, band }) => y === band.y)
         .map(({ head, band }) => (
           <div key={band.y} class={`band band-${head.kind}`} style={boxStyle(band)}>
-            {head.kind === 'service' && callers.has(head.key) ? (
-              <em>called by {[...(callers.get(head.key) ?? [])].sort().join(', ')}</em>
+            {head.kind === 'service' && callersByService.has(head.key) ? (
+              <em>called by {[...(callersByService.get(head.key) ?? [])].sort().join(', ')}</em>
             ) : null}
             {head.rules?.map((rule) => (
               <span key={rule}>{rule}</span>
@@ -78,7 +78,7 @@ export function Bands(props: {
           </div>
         ))}
       {connections.value.length === 0 || visitors === undefined ? null : <TrafficLayer {...props} />}
-      {chart.heads.map(card)}
+      {chart.heads.map(renderHeader)}
       {visitors === undefined ? null : (
         <button
           type="button"
@@ -99,16 +99,16 @@ export function Bands(props: {
  * Returns the workloads that call each Service. The callers are listed as text, because their lines overlap
  * in the diagram.
  */
-function callersOf({ pods }: Chart, sinceMs: number): Map<string, Set<string>> {
-  const callers = new Map<string, Set<string>>();
+function collectCallers({ pods }: Chart, sinceMs: number): Map<string, Set<string>> {
+  const callersByService = new Map<string, Set<string>>();
   for (const { service, hops } of connections.value.filter(
     (connection) => lastSeenMs(connection) > sinceMs,
   )) {
     const workload = pods.get(hops[0].clientPod ?? '')?.pod.workload;
     if (workload !== undefined)
-      callers.set(service, (callers.get(service) ?? new Set<string>()).add(workload));
+      callersByService.set(service, (callersByService.get(service) ?? new Set<string>()).add(workload));
   }
-  return callers;
+  return callersByService;
 }
 
 function stateOf({ pods, endpoints = [], rules, isServed }: RowHeader): string {

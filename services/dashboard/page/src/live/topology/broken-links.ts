@@ -6,13 +6,13 @@ import { linkKey } from '../../model/rates.js';
  * Returns the links that active faults block or slow down, which the diagram marks. A role such as `leader`
  * or `active scheduler` resolves to the first instance of that kind in the fault's `targets`.
  */
-export function brokenLinks(
+export function findBrokenLinks(
   faults: readonly { readonly fault: Fault; readonly targets?: readonly string[] }[],
   instanceNames: readonly string[],
 ): ReadonlySet<string> {
-  const broken = new Set<string>();
+  const brokenKeys = new Set<string>();
   const markBroken = (senders: readonly string[], receivers: readonly string[]) => {
-    for (const from of senders) for (const to of receivers) if (from !== to) broken.add(linkKey(from, to));
+    for (const from of senders) for (const to of receivers) if (from !== to) brokenKeys.add(linkKey(from, to));
   };
   for (const { fault, targets = [] } of faults) {
     const matching = (target: string) => instancesOf(target, instanceNames, targets);
@@ -35,7 +35,7 @@ export function brokenLinks(
       }
     }
   }
-  return broken;
+  return brokenKeys;
 }
 
 function instancesOf(

@@ -1,5 +1,5 @@
 import { parseInstanceName } from '@kubelab/topology';
-import { cardOf, type MemberMoment } from '../../model/cards.js';
+import { buildCard, type MemberMoment } from '../../model/cards.js';
 import { bytesText, durationText, rateText } from '../../model/format.js';
 import { clientName } from '../../model/layout.js';
 import type { LinkRate } from '../../model/rates.js';
@@ -9,7 +9,7 @@ import { ComponentLog } from './component-log.js';
 import { SidePanelHeader } from './side-head.js';
 
 /** The most common process faults. The chaos view offers all other faults. */
-const actions: readonly {
+const processFaults: readonly {
   readonly kind: 'kill' | 'pause' | 'stop' | 'restart';
   readonly title: string;
   readonly hint: string;
@@ -31,7 +31,7 @@ export function ComponentPanel(props: {
 }) {
   const { name, members, links, select } = props;
   const state = components.value.find((component) => component.name === name);
-  const { title, statusText, look } = cardOf(name, state, members);
+  const { title, statusText, look } = buildCard(name, state, members);
   const componentLinks = links.filter(({ a, b }) => a === name || b === name);
   return (
     <>
@@ -63,7 +63,7 @@ export function ComponentPanel(props: {
             <dt>Process</dt>
             <dd class="number">{state.pid ?? '–'}</dd>
           </dl>
-          <Actions name={name} />
+          <FaultActions name={name} />
           <ComponentLog name={name} />
         </>
       )}
@@ -85,9 +85,9 @@ export function ComponentPanel(props: {
   );
 }
 
-function Actions({ name }: { readonly name: string }) {
+function FaultActions({ name }: { readonly name: string }) {
   const buttons = [
-    ...actions.map(({ kind, ...labels }) => ({ ...labels, fault: { kind, target: name } })),
+    ...processFaults.map(({ kind, ...labels }) => ({ ...labels, fault: { kind, target: name } })),
     ...(parseInstanceName(name)?.description.kind === 'kubelet' ? nodeButtons(name) : []),
   ];
   return (

@@ -70,7 +70,7 @@ export class ConnectionDots {
         const { element, track, startMs } = dot;
         const progress =
           (nowMs - startMs) / Math.min(flightMs.max, Math.max(flightMs.min, track.length / pixelsPerMs));
-        moveAlong(track, { distance: progress * track.length, back: false, aside: 0 }, point);
+        moveAlong(track, { distance: progress * track.length, isReversed: false, sideOffset: 0 }, point);
         element.style.transform = `translate(${point.x}px, ${point.y}px)`;
         if (progress >= 1 && this.#dots.delete(dot)) element.remove();
       }

@@ -4,7 +4,7 @@ import { bytesText, clockText, durationText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
 import { components } from '../live.js';
 import { ResultBadge } from './connection-list.js';
-import { connectionOf } from './connection-selection.js';
+import { findSelectedConnection } from './connection-selection.js';
 
 /** The dashboard detects a component's exit within this time. */
 const pollMs = 1_000;
@@ -14,7 +14,7 @@ export function ConnectionPanel(props: {
   readonly selected: string;
   readonly select: (selection: string) => void;
 }) {
-  const connection = connectionOf(props.selected);
+  const connection = findSelectedConnection(props.selected);
   if (connection === undefined)
     return (
       <p class="side-text muted">
@@ -27,7 +27,7 @@ export function ConnectionPanel(props: {
   const failedNodes = failedAttempts(connection)
     .filter(({ result }) => result !== 'denied')
     .map(({ name, node }) => node ?? name);
-  const absent = components.value.find(
+  const unresponsiveNode = components.value.find(
     ({ name, state, sinceMs }) =>
       failedNodes.includes(name) && (state === 'down' || state === 'silent') && sinceMs < startMs + pollMs,
   );
@@ -39,9 +39,9 @@ export function ConnectionPanel(props: {
       {remark === '' ? null : (
         <p class={`side-text connection-reason ${hasProblem(connection) ? 'is-failed' : ''}`}>{remark}.</p>
       )}
-      {absent === undefined ? null : (
+      {unresponsiveNode === undefined ? null : (
         <p class="side-text">
-          The kubelet of {absent.name} did not respond either. Its pods remain endpoints until the node is
+          The kubelet of {unresponsiveNode.name} did not respond either. Its pods remain endpoints until the node is
           marked NotReady.
         </p>
       )}

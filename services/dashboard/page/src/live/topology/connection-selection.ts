@@ -8,7 +8,7 @@ import { connections } from '../connections.js';
 let opened: Connection | undefined;
 
 /** Returns the connection selected in the topology view, if `selected` has the form `connection/ID`. */
-export function connectionOf(selected: string): Connection | undefined {
+export function findSelectedConnection(selected: string): Connection | undefined {
   const [kind, id] = selected.split('/');
   if (kind !== 'connection') return undefined;
   opened = connections.value.find((connection) => connection.id === id) ?? opened;

@@ -49,7 +49,7 @@ interface Line {
 
 /** The animation of one or more messages in transit: a short line that moves along their link. */
 interface Spark extends Line {
-  readonly back: boolean;
+  readonly isReversed: boolean;
   readonly startMs: number;
   readonly flightMs: number;
   readonly size: number;
@@ -96,7 +96,7 @@ export class FlowCanvas {
     this.#clock = clock;
     this.#canvas = canvas;
     this.#context = context;
-    this.#colours = coloursOf(canvas);
+    this.#colours = readColours(canvas);
     this.#reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
     this.#animate();
   }
@@ -138,7 +138,7 @@ export class FlowCanvas {
   }
 
   recolour(): void {
-    this.#colours = coloursOf(this.#canvas);
+    this.#colours = readColours(this.#canvas);
     this.#animate();
   }
 
@@ -159,14 +159,14 @@ export class FlowCanvas {
       const key = linkKey(from, to);
       const line = this.#getLine(key);
       if (line === undefined || !this.#linkKeys.has(key) || this.#hidden.has(group)) continue;
-      const back = !key.startsWith(`${from}|`);
+      const isReversed = !key.startsWith(`${from}|`);
       const sparkCount = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
       const flightMs = Math.max(flightMsMin, line.track.length / pixelsPerMs);
       const messagesPerSpark = messages / Math.max(1, sparkCount);
       const size = messagesPerSpark <= 1 ? 0 : messagesPerSpark <= 4 ? 1 : 2;
       for (let spark = 0; spark < sparkCount; spark += 1) {
         const startMs = nowMs + ((spark + 0.5) / sparkCount) * spreadMs;
-        this.#sparks.push({ back, startMs, flightMs, size, group, ...line });
+        this.#sparks.push({ isReversed, startMs, flightMs, size, group, ...line });
       }
     }
   }
@@ -174,14 +174,14 @@ export class FlowCanvas {
   /** Returns the link at a point of the canvas, in the canvas's pixels. */
   linkAt(x: number, y: number): string | undefined {
     const [px, py] = [x / this.#scale, y / this.#scale];
-    let best: string | undefined;
+    let nearestKey: string | undefined;
     let nearest = 9 / this.#scale;
     for (const { key } of this.#links)
       for (const point of this.#getLine(key)?.track.points ?? []) {
         const distance = Math.hypot(point.x - px, point.y - py);
-        if (distance < nearest) [best, nearest] = [key, distance];
+        if (distance < nearest) [nearestKey, nearest] = [key, distance];
       }
-    return best;
+    return nearestKey;
   }
 
   stop(): void {
@@ -275,11 +275,11 @@ export class FlowCanvas {
         context.beginPath();
         for (const spark of this.#sparks) {
           if (spark.group !== group || spark.size !== size || nowMs < spark.startMs) continue;
-          const { track, back } = spark;
+          const { track, isReversed } = spark;
           const distance = ((nowMs - spark.startMs) / spark.flightMs) * track.length;
           // Each direction keeps to its right, so that requests and responses do not overlap.
-          moveAlong(track, { distance: distance - sparkLength, back, aside: laneOffset }, tail);
-          moveAlong(track, { distance, back, aside: laneOffset }, head);
+          moveAlong(track, { distance: distance - sparkLength, isReversed, sideOffset: laneOffset }, tail);
+          moveAlong(track, { distance, isReversed, sideOffset: laneOffset }, head);
           context.moveTo(tail.x, tail.y);
           context.lineTo(head.x, head.y);
         }
@@ -290,7 +290,7 @@ export class FlowCanvas {
   }
 }
 
-function coloursOf(element: Element): Colours {
+function readColours(element: Element): Colours {
   const style = getComputedStyle(element);
   const readCssVariable = (name: string) => style.getPropertyValue(name).trim();
   return {

@@ -64,8 +64,8 @@ export function ActivityStrip() {
 function useActivityEntries(): ActivityEntry[] {
   const podFeed = usePods('');
   useEffect(() => {
-    const cells = podFeed?.items.items() ?? [];
-    if (cells.length > 0) updateActivity((activityLog) => activityLog.recordPods(cells, clusterNowMs()));
+    const podCells = podFeed?.items.items() ?? [];
+    if (podCells.length > 0) updateActivity((activityLog) => activityLog.recordPods(podCells, clusterNowMs()));
   }, [podFeed?.version.value]);
   return mergeActivity({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
 }
@@ -139,18 +139,18 @@ function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
 
 function KillButton() {
   const problem = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
-  const busy = useSignal(false);
+  const isKilling = useSignal(false);
   const kill = async () => {
-    busy.value = true;
+    isKilling.value = true;
     await inject({ kind: 'kill', target: 'leader' }, 'Kill the leader');
-    busy.value = false;
+    isKilling.value = false;
   };
   return (
     <div class="happenings-act">
       <button
         type="button"
         class="button button-danger"
-        disabled={busy.value || chaosError.value !== ''}
+        disabled={isKilling.value || chaosError.value !== ''}
         onClick={() => void kill()}
       >
         Kill the leader

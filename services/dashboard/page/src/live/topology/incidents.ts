@@ -29,7 +29,7 @@ export function useIncidents(): RecentIncidents {
   const recent = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });
   useEffect(() => {
     const unmounted = new AbortController();
-    let corrected = '';
+    let lastCorrectedVersion = '';
     const refresh = async () => {
       try {
         const period = { sinceMs: Math.round(clusterNowMs() - recentMs) };
@@ -43,10 +43,10 @@ export function useIncidents(): RecentIncidents {
         const latest = activityEntries.peek().find(({ step }) => step !== undefined);
         const incident = latest && incidentOf(latest, incidents);
         const version = `${latest?.name} ${latest?.text} ${incident?.id} ${incident?.stepCount}`;
-        if (incident === undefined || version === corrected) return;
+        if (incident === undefined || version === lastCorrectedVersion) return;
         const { steps } = await queryHistory<Incident>('incident', { id: incident.id }, unmounted.signal);
-        corrected = version;
-        updateActivity((activityLog) => activityLog.correct(steps));
+        lastCorrectedVersion = version;
+        updateActivity((activityLog) => activityLog.correctTimes(steps));
       } catch (error) {
         if (unmounted.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;

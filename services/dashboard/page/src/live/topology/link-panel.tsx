@@ -6,11 +6,11 @@ import { bytesText, clockText } from '../../model/format.js';
 import { groupOf } from '../../model/kinds.js';
 import { filterMessages, formatRow, withMessages } from '../../model/message-rows.js';
 import { route, setQuery } from '../../router.js';
-import { Check } from '../../ui/check.js';
+import { Checkbox } from '../../ui/check.js';
 import { ActiveFaults } from '../chaos/active-faults.js';
 import { activeFaults, chaosMessage, inject } from '../chaos/chaos.js';
 import { watchEdge } from '../live.js';
-import { allowCapture, mayCapture } from '../messages/capture.js';
+import { setCaptureAllowed, mayCapture } from '../messages/capture.js';
 import { MessageDialog } from '../messages/message-dialog.js';
 import { SidePanelHeader } from './side-head.js';
 
@@ -84,7 +84,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
           value={kind.value}
           onInput={(event) => (kind.value = event.currentTarget.value)}
         />
-        <Check label="Capture contents, without secrets" isOn={mayCapture.value} onChange={allowCapture} />
+        <Checkbox label="Capture contents, without secrets" isOn={mayCapture.value} onChange={setCaptureAllowed} />
       </div>
       <ul ref={listRef} class="messages" aria-label={`Messages between ${a} and ${b}`}>
         {visibleMessages.length === 0 ? (

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import type { Card } from '../../model/cards.js';
 import type { Chart } from '../../model/chart.js';
-import { counted } from '../../model/format.js';
+import { pluralize } from '../../model/format.js';
 import { otherNodes } from '../../model/layout.js';
 import { type Machine, noMachine } from '../../model/machine-layout.js';
 import { type NodeCard, nodeFacts, taintText } from '../../objects/model/nodes.js';
@@ -84,7 +84,7 @@ export function MachineBox(props: {
         )}
         <span class="muted">
           {isContainer ? box.name.replace('node-', 'machine-') : null}
-          {load === undefined || isContainer || placeholder ? null : counted(pods.length, 'pod')}
+          {load === undefined || isContainer || placeholder ? null : pluralize(pods.length, 'pod')}
         </span>
       </header>
       {isShared || nodes[0] === undefined ? null : <Facts node={nodes[0]} isForeign={isForeign} />}

@@ -25,8 +25,8 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
     { x: 0, y: 0 },
     { x: 0, y: 0 },
   ];
-  moveAlong(track, { distance: track.length / 2 - 2, back: false, aside: 0 }, tail);
-  moveAlong(track, { distance: track.length / 2, back: false, aside: 0 }, head);
+  moveAlong(track, { distance: track.length / 2 - 2, isReversed: false, sideOffset: 0 }, tail);
+  moveAlong(track, { distance: track.length / 2, isReversed: false, sideOffset: 0 }, head);
   const degrees = (Math.atan2(head.y - tail.y, head.x - tail.x) * 180) / Math.PI;
   return (
     <div class="message-arrow" style={{ color: `var(--kind-${groupOf(message.kind)})` }} aria-hidden="true">

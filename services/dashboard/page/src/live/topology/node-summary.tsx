@@ -1,5 +1,5 @@
 import './node-summary.css';
-import { counted } from '../../model/format.js';
+import { pluralize } from '../../model/format.js';
 import { components } from '../live.js';
 import type { Placement } from './placement.js';
 import { Pod } from './pod.js';
@@ -33,7 +33,7 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
             <p>
               <strong>{name}</strong>
               <span class={`badge badge-${tone}`}>{status}</span>
-              <a href={`#/objects/pods?q=${encodeURIComponent(name)}`}>{counted(hosted.length, 'pod')}</a>
+              <a href={`#/objects/pods?q=${encodeURIComponent(name)}`}>{pluralize(hosted.length, 'pod')}</a>
             </p>
             {hosted.slice(0, podsMax).map((pod) => (
               <Pod key={pod.uid} pod={pod} look="wide" isLost={!ready} isUnconfirmed={isDown(name)} />

@@ -74,8 +74,8 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
   return useMemo(() => {
     const loads = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
     const foreignNodes = foreignNodesOf(nodes, componentNames);
-    const boxes = new Set(['', ...componentNames, ...foreignNodes]);
-    const boxOf = (node: string) => (boxes.has(node) ? node : otherNodes);
+    const boxNames = new Set(['', ...componentNames, ...foreignNodes]);
+    const boxOf = (node: string) => (boxNames.has(node) ? node : otherNodes);
     const loadFor = (node: string) => {
       const box = boxOf(node);
       const load = loads.get(box) ?? { nodes: [], pods: [] };

@@ -2,7 +2,7 @@ import './plane.css';
 import { parseInstanceName } from '@kubelab/topology';
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
-import { type ComponentReport, cardOf, type MemberMoment } from '../../model/cards.js';
+import { type ComponentReport, buildCard, type MemberMoment } from '../../model/cards.js';
 import type { Flow } from '../../model/flows.js';
 import type { MessageGroup } from '../../model/kinds.js';
 import { type Layout, runsInContainers } from '../../model/layout.js';
@@ -10,7 +10,7 @@ import type { LinkRate } from '../../model/rates.js';
 import { plannedLinks } from '../../model/routes.js';
 import { effectiveTheme } from '../../theme.js';
 import { useSize } from '../../ui/use-size.js';
-import { brokenLinks } from './broken-links.js';
+import { findBrokenLinks } from './broken-links.js';
 import { FlowCanvas, type SparkClock } from './flow-canvas.js';
 import { MachineBox } from './machine-box.js';
 import { MessageArrow } from './message-arrow.js';
@@ -26,7 +26,7 @@ interface PlaneProps {
   readonly members: readonly MemberMoment[];
   /** Undefined in a recording, which has no nodes and pods. */
   readonly placement: Placement | undefined;
-  readonly faults: Parameters<typeof brokenLinks>[0];
+  readonly faults: Parameters<typeof findBrokenLinks>[0];
   /** Calls the listener with each flow, until the returned function is called. */
   readonly onFlow: (listener: (flows: readonly Flow[]) => void) => () => void;
   readonly links: readonly LinkRate[];
@@ -78,31 +78,31 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
   useLayoutEffect(() => {
     if (layout !== undefined) drawing.current?.setLayout(layout, scale);
   }, [layout, scale]);
-  const absent = props.states
+  const downNames = props.states
     .filter(({ state }) => state !== 'running' && state !== 'starting')
     .map(({ name }) => name)
     .join();
   const planned = useMemo(() => plannedLinks(componentNames), [componentNames]);
   useEffect(() => {
-    const broken = brokenLinks(faults, componentNames);
-    const isAbsent = (name: string) => absent.split(',').includes(name);
+    const brokenKeys = findBrokenLinks(faults, componentNames);
+    const isAbsent = (name: string) => downNames.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
     const shouldDraw = ({ key, a, b }: LinkRate) =>
       planned.has(key) ||
       [key, a, b].includes(selected) ||
       !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
-    const busy = new Set(
+    const busyKeys = new Set(
       links
         .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isAbsent(link.a) && !isAbsent(link.b))
         .map(({ key }) => key),
     );
-    const drawn = [...new Set([...busy, ...planned])].map((key) => ({
+    const drawn = [...new Set([...busyKeys, ...planned])].map((key) => ({
       key,
-      look: broken.has(key) ? ('faulty' as const) : busy.has(key) ? ('busy' as const) : ('quiet' as const),
+      look: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
     }));
     drawing.current?.show(drawn, { selected, hidden });
-  }, [links, selected, hidden, faults, planned, absent]);
+  }, [links, selected, hidden, faults, planned, downNames]);
   return { canvas, drawing };
 }
 
@@ -118,7 +118,7 @@ export function Plane(props: PlaneProps) {
   const { canvas, drawing } = useDiagram(props, layout, scale);
   const linkAt = (event: MouseEvent) => drawing.current?.linkAt(event.offsetX, event.offsetY);
   const stateOf = new Map(states.map((state) => [state.name, state]));
-  const card = (name: string) => cardOf(name, stateOf.get(name), members);
+  const getCard = (name: string) => buildCard(name, stateOf.get(name), members);
   const scaled = { transform: `scale(${scale})` };
   return (
     <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frame}>
@@ -161,7 +161,7 @@ export function Plane(props: PlaneProps) {
               chart={chart}
               load={placement?.loadOf(box.name)}
               placeholder={placement?.placeholder}
-              kubelet={card(box.name).look}
+              kubelet={getCard(box.name).look}
               isContainer={runsInContainers(componentNames) && componentNames.includes(box.name)}
               isForeign={placement?.foreignNodes.includes(box.name) ?? false}
             />
@@ -172,7 +172,7 @@ export function Plane(props: PlaneProps) {
             <ComponentCard
               key={place.name}
               position={place}
-              card={card(place.name)}
+              card={getCard(place.name)}
               selected={selected === place.name}
               select={select}
               hover={(name) => drawing.current?.hover(name)}

@@ -35,11 +35,11 @@ function fly(
   flight: { origin: HTMLElement; target: HTMLElement; label: string; delayMs: number },
 ): void {
   const { origin, target, label, delayMs } = flight;
-  const copy = document.createElement('span');
-  copy.className = 'pod-flight';
-  copy.textContent = label;
-  copy.ariaHidden = 'true';
-  root.append(copy);
+  const movingCopy = document.createElement('span');
+  movingCopy.className = 'pod-flight';
+  movingCopy.textContent = label;
+  movingCopy.ariaHidden = 'true';
+  root.append(movingCopy);
   const start = centreOf(origin, root);
   target.style.visibility = 'hidden';
   const startMs = animationNowMs() + delayMs;
@@ -48,7 +48,7 @@ function fly(
     const progress = Math.max(0, (animationNowMs() - startMs) / flightMs);
     if (progress >= 1 || !target.isConnected) {
       target.style.visibility = '';
-      copy.remove();
+      movingCopy.remove();
       return;
     }
     const end = centreOf(target, root);
@@ -56,7 +56,7 @@ function fly(
     const lift = Math.sin(Math.PI * eased);
     const x = start.x + (end.x - start.x) * eased;
     const y = start.y + (end.y - start.y) * eased - arcHeight * lift;
-    copy.style.transform = `translate(${x}px, ${y}px) translate(-50%, -50%) scale(${0.9 + 0.5 * lift})`;
+    movingCopy.style.transform = `translate(${x}px, ${y}px) translate(-50%, -50%) scale(${0.9 + 0.5 * lift})`;
     requestAnimationFrame(drawFrame);
   };
   drawFrame();

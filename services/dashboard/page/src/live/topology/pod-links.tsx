@@ -37,17 +37,17 @@ export function PodLinks(props: {
   const { chart, pods, select } = props;
   useEffect(followFlows, []);
   const flows = observedFlows.value;
-  const cuts = useMemo(
+  const networkFaults = useMemo(
     () => activePodCuts(activeFaults.value, pods, labelMatcher),
     [activeFaults.value, pods],
   );
-  const links = useMemo(() => podLinksOf(flows, cuts, chart), [flows, cuts, chart]);
+  const links = useMemo(() => podLinksOf(flows, networkFaults, chart), [flows, networkFaults, chart]);
   useEffect(() => {
-    const problems = podProblemsOf(flows, cuts, connectionFailures.peek().flatMap(unresponsivePodOf));
+    const problems = podProblemsOf(flows, networkFaults, connectionFailures.peek().flatMap(unresponsivePodOf));
     // Assign only on a change, because each assignment re-renders all pods.
     if (JSON.stringify([...problems]) !== JSON.stringify([...podProblems.peek()]))
       podProblems.value = problems;
-  }, [flows, cuts]);
+  }, [flows, networkFaults]);
   const labelled = links.filter(
     (link) => isBroken(link) || (link.state === 'busy' && links.length <= labelledMax),
   );

@@ -1,7 +1,7 @@
 import './pods.css';
 import { partsOfPod } from '../../model/application.js';
 import type { Box } from '../../model/boxes.js';
-import { counted } from '../../model/format.js';
+import { pluralize } from '../../model/format.js';
 import type { PodLook } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { podLink } from '../../objects/places.js';
@@ -26,7 +26,7 @@ export function Pod(props: {
   const problem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
   const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${statusText}`;
-  const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${counted(restarts, 'restart')}` : ''}`;
+  const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`;
   // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
   const nameSuffix = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (

@@ -29,7 +29,7 @@ const ratesMs = 500;
 /** Each new pod has no node for a moment. Pods are shown as waiting only after this time. */
 const unscheduledMs = 1_000;
 const unscheduledMax = 5;
-const allLinks = 'links';
+const allLinksSelection = 'links';
 /** With this many rows, the view offers to filter them. */
 const filterRowsMin = 8;
 const applicationParts = ['pods', 'services', 'ingresses', 'kubelet', 'kube-proxy', 'load-balancer'];
@@ -81,8 +81,8 @@ export default function TopologyView() {
               type="button"
               class="badge number topology-links"
               title="List all links"
-              aria-pressed={selected === allLinks}
-              onClick={() => select(allLinks)}
+              aria-pressed={selected === allLinksSelection}
+              onClick={() => select(allLinksSelection)}
             >
               Links: {total === 0 ? 'no messages received' : `${countText(total)} messages/s`}
             </button>

@@ -7,7 +7,7 @@ import { type ConnectionRoute, connectionRoutes } from '../../model/connection-r
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { connections, connectionFailures, newConnections } from '../connections.js';
 import { ConnectionDots } from './connection-dots.js';
-import { connectionOf, isSelectedBy } from './connection-selection.js';
+import { findSelectedConnection, isSelectedBy } from './connection-selection.js';
 
 /** A line stays for this long after its last connection. The mark of a failure stays longer. */
 const lineMs = 4_000;
@@ -45,7 +45,7 @@ export function TrafficLayer(props: {
   const lines = new Set<ConnectionRoute>();
   const marks = new Map<string, { x: number; y: number; connection: Connection }>();
   const nowMs = clusterNowMs();
-  const selectedConnection = connectionOf(selected);
+  const selectedConnection = findSelectedConnection(selected);
   const marked = new Set(selectedConnection ? [selectedConnection] : connectionFailures.value);
   for (const connection of selectedConnection ? [selectedConnection] : connections.value.filter(isSelectedBy(selected))) {
     const ageMs = selectedConnection ? 0 : nowMs - lastSeenMs(connection);

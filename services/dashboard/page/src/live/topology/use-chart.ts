@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import type { Size } from '../../model/boxes.js';
-import { type Chart, chartOf, shapeOf } from '../../model/chart.js';
+import { type Chart, buildChart, shapeOf } from '../../model/chart.js';
 import { fittedLayout, showsNodes } from '../../model/layout.js';
 import { noMachine } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
@@ -30,7 +30,7 @@ export function useChart(
     [frame, JSON.stringify(contents)],
   );
   const chart = useMemo(
-    () => fitted && chartOf(fitted.layout, rows ?? [], machineOf, down),
+    () => fitted && buildChart(fitted.layout, rows ?? [], machineOf, down),
     [fitted, placement, down.join()],
   );
   return { chart, scale: fitted?.scale ?? 1 };

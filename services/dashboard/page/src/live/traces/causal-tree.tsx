@@ -16,21 +16,21 @@ interface CausalTreeProps {
   /** The end of the axis. Spans that start later get no bar. */
   readonly endMs: number;
   readonly selectedSpan: SpanRecord | undefined;
-  readonly choose: (span: SpanRecord) => void;
+  readonly selectSpan: (span: SpanRecord) => void;
 }
 
 /**
  * Shows a trace as a waterfall: each span is nested below the span that caused it, and has a bar on the time
  * axis.
  */
-export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, choose }: CausalTreeProps) {
-  const closed = useSignal<ReadonlySet<string>>(new Set());
-  const rows = flattenTree(nodes, closed.value);
+export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, selectSpan }: CausalTreeProps) {
+  const collapsedIds = useSignal<ReadonlySet<string>>(new Set());
+  const rows = flattenTree(nodes, collapsedIds.value);
   const length = Math.max(1, endMs - startMs) * labelRoom;
   const toggle = (id: string) => {
-    const updatedIds = new Set(closed.value);
+    const updatedIds = new Set(collapsedIds.value);
     if (!updatedIds.delete(id)) updatedIds.add(id);
-    closed.value = updatedIds;
+    collapsedIds.value = updatedIds;
   };
   return (
     <div class="card tree">
@@ -47,16 +47,16 @@ export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, choose
                 <button
                   type="button"
                   class="tree-toggle"
-                  aria-expanded={!closed.value.has(span.spanId)}
+                  aria-expanded={!collapsedIds.value.has(span.spanId)}
                   aria-label={`Effects of ${span.name}`}
                   onClick={() => toggle(span.spanId)}
                 >
-                  {closed.value.has(span.spanId) ? '▸' : '▾'}
+                  {collapsedIds.value.has(span.spanId) ? '▸' : '▾'}
                 </button>
               ) : (
                 <span class="tree-leaf" aria-hidden="true" />
               )}
-              <button type="button" class="tree-span" onClick={() => choose(span)}>
+              <button type="button" class="tree-span" onClick={() => selectSpan(span)}>
                 <strong class={span.error === '' ? '' : 'span-error'}>{span.name}</strong>{' '}
                 <span class="muted">{spanSubject(span)}</span>
               </button>

@@ -31,9 +31,9 @@ export function SequenceDiagram(props: {
   readonly nodes: readonly TimelineNode[];
   readonly startMs: number;
   readonly selectedSpan: SpanRecord | undefined;
-  readonly choose: (span: SpanRecord) => void;
+  readonly selectSpan: (span: SpanRecord) => void;
 }) {
-  const { nodes, startMs, selectedSpan, choose } = props;
+  const { nodes, startMs, selectedSpan, selectSpan } = props;
   const frame = useRef<HTMLDivElement>(null);
   const room = useSize(frame).width - timeWidth;
   const { lanes, arrows } = sequenceOf(nodes);
@@ -74,7 +74,7 @@ export function SequenceDiagram(props: {
                 aria-pressed={selectedSpan?.spanId === span.spanId}
                 title={`${from} to ${to}: ${span.name} ${spanSubject(span)}, ${durationText(span.endMs - span.startMs)}`}
                 style={labelStyle(x(from), x(to), y, laneWidth)}
-                onClick={() => choose(span)}
+                onClick={() => selectSpan(span)}
               >
                 <span class="visually-hidden">
                   {from} to {to}:{' '}
@@ -129,7 +129,7 @@ function ActivationBar({
   readonly x: number;
   readonly rows: readonly Row[];
 }) {
-  const lastCausedRow = rows.findLast(({ cause }) => cause === row.span.spanId);
+  const lastCausedRow = rows.findLast(({ causeSpanId }) => causeSpanId === row.span.spanId);
   if (lastCausedRow === undefined || row.from === row.to || lastCausedRow.y <= row.y) return null;
   return <rect class="busy" x={x - 4} y={row.y} width="8" height={lastCausedRow.y - row.y} rx="3" />;
 }
@@ -140,11 +140,11 @@ function Arrow({ row, from, to }: { readonly row: Row; readonly from: number; re
   if (from === to) return <circle class={classes} cx={to} cy={y} r="4.5" />;
   const direction = Math.sign(to - from);
   const [start, end] = [from + direction * 5, to - direction * 5];
-  const back = end - direction * arrowheadLength;
+  const arrowheadBase = end - direction * arrowheadLength;
   return (
     <g class={classes}>
-      <path d={`M${start} ${y}H${back}`} />
-      <path d={`M${end} ${y}L${back} ${y - 4}V${y + 4}Z`} />
+      <path d={`M${start} ${y}H${arrowheadBase}`} />
+      <path d={`M${end} ${y}L${arrowheadBase} ${y - 4}V${y + 4}Z`} />
     </g>
   );
 }

@@ -5,7 +5,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { json } from '../../api.js';
-import { counted, durationText } from '../../model/format.js';
+import { pluralize, durationText } from '../../model/format.js';
 import { endOfFirstBurst } from '../../model/trace-axis.js';
 import {
   essentialSpans,
@@ -93,7 +93,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const laterSpans = spans.filter((span) => span.startMs > endMs).length;
   const joined = [...(trace.value?.roots ?? []), ...(trace.value?.orphans ?? [])];
   const nodes = level?.selectNodes(joined) ?? [];
-  const choose = (span: SpanRecord) => (selectedSpan.value = span);
+  const selectSpan = (span: SpanRecord) => (selectedSpan.value = span);
   return (
     <>
       <TraceHeader traceId={traceId} firstSpan={joined[0]?.span}>
@@ -101,30 +101,30 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
           <>
             <span class="badge number">{durationText(endMs - startMs)}</span>
             <span class="badge number">
-              {counted(new Set(spans.map(({ instance }) => instance)).size, 'component')}
+              {pluralize(new Set(spans.map(({ instance }) => instance)).size, 'component')}
             </span>
             <span class="badge number">
-              {counted(spans.length, 'span')}
+              {pluralize(spans.length, 'span')}
               {laterSpans === 0 ? '' : `, ${laterSpans} of them later`}
             </span>
           </>
         )}
       </TraceHeader>
       <div class="trace-tools">
-        <Choice
+        <SegmentedControl
           label="Form"
           options={[
             { id: 'tree', title: 'Causal tree' },
             { id: 'sequence', title: 'Sequence' },
           ]}
           selectedId={isSequence ? 'sequence' : 'tree'}
-          choose={(tab) => setQuery({ tab })}
+          onSelect={(tab) => setQuery({ tab })}
         />
-        <Choice
+        <SegmentedControl
           label="How much is shown"
           options={detailLevels}
           selectedId={level?.id ?? ''}
-          choose={(show) => setQuery({ show })}
+          onSelect={(show) => setQuery({ show })}
         />
         <span class="spacer" />
         <ul class="legend" aria-label="Colours">
@@ -152,7 +152,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
       {spans.length === 0 ? null : (
         <div class="trace-body">
           {isSequence ? (
-            <SequenceDiagram nodes={nodes} startMs={startMs} selectedSpan={selectedSpan.value} choose={choose} />
+            <SequenceDiagram nodes={nodes} startMs={startMs} selectedSpan={selectedSpan.value} selectSpan={selectSpan} />
           ) : (
             <CausalTree
               nodes={nodes}
@@ -160,7 +160,7 @@ export function TraceDetail({ traceId }: { readonly traceId: string }) {
               startMs={startMs}
               endMs={endMs}
               selectedSpan={selectedSpan.value}
-              choose={choose}
+              selectSpan={selectSpan}
             />
           )}
           {selectedSpan.value === undefined ? null : (
@@ -216,11 +216,11 @@ function TraceHeader(props: {
   );
 }
 
-function Choice(props: {
+function SegmentedControl(props: {
   readonly label: string;
   readonly options: readonly { readonly id: string; readonly title: string; readonly hint?: string }[];
   readonly selectedId: string;
-  readonly choose: (id: string) => void;
+  readonly onSelect: (id: string) => void;
 }) {
   return (
     <fieldset class="segments" aria-label={props.label}>
@@ -230,7 +230,7 @@ function Choice(props: {
           key={id}
           title={hint}
           aria-pressed={props.selectedId === id}
-          onClick={() => props.choose(id)}
+          onClick={() => props.onSelect(id)}
         >
           {title}
         </button>

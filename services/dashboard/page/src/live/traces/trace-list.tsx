@@ -10,7 +10,7 @@ import { groupOf } from '../../model/kinds.js';
 import { objectOfPath } from '../../model/trace-layout.js';
 import { momentText } from '../../objects/model/history.js';
 import { go, link, route, setQuery } from '../../router.js';
-import { Check } from '../../ui/check.js';
+import { Checkbox } from '../../ui/check.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
 import { Notice } from '../../ui/notice.js';
 import { UntilField } from '../../ui/until-field.js';
@@ -50,12 +50,12 @@ export function TraceList() {
         <span class="badge number">{traces.length}</span>
         <span class="spacer" />
         <CollapsibleFilters values={[onlyFailures, routine.value, search]}>
-          <Check
+          <Checkbox
             label="Only failures"
             isOn={onlyFailures}
             onChange={(isOn) => setQuery({ failed: isOn ? '1' : undefined })}
           />
-          <Check
+          <Checkbox
             label="Show reads and heartbeats"
             isOn={routine.value}
             onChange={(isOn) => (routine.value = isOn)}
@@ -161,7 +161,7 @@ function TraceRow({
   readonly children: ComponentChildren;
 }) {
   const { traceId, first: firstSpan, request, components } = trace;
-  const [name, about] =
+  const [name, subject] =
     request === undefined ? [firstSpan.name, objectOfPath(firstSpan.about)] : [request.action, request.object];
   const user = request?.user ?? (firstSpan.user || firstSpan.instance);
   const isRefused = request !== undefined && request.code >= 400;
@@ -175,12 +175,12 @@ function TraceRow({
           </span>
         ) : null}
         {children}
-        <a href={link('/traces', traceId)} title={`${name} ${about}`}>
+        <a href={link('/traces', traceId)} title={`${name} ${subject}`}>
           <span
             class={`swatch swatch-${request === undefined ? groupOf(name) : 'request'}`}
             aria-hidden="true"
           />
-          <strong>{name}</strong> {about}
+          <strong>{name}</strong> {subject}
         </a>
         {request !== undefined && firstSpan.user === '' ? (
           <span class="muted">
@@ -203,10 +203,10 @@ function TraceRow({
 
 /** Sends a traced apply: creates a Deployment with one pod, or restarts it if it exists. */
 function TraceApply() {
-  const busy = useSignal(false);
+  const isApplying = useSignal(false);
   const error = useSignal('');
   const applyExample = async () => {
-    busy.value = true;
+    isApplying.value = true;
     const { traceparent, traceId } = sampledTraceparent();
     try {
       const now = new Date(clusterNowMs()).toISOString();
@@ -224,12 +224,12 @@ function TraceApply() {
       if (!(failure instanceof ApiError) && !(failure instanceof TypeError)) throw failure;
       error.value = failure.message;
     } finally {
-      busy.value = false;
+      isApplying.value = false;
     }
   };
   return (
     <>
-      <button type="button" class="button button-primary" disabled={busy.value} onClick={() => void applyExample()}>
+      <button type="button" class="button button-primary" disabled={isApplying.value} onClick={() => void applyExample()}>
         Trace a Deployment
       </button>
       {error.value === '' ? null : (

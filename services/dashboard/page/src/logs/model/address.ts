@@ -26,8 +26,8 @@ export function parseLogViewState(query: URLSearchParams): LogViewState {
   };
 }
 
-export function logsLink(address: LogViewState): string {
-  const definedEntries = Object.entries(address).filter(([, value]) => value !== undefined && value !== '');
+export function logsLink(state: LogViewState): string {
+  const definedEntries = Object.entries(state).filter(([, value]) => value !== undefined && value !== '');
   const text = new URLSearchParams(definedEntries.map(([name, value]) => [name, String(value)])).toString();
   return text === '' ? '#/logs' : `#/logs?${text}`;
 }
@@ -36,14 +36,14 @@ export function logsLink(address: LogViewState): string {
  * Merges changes into the state. Pod filters and component filters are mutually exclusive, so setting one
  * kind clears the other.
  */
-export function changed(address: LogViewState, changes: LogViewState): LogViewState {
+export function applyViewChanges(state: LogViewState, changes: LogViewState): LogViewState {
   const noPods = Object.fromEntries(podFields.map((name) => [name, undefined]));
   if (changes.component || changes.of === 'components')
-    return { ...address, ...noPods, of: undefined, ...changes };
+    return { ...state, ...noPods, of: undefined, ...changes };
   if (changes.of === 'pods' || podFields.some((name) => changes[name]))
-    return { ...address, component: undefined, of: undefined, ...changes };
-  if ('of' in changes) return { ...address, ...noPods, component: undefined, ...changes };
-  return { ...address, ...changes };
+    return { ...state, component: undefined, of: undefined, ...changes };
+  if ('of' in changes) return { ...state, ...noPods, component: undefined, ...changes };
+  return { ...state, ...changes };
 }
 
 /** Returns the kind of sources that the filter selects, or undefined for both kinds. */

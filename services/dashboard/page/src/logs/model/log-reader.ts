@@ -5,7 +5,7 @@ import { LogRows } from './rows.js';
 
 const pageLines = 1_000;
 /** Without `sinceMs`, the histogram goes back this far, or to the first line of the view. */
-const countedMs = 3_600_000;
+const defaultHistogramSpanMs = 3_600_000;
 
 /**
  * Pages through the log lines that match a filter, using the history service. Its methods reject with the
@@ -38,10 +38,10 @@ export class LogReader {
       const period = { sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - targetBucketCount))), untilMs };
       return (await this.#queryLogs({ ...period, limit: 1, buckets: targetBucketCount })).histogram;
     };
-    const firstMs = this.log?.firstLineMs ?? untilMs - countedMs;
+    const firstMs = this.log?.firstLineMs ?? untilMs - defaultHistogramSpanMs;
     const isGuessed = sinceMs === undefined && this.log?.hasOlder === true;
     let histogram = await countSince(
-      sinceMs ?? (isGuessed ? Math.min(firstMs, untilMs - countedMs) : firstMs),
+      sinceMs ?? (isGuessed ? Math.min(firstMs, untilMs - defaultHistogramSpanMs) : firstMs),
     );
     // If the estimated start leaves more than a third of the buckets empty, query again from the first
     // non-empty bucket.

@@ -3,9 +3,9 @@
 import type { Change } from '@kubelab/history/changes';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { counted } from '../../model/format.js';
+import { pluralize } from '../../model/format.js';
 import { link } from '../../router.js';
-import { authorOf, barsOf, changeKey, changeRows, momentText } from '../model/history.js';
+import { authorOf, buildBars, changeKey, buildChangeRows, momentText } from '../model/history.js';
 
 const barCount = 80;
 /** The number of rows drawn before and after the selected one. */
@@ -100,7 +100,7 @@ function Histogram({
   readonly changes: readonly Change[];
   readonly selectedMs: number;
 }) {
-  const bars = useMemo(() => barsOf(changes, barCount), [changes]);
+  const bars = useMemo(() => buildBars(changes, barCount), [changes]);
   const highest = Math.max(...bars.map(({ created, updated, deleted }) => created + updated + deleted));
   const timeOf = (index: number) => momentText(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
   return (
@@ -121,7 +121,7 @@ function Histogram({
       </svg>
       <figcaption class="o-strip-axis muted number">
         <span>{timeOf(0)}</span>
-        <span>up to {counted(highest, 'change')} per bar</span>
+        <span>up to {pluralize(highest, 'change')} per bar</span>
         <span>{timeOf(-1)}</span>
       </figcaption>
     </figure>
@@ -145,7 +145,7 @@ export function ChangeTable(props: {
   const [expanded, setExpanded] = useState('');
   useEffect(() => selectedRow.current?.scrollIntoView({ block: 'nearest' }), [index]);
   const isOneObject = new Set(changes.map(changeKey)).size === 1;
-  const allRows = changeRows(changes, index, (group) => isOneObject || group === expanded);
+  const allRows = buildChangeRows(changes, index, (group) => isOneObject || group === expanded);
   const middle = allRows.findIndex((row) => row.index === index);
   const rows = allRows.slice(Math.max(0, middle - rowsAround), middle + rowsAround + 1);
   return (

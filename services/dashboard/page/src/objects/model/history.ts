@@ -68,7 +68,7 @@ export interface ChangeRow {
  * Lists changes, latest first. One author's repeated writes to an object form a group, which shows only its
  * latest change and the selected one unless it is expanded.
  */
-export function changeRows(
+export function buildChangeRows(
   changes: readonly Change[],
   selected: number,
   isExpanded: (group: string) => boolean,
@@ -90,7 +90,7 @@ export function changeRows(
 export type Bar = Record<Change['type'] | 'fromMs', number>;
 
 /** Counts the changes in `count` equal periods from the earliest change to the latest. */
-export function barsOf(changes: readonly Change[], count: number): Bar[] {
+export function buildBars(changes: readonly Change[], count: number): Bar[] {
   const times = changes.map(({ timeMs }) => timeMs);
   const startMs = Math.min(...times);
   const periodMs = (Math.max(...times) - startMs + 1) / count;

@@ -99,7 +99,7 @@ export function kindOfReference(
   return kinds.find((kind) => kind.kind === reference.kind && kind.group === group);
 }
 
-const common = [
+const commonKindKeys = [
   'pods',
   'deployments.apps',
   'services',
@@ -117,7 +117,7 @@ const common = [
 
 /** Returns the most used kinds among those that the cluster serves. */
 export function commonKinds(kinds: readonly Kind[]): Kind[] {
-  return common.flatMap((key) => kinds.find((kind) => kindKey(kind) === key) ?? []);
+  return commonKindKeys.flatMap((key) => kinds.find((kind) => kindKey(kind) === key) ?? []);
 }
 
 /**
@@ -129,8 +129,8 @@ export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
   const rank = (kind: Kind): number => {
     const key = kindKey(kind);
     if (query === '') {
-      const index = common.indexOf(key);
-      return index === -1 ? common.length : index;
+      const index = commonKindKeys.indexOf(key);
+      return index === -1 ? commonKindKeys.length : index;
     }
     const names = [kind.resource, kind.kind.toLowerCase(), ...kind.shortNames];
     if (names.includes(query)) return 0;

@@ -25,15 +25,15 @@ export function diffLines(before: string, after: string): DiffLine[] {
   while (tail < a.length - commonPrefix && tail < b.length - commonPrefix && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
   const middle = edits(a.slice(commonPrefix, a.length - tail), b.slice(commonPrefix, b.length - tail));
   const lines: DiffLine[] = [];
-  let atA = 0;
-  let atB = 0;
+  let indexA = 0;
+  let indexB = 0;
   const push = (kind: DiffLine['kind']) => {
-    const text = (kind === 'added' ? b[atB] : a[atA]) ?? '';
+    const text = (kind === 'added' ? b[indexB] : a[indexA]) ?? '';
     const ofA = kind !== 'added';
     const ofB = kind !== 'removed';
-    if (ofA) atA += 1;
-    if (ofB) atB += 1;
-    lines.push({ kind, text, before: ofA ? atA : undefined, after: ofB ? atB : undefined });
+    if (ofA) indexA += 1;
+    if (ofB) indexB += 1;
+    lines.push({ kind, text, before: ofA ? indexA : undefined, after: ofB ? indexB : undefined });
   };
   for (let line = 0; line < commonPrefix; line += 1) push('same');
   for (const kind of middle) push(kind);
@@ -50,12 +50,12 @@ function linesOf(text: string): string[] {
 /** How far a path with `d` edits gets in `a`, for each diagonal k = x - y from -d to d. */
 interface Reach {
   readonly d: number;
-  readonly along: Int32Array;
+  readonly furthestX: Int32Array;
 }
 
 /** Returns -1 if no path has reached diagonal `k` yet. */
-function reachOn({ d, along }: Reach, k: number): number {
-  return along[k + d] ?? -1;
+function reachOn({ d, furthestX }: Reach, k: number): number {
+  return furthestX[k + d] ?? -1;
 }
 
 /** Runs the Myers search. Stores the frontier of every round for `backtrack`. */
@@ -67,17 +67,17 @@ function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
   if (a.length === 0 || b.length === 0) return replaceAll();
   const max = Math.min(a.length + b.length, editsMax);
   const rounds: Reach[] = [];
-  let previousFrontier: Reach = { d: 1, along: Int32Array.from([-1, -1, 0]) };
+  let previousFrontier: Reach = { d: 1, furthestX: Int32Array.from([-1, -1, 0]) };
   for (let d = 0; d <= max; d += 1) {
-    const along = new Int32Array(2 * d + 1).fill(-1);
+    const furthestX = new Int32Array(2 * d + 1).fill(-1);
     rounds.push(previousFrontier);
     for (let k = -d; k <= d; k += 2) {
       let x = isDown(previousFrontier, k, d) ? reachOn(previousFrontier, k + 1) : reachOn(previousFrontier, k - 1) + 1;
       while (x < a.length && x - k < b.length && a[x] === b[x - k]) x += 1;
-      along[k + d] = x;
+      furthestX[k + d] = x;
       if (x >= a.length && x - k >= b.length) return backtrack(rounds, a.length, b.length);
     }
-    previousFrontier = { d, along };
+    previousFrontier = { d, furthestX };
   }
   return replaceAll();
 }

@@ -55,7 +55,7 @@ export class LogLines {
   /**
    * Call when a new stream opens. Discards any partial line, because the new stream sends that line again.
    */
-  begin(): void {
+  beginStream(): void {
     this.#partialLine = '';
     this.#repeated = this.#latestTimestamp.lines;
   }

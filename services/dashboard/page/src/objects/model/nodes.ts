@@ -35,8 +35,8 @@ export function nodeCard(node: Node, status: string): NodeCard {
     status,
     ready: conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
     unschedulable: spec?.unschedulable === true,
-    capacity: amountsOf(node.status?.capacity),
-    allocatable: amountsOf(node.status?.allocatable),
+    capacity: parseAmounts(node.status?.capacity),
+    allocatable: parseAmounts(node.status?.allocatable),
     podsMax: quantityValue(node.status?.allocatable?.pods),
     taints: spec?.taints ?? [],
     conditions,
@@ -75,7 +75,7 @@ export function nodeFacts(node: NodeCard): string {
   ].join(' · ');
 }
 
-function amountsOf(resources: Readonly<Record<string, string>> | undefined): Amounts {
+function parseAmounts(resources: Readonly<Record<string, string>> | undefined): Amounts {
   return { cpu: quantityValue(resources?.cpu), memoryBytes: quantityValue(resources?.memory) };
 }
 
@@ -94,15 +94,15 @@ export function nodeLoads(
   pods: readonly PodCell[],
   used: ReadonlyMap<string, Amounts>,
 ): NodeLoad[] {
-  const byNode = new Map<string, PodCell[]>();
+  const podsByNode = new Map<string, PodCell[]>();
   for (const pod of pods) {
     if (pod.node === '') continue;
-    const podsOnNode = byNode.get(pod.node);
-    if (podsOnNode === undefined) byNode.set(pod.node, [pod]);
+    const podsOnNode = podsByNode.get(pod.node);
+    if (podsOnNode === undefined) podsByNode.set(pod.node, [pod]);
     else podsOnNode.push(pod);
   }
   return nodes.map((node) => {
-    const nodePods = byNode.get(node.name) ?? [];
+    const nodePods = podsByNode.get(node.name) ?? [];
     const requesting = nodePods.filter(({ tone, status }) => tone !== 'done' && status !== 'Evicted');
     return {
       node,

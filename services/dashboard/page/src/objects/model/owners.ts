@@ -36,11 +36,11 @@ const depthMax = 16;
 export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNode[] {
   const byUid = new Map(allObjects.map((object) => [object.uid, object]));
   byUid.set(subject.uid, subject);
-  const children = new Map<string, Owned[]>();
+  const dependentsByOwner = new Map<string, Owned[]>();
   for (const object of byUid.values())
     for (const { uid } of object.owners) {
-      const dependents = children.get(uid);
-      if (dependents === undefined) children.set(uid, [object]);
+      const dependents = dependentsByOwner.get(uid);
+      if (dependents === undefined) dependentsByOwner.set(uid, [object]);
       else dependents.push(object);
     }
   const withDependents = (object: Owned, visitedUids: ReadonlySet<string>): TreeNode => ({
@@ -50,7 +50,7 @@ export function ownerTrees(allObjects: readonly Owned[], subject: Owned): TreeNo
     children:
       visitedUids.size >= depthMax
         ? []
-        : (children.get(object.uid) ?? [])
+        : (dependentsByOwner.get(object.uid) ?? [])
             .filter((child) => !visitedUids.has(child.uid))
             .sort(byKindAndName)
             .map((child) => withDependents(child, new Set([...visitedUids, child.uid]))),
@@ -74,6 +74,6 @@ function byKindAndName(a: Owned, b: Owned): number {
   return a.name < b.name ? -1 : 1;
 }
 
-export function countOf(nodes: readonly TreeNode[]): number {
-  return nodes.reduce((sum, node) => sum + 1 + countOf(node.children), 0);
+export function countTreeNodes(nodes: readonly TreeNode[]): number {
+  return nodes.reduce((sum, node) => sum + 1 + countTreeNodes(node.children), 0);
 }

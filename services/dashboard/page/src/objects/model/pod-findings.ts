@@ -80,12 +80,12 @@ function containerFindings({ name, state, lastState, restartCount, ready }: Cont
     restartCount === 0 ? '' : `It was restarted ${restarts}.`,
   ];
   const lines = [sentences.join(' ').trim(), lastExit?.message?.trim() ?? '', waiting?.message ?? ''];
-  const about = { text: lines.filter((line) => line !== '').join('\n'), container: name };
+  const details = { text: lines.filter((line) => line !== '').join('\n'), container: name };
   if (waiting !== undefined && !normalWaits.has(waiting.reason ?? ''))
-    return [{ tone: 'bad', title: waiting.reason ?? 'Waiting', ...about }];
+    return [{ tone: 'bad', title: waiting.reason ?? 'Waiting', ...details }];
   if (terminated !== undefined)
-    return terminated.exitCode === 0 ? [] : [{ tone: 'bad', title: terminated.reason ?? 'Error', ...about }];
-  return restartCount === 0 ? [] : [{ tone: ready ? 'warn' : 'bad', title: 'Restarted', ...about }];
+    return terminated.exitCode === 0 ? [] : [{ tone: 'bad', title: terminated.reason ?? 'Error', ...details }];
+  return restartCount === 0 ? [] : [{ tone: ready ? 'warn' : 'bad', title: 'Restarted', ...details }];
 }
 
 function probeFindings(events: readonly PodEvent[], isReady: boolean): Finding[] {

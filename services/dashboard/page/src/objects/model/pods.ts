@@ -102,19 +102,19 @@ export const tones: readonly PodTone[] = ['ready', 'starting', 'pending', 'faile
  * it if that is more, plus the overhead.
  */
 export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts {
-  const amounts = (resources: { requests?: StringMap; limits?: StringMap } | undefined): Amounts => ({
+  const parseAmounts = (resources: { requests?: StringMap; limits?: StringMap } | undefined): Amounts => ({
     cpu: quantityValue(resources?.[field]?.cpu),
     memoryBytes: quantityValue(resources?.[field]?.memory),
   });
   let sidecars = zeroAmounts;
   let initial = zeroAmounts;
   for (const { resources, restartPolicy } of spec?.initContainers ?? []) {
-    const containerAmounts = amounts(resources);
+    const containerAmounts = parseAmounts(resources);
     if (restartPolicy === 'Always') sidecars = addAmounts(sidecars, containerAmounts);
     initial = maxAmounts(initial, restartPolicy === 'Always' ? sidecars : addAmounts(sidecars, containerAmounts));
   }
   const runningTotal = (spec?.containers ?? []).reduce(
-    (sum, { resources }) => addAmounts(sum, amounts(resources)),
+    (sum, { resources }) => addAmounts(sum, parseAmounts(resources)),
     sidecars,
   );
   const overhead = {

@@ -44,16 +44,16 @@ export function parseTable(value: unknown): Table | undefined {
   if (!isObject(value) || value.kind !== 'Table') return undefined;
   const metadata = isObject(value.metadata) ? value.metadata : {};
   return {
-    columns: arrayOf(value.columnDefinitions).filter(isObject).map(columnOf),
-    rows: arrayOf(value.rows)
+    columns: arrayOrEmpty(value.columnDefinitions).filter(isObject).map(parseColumn),
+    rows: arrayOrEmpty(value.rows)
       .filter(isObject)
-      .map(({ cells, object }) => ({ cells: arrayOf(cells), object: isObject(object) ? object : {} })),
+      .map(({ cells, object }) => ({ cells: arrayOrEmpty(cells), object: isObject(object) ? object : {} })),
     resourceVersion: stringOrEmpty(metadata.resourceVersion),
     continueToken: stringOrEmpty(metadata.continue),
   };
 }
 
-function columnOf(value: Record<string, unknown>): Column {
+function parseColumn(value: Record<string, unknown>): Column {
   return {
     name: stringOrEmpty(value.name),
     type: stringOrEmpty(value.type),
@@ -73,7 +73,7 @@ export function rowOf({ cells, object }: RawRow): Row {
     uid: stringOrEmpty(metadata.uid),
     createdMs: Date.parse(stringOrEmpty(metadata.creationTimestamp)),
     deleting: typeof metadata.deletionTimestamp === 'string',
-    cells: cells.map(cellOf),
+    cells: cells.map(parseCell),
   };
 }
 
@@ -81,7 +81,7 @@ export function keyOf(namespace: string, name: string): string {
   return namespace === '' ? name : `${namespace}/${name}`;
 }
 
-function cellOf(value: unknown): Cell {
+function parseCell(value: unknown): Cell {
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
   return value === null || value === undefined ? null : JSON.stringify(value);
 }
@@ -156,7 +156,7 @@ export function wordsOf(filter: string): string[] {
     .filter((word) => word !== '');
 }
 
-function arrayOf(value: unknown): unknown[] {
+function arrayOrEmpty(value: unknown): unknown[] {
   return Array.isArray(value) ? value : [];
 }
 

@@ -1,5 +1,5 @@
 import type { DaemonSet, Deployment, Job, PodTemplateSpec, ReplicaSet, StatefulSet } from '@kubelab/api';
-import { counted } from '../../model/format.js';
+import { pluralize } from '../../model/format.js';
 import type { PodCell } from './pods.js';
 
 export type WorkloadKind = 'Deployment' | 'StatefulSet' | 'DaemonSet' | 'Job';
@@ -207,7 +207,7 @@ function jobProgress(
   { complete, trouble, desired, available, total, failed, paused }: Workload,
   progress: (state: ProgressState, done: number, text: string) => Progress,
 ): Progress {
-  if (complete) return progress('complete', desired, `${counted(available, 'pod')} succeeded`);
+  if (complete) return progress('complete', desired, `${pluralize(available, 'pod')} succeeded`);
   if (trouble !== '') return progress('stalled', available, trouble);
   if (paused) return progress('paused', available, 'Suspended');
   const failuresText = failed === 0 ? '' : `, ${failed} failed`;

@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { request } from '../../api.js';
-import { counted } from '../../model/format.js';
+import { pluralize } from '../../model/format.js';
 import { Notice } from '../../ui/notice.js';
 import { scheduleRender, later } from '../clock.js';
 import { findLines, LogLines, linesMax, splitAtMatches } from '../model/log-lines.js';
@@ -48,9 +48,9 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
             ))}
           </select>
         </label>
-        <Check label="Follow" value={follow && !previous} onChange={setFollow} disabled={previous} />
-        <Check label="Before its last restart" value={previous} onChange={setPrevious} />
-        <Check label="Times" value={timestamps} onChange={setTimestamps} />
+        <Checkbox label="Follow" value={follow && !previous} onChange={setFollow} disabled={previous} />
+        <Checkbox label="Before its last restart" value={previous} onChange={setPrevious} />
+        <Checkbox label="Times" value={timestamps} onChange={setTimestamps} />
         <label class="o-inline">
           <span>Find</span>
           <input
@@ -69,7 +69,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
         </label>
         <span class="muted number" role="status">
           {search === ''
-            ? counted(lines.length, 'line')
+            ? pluralize(lines.length, 'line')
             : `${hits.length === 0 ? 0 : matchIndex + 1} of ${hits.length}`}
           {log.dropped > 0 ? `, ${log.dropped} older ones dropped` : ''}
         </span>
@@ -100,7 +100,7 @@ function LogError({ error, previous }: { readonly error: Error; readonly previou
   return <ErrorNotice error={error} subject="The log" />;
 }
 
-function Check(props: {
+function Checkbox(props: {
   readonly label: string;
   readonly value: boolean;
   readonly disabled?: boolean;
@@ -128,7 +128,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
   const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}/log`;
   useEffect(() => {
     const unmounted = new AbortController();
-    let cancel = () => {};
+    let cancelReconnect = () => {};
     const draw = () => {
       if (!unmounted.signal.aborted) setVersion((version) => version + 1);
     };
@@ -148,7 +148,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
         if (lines.lines().length === 0)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
-      if (follow) cancel = later(() => void streamLog(), reconnectMs);
+      if (follow) cancelReconnect = later(() => void streamLog(), reconnectMs);
     };
     log.current = lines;
     setState('opening');
@@ -156,7 +156,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
     if (options.container !== '') void streamLog();
     return () => {
       unmounted.abort();
-      cancel();
+      cancelReconnect();
     };
   }, [path, options.container, options.previous, options.follow, options.timestamps]);
   return { log: log.current, error, state };
@@ -164,7 +164,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
 
 async function readInto(response: Response, log: LogLines, scheduleDraw: () => void): Promise<void> {
   if (response.body === null) return;
-  log.begin();
+  log.beginStream();
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   for (;;) {
     const { value, done } = await reader.read();
@@ -185,12 +185,12 @@ function Lines(props: {
   readonly follow: boolean;
 }) {
   const { log, search, currentMatchLine } = props;
-  const box = useRef<HTMLDivElement>(null);
+  const listRef = useRef<HTMLDivElement>(null);
   const atEnd = useRef(true);
   const [view, setView] = useState({ top: 0, height: 500 });
   const lines = log.lines();
   useLayoutEffect(() => {
-    const element = box.current;
+    const element = listRef.current;
     if (element === null) return;
     if (currentMatchLine !== undefined) element.scrollTop = currentMatchLine * linePixels - element.clientHeight / 2;
     else if (atEnd.current) element.scrollTop = element.scrollHeight;
@@ -204,7 +204,7 @@ function Lines(props: {
       aria-label="Log lines"
       // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys.
       tabIndex={0}
-      ref={box}
+      ref={listRef}
       onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
         atEnd.current = scrollTop + clientHeight >= scrollHeight - linePixels;
         setView({ top: scrollTop, height: clientHeight });

@@ -1,5 +1,5 @@
 import type { Pod } from '@kubelab/api';
-import { type ClaimChain, chainsOf, claimState } from '@kubelab/api/pod-claims';
+import { type ClaimChain, claimChainsOf, claimState } from '@kubelab/api/pod-claims';
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, json } from '../../api.js';
 import { poll } from '../clock.js';
@@ -26,7 +26,7 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
       (await json<{ items: T[] }>(path, { signal: unmounted.signal })).items;
     const refresh = async () => {
       try {
-        const chains = chainsOf(pod, {
+        const chains = claimChainsOf(pod, {
           claims: await items(`/api/v1/namespaces/${namespace}/persistentvolumeclaims`),
           volumes: await items('/api/v1/persistentvolumes'),
           attachments: await items('/apis/storage.k8s.io/v1/volumeattachments'),

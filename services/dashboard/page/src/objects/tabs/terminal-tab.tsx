@@ -87,7 +87,7 @@ function Screen(props: {
   readonly onEnd: (message: string) => void;
 }) {
   const { pod, execRequest } = props;
-  const box = useRef<HTMLDivElement>(null);
+  const elementRef = useRef<HTMLDivElement>(null);
   const terminal = useRef<TerminalHandle | undefined>(undefined);
   const metadata = isObject(pod.metadata) ? pod.metadata : {};
   const podPath = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}`;
@@ -95,9 +95,9 @@ function Screen(props: {
     let isUnmounted = false;
     const loadAndOpen = async () => {
       const { openTerminal } = await import('./terminal.js');
-      if (isUnmounted || box.current === null) return;
+      if (isUnmounted || elementRef.current === null) return;
       const command = execRequest.command.trim().split(/\s+/);
-      terminal.current = openTerminal(box.current, {
+      terminal.current = openTerminal(elementRef.current, {
         podPath,
         container: execRequest.container,
         command,
@@ -112,5 +112,5 @@ function Screen(props: {
     };
   }, [execRequest]);
   useEffect(() => effectiveTheme.subscribe(() => terminal.current?.setTheme()), []);
-  return <div class="o-terminal" ref={box} />;
+  return <div class="o-terminal" ref={elementRef} />;
 }

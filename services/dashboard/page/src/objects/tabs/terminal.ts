@@ -40,7 +40,7 @@ export function openTerminal(
     { container, command, terminal: true },
     {
       output: (bytes) => terminal.write(bytes),
-      closed: (message) => {
+      onClose: (message) => {
         if (isClosed) return;
         terminal.write(`\r\n\u001b[2m${message}\u001b[0m\r\n`);
         options.onEnd(message);
@@ -85,19 +85,19 @@ function allowKeyboardExit(terminal: Terminal): void {
 
 function themeNow(): ITheme {
   const style = getComputedStyle(document.documentElement);
-  const colour = (name: string) => style.getPropertyValue(name).trim();
+  const readColour = (name: string) => style.getPropertyValue(name).trim();
   return {
-    background: colour('--sunken'),
-    foreground: colour('--ink'),
-    cursor: colour('--accent'),
-    cursorAccent: colour('--sunken'),
-    selectionBackground: colour('--line-strong'),
-    red: colour('--bad'),
-    green: colour('--good'),
-    yellow: colour('--warn'),
-    blue: colour('--accent'),
-    magenta: colour('--kind-raft'),
-    cyan: colour('--kind-request'),
-    brightBlack: colour('--ink-3'),
+    background: readColour('--sunken'),
+    foreground: readColour('--ink'),
+    cursor: readColour('--accent'),
+    cursorAccent: readColour('--sunken'),
+    selectionBackground: readColour('--line-strong'),
+    red: readColour('--bad'),
+    green: readColour('--good'),
+    yellow: readColour('--warn'),
+    blue: readColour('--accent'),
+    magenta: readColour('--kind-raft'),
+    cyan: readColour('--kind-request'),
+    brightBlack: readColour('--ink-3'),
   };
 }

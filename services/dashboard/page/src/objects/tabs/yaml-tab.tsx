@@ -28,9 +28,9 @@ export function YamlTab(props: {
   const { objectRef, object, deleted } = props;
   const [showsManagedFields, setShowsManagedFields] = useState(false);
   const [edit, setEdit] = useState<Edit | undefined>(undefined);
-  const [applied, setApplied] = useState<string | undefined>(undefined);
+  const [appliedTraceId, setApplied] = useState<string | undefined>(undefined);
   const text = useMemo(() => yamlText(showsManagedFields ? object : withoutManagedFields(object)), [object, showsManagedFields]);
-  const begin = () => {
+  const startEditing = () => {
     setApplied(undefined);
     setEdit({ base: object, text: yamlText(withoutManagedFields(object)) });
   };
@@ -40,7 +40,7 @@ export function YamlTab(props: {
         objectRef={objectRef}
         edit={edit}
         latest={object}
-        onText={(changed) => setEdit({ ...edit, text: changed })}
+        onText={(newText) => setEdit({ ...edit, text: newText })}
         onEdit={setEdit}
         onClose={(traceId) => {
           setEdit(undefined);
@@ -52,7 +52,7 @@ export function YamlTab(props: {
     <>
       <div class="o-bar">
         {objectRef.kind.verbs.includes('update') ? (
-          <button type="button" class="button" disabled={deleted} onClick={begin}>
+          <button type="button" class="button" disabled={deleted} onClick={startEditing}>
             Edit
           </button>
         ) : null}
@@ -67,9 +67,9 @@ export function YamlTab(props: {
           <input type="checkbox" checked={showsManagedFields} onChange={(event) => setShowsManagedFields(event.currentTarget.checked)} />
           <span>managedFields</span>
         </label>
-        {applied === undefined ? null : (
+        {appliedTraceId === undefined ? null : (
           <p class="o-applied" role="status">
-            Applied. <a href={link('/traces', applied)}>View the trace</a>
+            Applied. <a href={link('/traces', appliedTraceId)}>View the trace</a>
           </p>
         )}
       </div>
@@ -94,7 +94,7 @@ function Editor(props: {
 }) {
   const { objectRef, edit, latest } = props;
   const [response, setResponse] = useState<SaveResult>({ kind: 'none' });
-  const [busy, setBusy] = useState(false);
+  const [isBusy, setBusy] = useState(false);
   const send = async (dryRun: boolean) => {
     setBusy(true);
     const trace = sampledTraceparent();
@@ -124,13 +124,13 @@ function Editor(props: {
   return (
     <div class="o-editor">
       <div class="o-bar">
-        <button type="button" class="button" disabled={busy} onClick={() => void send(true)}>
+        <button type="button" class="button" disabled={isBusy} onClick={() => void send(true)}>
           Check
         </button>
         <button
           type="button"
           class="button button-primary"
-          disabled={busy || !isChecked}
+          disabled={isBusy || !isChecked}
           title={isChecked ? '' : 'Check the change before you apply it'}
           onClick={() => void send(false)}
         >
@@ -163,7 +163,7 @@ function Editor(props: {
                   ? 'The apiserver accepts the change. The difference:'
                   : 'You edited the YAML after the last check. Check it again.'}
               </p>
-              <DiffText before={comparable(latest)} after={comparable(response.dryRunResult)} />
+              <DiffText before={yamlForDiff(latest)} after={yamlForDiff(response.dryRunResult)} />
             </>
           ) : null}
           {response.kind === 'refused' ? (
@@ -198,7 +198,7 @@ function Conflict(props: {
         The object changed while you edited it. {message}
       </p>
       <p class="o-note">Changes by others since you started:</p>
-      <DiffText before={comparable(edit.base)} after={comparable(latest)} />
+      <DiffText before={yamlForDiff(edit.base)} after={yamlForDiff(latest)} />
       <div class="o-bar">
         <button
           type="button"
@@ -215,6 +215,6 @@ function Conflict(props: {
   );
 }
 
-function comparable(object: JsonObject): string {
+function yamlForDiff(object: JsonObject): string {
   return yamlText(withoutManagedFields(object));
 }

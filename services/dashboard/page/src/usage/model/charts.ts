@@ -36,7 +36,7 @@ export function labelsOf({ series }: UsageResponse): string[] {
 }
 
 /** Returns a chart for each metric that a series has. */
-export function chartsOf(
+export function buildCharts(
   response: UsageResponse,
   { scope, by }: Pick<UsageViewState, 'scope' | 'by'>,
 ): Chart[] {

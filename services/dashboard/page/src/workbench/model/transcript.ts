@@ -18,7 +18,7 @@ export interface CommandRun {
   readonly edit?: { readonly name: string; readonly text: string } | undefined;
   readonly isReading?: boolean;
   /** The exit code. Undefined while the command runs. */
-  readonly code?: number;
+  readonly exitCode?: number;
 }
 
 export function withShellEvent(runs: readonly CommandRun[], event: ShellEvent): readonly CommandRun[] {
@@ -26,15 +26,15 @@ export function withShellEvent(runs: readonly CommandRun[], event: ShellEvent): 
     return [...runs, { id: event.id, line: event.line, output: [] }].slice(-commandsMax);
   return runs.map((run) => {
     if (run.id !== event.id) return run;
-    if (event.type === 'output') return { ...run, output: appended(run.output, event) };
+    if (event.type === 'output') return { ...run, output: appendOutput(run.output, event) };
     if (event.type === 'clear') return { ...run, output: [] };
     if (event.type === 'reading') return { ...run, isReading: event.isReading };
-    if (event.type === 'exit') return { ...run, edit: undefined, code: event.code };
+    if (event.type === 'exit') return { ...run, edit: undefined, exitCode: event.code };
     return { ...run, edit: event.type === 'edit' ? event : undefined };
   });
 }
 
-function appended(output: readonly Output[], { stream, text }: Output): Output[] {
+function appendOutput(output: readonly Output[], { stream, text }: Output): Output[] {
   const lastChunk = output.at(-1);
   const chunks =
     lastChunk?.stream === stream
@@ -66,11 +66,11 @@ export function isUnfinished(text: string): boolean {
 
 /** Extends the last word of the line to the longest common prefix of the candidates. */
 export function applyCompletion(line: string, candidates: readonly string[]): string {
-  let [common] = candidates;
-  if (common === undefined) return line;
-  for (const candidate of candidates) while (!candidate.startsWith(common)) common = common.slice(0, -1);
+  let [commonPrefix] = candidates;
+  if (commonPrefix === undefined) return line;
+  for (const candidate of candidates) while (!candidate.startsWith(commonPrefix)) commonPrefix = commonPrefix.slice(0, -1);
   const wordStart = line.search(/\S*$/);
-  if (common.length < line.length - wordStart) return line;
-  const isWhole = candidates.length === 1 && !/[/=]$/.test(common);
-  return `${line.slice(0, wordStart)}${common}${isWhole ? ' ' : ''}`;
+  if (commonPrefix.length < line.length - wordStart) return line;
+  const isWhole = candidates.length === 1 && !/[/=]$/.test(commonPrefix);
+  return `${line.slice(0, wordStart)}${commonPrefix}${isWhole ? ' ' : ''}`;
 }

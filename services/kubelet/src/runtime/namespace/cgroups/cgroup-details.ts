@@ -18,20 +18,20 @@ async function readNumber(read: ReadCgroupFile, file: string): Promise<number | 
 }
 
 /** Reads the files that cAdvisor reads (the kernel's admin-guide/cgroup-v1 and cgroup-v2). */
-export function cgroupDetails(version: 1 | 2, read: ReadCgroupFile): Promise<ContainerDetails> {
+export function readCgroupDetails(version: 1 | 2, read: ReadCgroupFile): Promise<ContainerDetails> {
   return version === 1 ? detailsOfV1(read) : detailsOfV2(read);
 }
 
 async function detailsOfV1(read: ReadCgroupFile): Promise<ContainerDetails> {
   const ticks = await readKeyValues(read, 'cpuacct.stat');
-  const cpu = await readKeyValues(read, 'cpu.stat');
+  const cpuStatOf = await readKeyValues(read, 'cpu.stat');
   const memoryStatOf = await readKeyValues(read, 'memory.stat');
   return {
     userSeconds: ticks('user', 100),
     systemSeconds: ticks('system', 100),
-    periods: cpu('nr_periods'),
-    throttledPeriods: cpu('nr_throttled'),
-    throttledSeconds: cpu('throttled_time', 1e9),
+    periods: cpuStatOf('nr_periods'),
+    throttledPeriods: cpuStatOf('nr_throttled'),
+    throttledSeconds: cpuStatOf('throttled_time', 1e9),
     usageBytes: await readNumber(read, 'memory.usage_in_bytes'),
     maxUsageBytes: await readNumber(read, 'memory.max_usage_in_bytes'),
     rssBytes: memoryStatOf('total_rss'),
@@ -46,15 +46,15 @@ async function detailsOfV1(read: ReadCgroupFile): Promise<ContainerDetails> {
 }
 
 async function detailsOfV2(read: ReadCgroupFile): Promise<ContainerDetails> {
-  const cpu = await readKeyValues(read, 'cpu.stat');
+  const cpuStatOf = await readKeyValues(read, 'cpu.stat');
   const memoryStatOf = await readKeyValues(read, 'memory.stat');
   const events = await readKeyValues(read, 'memory.events');
   return {
-    userSeconds: cpu('user_usec', 1e6),
-    systemSeconds: cpu('system_usec', 1e6),
-    periods: cpu('nr_periods'),
-    throttledPeriods: cpu('nr_throttled'),
-    throttledSeconds: cpu('throttled_usec', 1e6),
+    userSeconds: cpuStatOf('user_usec', 1e6),
+    systemSeconds: cpuStatOf('system_usec', 1e6),
+    periods: cpuStatOf('nr_periods'),
+    throttledPeriods: cpuStatOf('nr_throttled'),
+    throttledSeconds: cpuStatOf('throttled_usec', 1e6),
     usageBytes: await readNumber(read, 'memory.current'),
     maxUsageBytes: await readNumber(read, 'memory.peak'),
     rssBytes: memoryStatOf('anon'),
@@ -69,7 +69,7 @@ async function detailsOfV2(read: ReadCgroupFile): Promise<ContainerDetails> {
 }
 
 /** Reads the pressure files of cgroup v2 (the kernel's accounting/psi). Leaves out those that are absent. */
-export async function cgroupPressure(read: ReadCgroupFile): Promise<Pressure> {
+export async function readCgroupPressure(read: ReadCgroupFile): Promise<Pressure> {
   const pressure: Pressure = {};
   for (const resource of ['cpu', 'memory', 'io'] as const) {
     const text = await read(`${resource}.pressure`);

@@ -4,7 +4,7 @@ import { codeOf, messageOf } from '@kubelab/world/helpers';
 import { isInUserNamespace } from '../../../machine/user-ids.adapter.js';
 import { type LinuxContainerResources, RuntimeError } from '../../cri.js';
 import type { ContainerDetails, Pressure } from '../../cri-stats.js';
-import { cgroupDetails, cgroupPressure } from './cgroup-details.js';
+import { readCgroupDetails, readCgroupPressure } from './cgroup-details.js';
 
 /** The usual mount point of cgroups (cgroups(7)). */
 const mountPoint = '/sys/fs/cgroup';
@@ -186,7 +186,7 @@ export class Cgroups {
   }
 
   details(pod: string, container: string): Promise<ContainerDetails> {
-    return cgroupDetails(this.version, (file) => this.#read(pod, container, file));
+    return readCgroupDetails(this.version, (file) => this.#read(pod, container, file));
   }
 
   /**
@@ -194,7 +194,7 @@ export class Cgroups {
    * node's cgroup.
    */
   pressure(pod = '.', container = '.'): Promise<Pressure> {
-    return cgroupPressure((file) => this.#read(pod, container, file));
+    return readCgroupPressure((file) => this.#read(pod, container, file));
   }
 
   async pids(pod: string, container: string): Promise<number[]> {

@@ -7,7 +7,7 @@ import type { SandboxFile } from '../records.js';
 import { type Cgroups, unlimited } from './cgroup.adapter.js';
 
 /** Implements ListContainerStats for the namespace runtime by reading the containers' cgroups. */
-export async function cgroupStats(
+export async function readCgroupStats(
   cgroups: Cgroups,
   containers: readonly (readonly [id: string, file: ContainerFile])[],
   { withDetails = false, withPressure = false }: StatsRequest,

@@ -17,7 +17,7 @@ const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/
  */
 export interface HostPart {
   readonly path: string;
-  readonly as: 'overlay' | 'copy' | 'readOnly' | 'link';
+  readonly exposure: 'overlay' | 'copy' | 'readOnly' | 'link';
   /** The symlink's target. Empty for other entries. */
   readonly target: string;
 }
@@ -38,18 +38,18 @@ export interface HostLayout {
 
 /**
  * Inspects the machine. `scratch` is a temporary folder for testing overlayfs, on the disk that holds the
- * containers' layers. `alsoShared` are further folders that containers need: the catalogue of images,
+ * containers' layers. `extraFolders` are further folders that containers need: the catalogue of images,
  * Node.js.
  */
 export async function hostLayout(
   world: World,
-  options: { readonly launcher: Launcher; readonly scratch: string; readonly alsoShared: readonly string[] },
+  options: { readonly launcher: Launcher; readonly scratch: string; readonly extraFolders: readonly string[] },
 ): Promise<HostLayout> {
-  const { launcher, scratch, alsoShared } = options;
+  const { launcher, scratch, extraFolders } = options;
   const [overlayOptions, secret, mounts, top] = await Promise.all([
     tryOverlay(world, launcher, scratch),
     // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
-    privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], needed: alsoShared }),
+    privateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], needed: extraFolders }),
     mountTable(),
     entriesOf('/'),
   ]);
@@ -57,9 +57,9 @@ export async function hostLayout(
   const parts = await Promise.all(
     entries.map((entry) => partsOf(entry, mounts, overlayOptions !== undefined)),
   );
-  const outside = alsoShared
+  const outside = extraFolders
     .filter((path) => !entries.some((entry) => isWithin(path, entry.path)))
-    .map((path): HostPart => ({ path, as: 'readOnly', target: '' }));
+    .map((path): HostPart => ({ path, exposure: 'readOnly', target: '' }));
   return { overlayOptions, secret, parts: [...parts.flat(), ...outside] };
 }
 
@@ -74,7 +74,7 @@ async function partsOf(
   hasOverlay: boolean,
 ): Promise<HostPart[]> {
   const { path, type, target } = entry;
-  const singlePart = (as: HostPart['as']) => [{ path, as, target }];
+  const singlePart = (exposure: HostPart['exposure']) => [{ path, exposure, target }];
   const nestedMounts = mounts.filter((mount) => mount.path !== path && isWithin(mount.path, path));
   if (type === 'link') return singlePart('link');
   // Copy /etc, which is small. It must be writable, because pods often mount files in it.
@@ -85,7 +85,7 @@ async function partsOf(
   return (await entriesOf(path)).map((child) => {
     const isPlain =
       child.type === 'folder' && !nestedMounts.some((mount) => isWithin(mount.path, child.path));
-    return { ...child, as: child.type === 'link' ? 'link' : isPlain ? 'overlay' : 'readOnly' };
+    return { ...child, exposure: child.type === 'link' ? 'link' : isPlain ? 'overlay' : 'readOnly' };
   });
 }
 

@@ -10,8 +10,8 @@ import { codeOf } from '@kubelab/world/helpers';
 
 /** Returns the capabilities that this process can pass on. */
 export async function readBoundingCapabilities(): Promise<string[]> {
-  const [, bits = '0'] = /^CapBnd:\s+(\w+)$/m.exec(await readFile('/proc/self/status', 'utf8')) ?? [];
-  return capabilityNames.filter((_, bitIndex) => ((BigInt(`0x${bits}`) >> BigInt(bitIndex)) & 1n) === 1n);
+  const [, hexMask = '0'] = /^CapBnd:\s+(\w+)$/m.exec(await readFile('/proc/self/status', 'utf8')) ?? [];
+  return capabilityNames.filter((_, bitIndex) => ((BigInt(`0x${hexMask}`) >> BigInt(bitIndex)) & 1n) === 1n);
 }
 
 export interface FolderEntry {
@@ -62,9 +62,9 @@ export async function hostDevices(folder = '/dev'): Promise<string[]> {
  * name is invalid.
  */
 export function sendStopSignal(pid: number, name: string): void {
-  const [, base = '', offset = '0'] = /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
+  const [, baseSignal = '', offset = '0'] = /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
   const signalNumbers: Readonly<Record<string, number>> = { ...system.signals, SIGRTMIN: 34, SIGRTMAX: 64 };
-  const signalNumber = (signalNumbers[`SIG${base}`] ?? Number(base)) + Number(offset);
+  const signalNumber = (signalNumbers[`SIG${baseSignal}`] ?? Number(baseSignal)) + Number(offset);
   try {
     kill(pid, signalNumber >= 1 && signalNumber <= 64 ? signalNumber : 'SIGTERM');
   } catch (error) {

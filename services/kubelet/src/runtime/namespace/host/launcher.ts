@@ -43,7 +43,7 @@ export class Launcher {
   }
 
   /** Writes a plan to a new file, and returns the command that runs it. */
-  async command(file: string, plan: Uint8Array): Promise<[program: string, file: string]> {
+  async prepareCommand(file: string, plan: Uint8Array): Promise<[program: string, file: string]> {
     await this.#world.disk.remove(file);
     await writeScratch(this.#world, file, plan);
     return [this.#path, file];
@@ -51,7 +51,7 @@ export class Launcher {
 
   /** Runs these mount steps in `directory` as a trial, and returns whether they succeeded. */
   async tryStage(directory: string, steps: readonly StageStep[]): Promise<boolean> {
-    const [command, ...args] = await this.command(
+    const [command, ...args] = await this.prepareCommand(
       `${directory}/plan`,
       stagePlan(this.architecture, { steps }, directory),
     );

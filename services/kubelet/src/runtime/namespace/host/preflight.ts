@@ -30,7 +30,7 @@ export const neededPrograms: readonly string[] = Object.keys(packageOf);
  * - `ipv6`: the kernel supports IPv6, which is enough for a cluster with a network of its own.
  * - `this-user`: `rights` and `machine-network` for root, `user-namespace` for others.
  */
-export type Check = 'rights' | 'user-namespace' | 'machine-network' | 'machine-ipv6' | 'ipv6' | 'this-user';
+export type PreflightCheck = 'rights' | 'user-namespace' | 'machine-network' | 'machine-ipv6' | 'ipv6' | 'this-user';
 
 /** Returns the path at which the kubelet finds a program, or undefined if it is not installed. */
 export async function findProgram({ disk }: Pick<World, 'disk'>, name: string): Promise<string | undefined> {
@@ -49,7 +49,7 @@ export async function missingPrograms(world: Pick<World, 'disk'>): Promise<strin
 }
 
 /** Returns the requirements that the checks find unmet, each with a solution. Rejects with RuntimeError. */
-export async function unmetRequirements(world: World, checks: readonly Check[]): Promise<string[]> {
+export async function unmetRequirements(world: World, checks: readonly PreflightCheck[]): Promise<string[]> {
   const output = await runScriptFile(world, 'preflight.sh', checks, 'the check of this machine');
   return output.split('\n').filter((line) => line !== '');
 }

@@ -43,7 +43,7 @@ export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudge
   await tree.cache.restore(treeKey(tree.layers), async (entry) => {
     const saved = await readRecord<{ size: UnpackBudget; checksum: string }>(world, `${entry}/tree.json`);
     await linkOrCopy(world, { from: `${entry}/rootfs`, to: `${tree.folder}/rootfs` });
-    if (saved === undefined || saved.checksum !== (await checksumOf(world, tree)))
+    if (saved === undefined || saved.checksum !== (await computeChecksum(world, tree)))
       throw new RuntimeError('its files, owners or attributes have changed');
     size = saved.size;
   });
@@ -54,12 +54,12 @@ export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudge
 export function saveTree(world: World, tree: Tree, size: UnpackBudget): Promise<void> {
   const sizeBytes = size.bytes + size.entries * entryOverheadBytes;
   return tree.cache.save(treeKey(tree.layers), sizeBytes, async (entry) => {
-    await writeRecord(world, `${entry}/tree.json`, { size, checksum: await checksumOf(world, tree) });
+    await writeRecord(world, `${entry}/tree.json`, { size, checksum: await computeChecksum(world, tree) });
     await linkOrCopy(world, { from: `${tree.folder}/rootfs`, to: `${entry}/rootfs` });
   });
 }
 
-function checksumOf(world: World, { folder }: Tree): Promise<string> {
+function computeChecksum(world: World, { folder }: Tree): Promise<string> {
   return runScriptFile(world, 'tree-checksum.sh', [`${folder}/rootfs`], 'reading its files', treeTimeoutMs);
 }
 

@@ -1,5 +1,5 @@
 import {
-  type ArrivingImage,
+  type DownloadingImage,
   blobsOf,
   type Credentials,
   createHttp,
@@ -208,12 +208,12 @@ export class NamespaceImages {
     const { world, architecture } = this.#options;
     const http = createHttp(registries);
     let unpacked: Promise<unknown> = Promise.resolve();
-    const arriving = (image: ArrivingImage) => {
+    const onDownloadStart = (image: DownloadingImage) => {
       unpacked = this.#unpackArriving(image);
       unpacked.catch(() => undefined); // If the pull fails too, its error is more useful.
     };
     try {
-      const options = { ...registries, world, store: this.#store, http, architecture, credentials, arriving };
+      const options = { ...registries, world, store: this.#store, http, architecture, credentials, onDownloadStart };
       await pullImage(options, parseReference(reference));
       await unpacked;
       const image = await this.present(reference);
@@ -224,12 +224,12 @@ export class NamespaceImages {
   }
 
   /** Unpacks layers while others are still being fetched. */
-  async #unpackArriving({ config, layers, arrival }: ArrivingImage): Promise<void> {
-    await arrival(config);
-    const content = await this.#store.json<ImageConfig>(config.digest);
-    const imageLayers = layersOf(layers, content, (digest) => this.#store.blobPath(digest));
+  async #unpackArriving({ config, layers, waitForBlob }: DownloadingImage): Promise<void> {
+    await waitForBlob(config);
+    const imageConfig = await this.#store.json<ImageConfig>(config.digest);
+    const imageLayers = layersOf(layers, imageConfig, (digest) => this.#store.blobPath(digest));
     await this.unpacked.rootOf(imageLayers, {
-      arrival: ({ digest, sizeBytes }) => arrival({ digest, size: sizeBytes }),
+      waitForBlob: ({ digest, sizeBytes }) => waitForBlob({ digest, size: sizeBytes }),
     });
   }
 
@@ -252,14 +252,14 @@ export class NamespaceImages {
    * no container uses, oldest first, until there is enough space. Images from files stay, because they cannot
    * be fetched again.
    */
-  async collect(isDiskFull: () => Promise<boolean>): Promise<void> {
+  async collectGarbage(isDiskFull: () => Promise<boolean>): Promise<void> {
     const store = this.#store;
     if ((await store.pulls()).length > 0) return; // A running pull has layers that belong to no image yet.
     const listStoredLayers = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
-    await this.unpacked.collect(await listStoredLayers(), { layouts: false });
+    await this.unpacked.collectGarbage(await listStoredLayers(), { layouts: false });
     if (!(await isDiskFull())) return;
-    await store.collect(); // Removes the blobs of replaced images and of abandoned pulls.
-    await this.unpacked.collect(await listStoredLayers(), { layouts: true });
+    await store.collectGarbage(); // Removes the blobs of replaced images and of abandoned pulls.
+    await this.unpacked.collectGarbage(await listStoredLayers(), { layouts: true });
     const createdBeforeMs = this.#options.world.clock.nowMs() - unusedMsMin;
     const candidates = (await store.list()).filter(
       ({ source, createdAtMs }) => source === 'registry' && createdAtMs < createdBeforeMs,
@@ -268,8 +268,8 @@ export class NamespaceImages {
       if (!(await isDiskFull())) return;
       if (await this.unpacked.isUsed(await this.#layersOf(image))) continue;
       await store.remove(image.name);
-      await store.collect();
-      await this.unpacked.collect(await listStoredLayers(), { layouts: true });
+      await store.collectGarbage();
+      await this.unpacked.collectGarbage(await listStoredLayers(), { layouts: true });
     }
   }
 

@@ -38,7 +38,7 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
   const blobHash = checksum === undefined ? createHash(algorithmOf(digest)) : undefined;
   let archiveHash = diffId === undefined ? undefined : createHash(algorithmOf(diffId));
   let actualChecksum = 0;
-  async function* blob(): AsyncGenerator<Buffer> {
+  async function* readBlob(): AsyncGenerator<Buffer> {
     let isFirstChunk = true;
     for await (const chunk of createReadStream(layer.blobPath, { highWaterMark: readBytes })) {
       // An uncompressed blob is the archive itself, so one check covers both digests.
@@ -49,7 +49,7 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
       yield chunk;
     }
   }
-  for await (const chunk of decompressed(blob())) {
+  for await (const chunk of decompressed(readBlob())) {
     for (let offset = 0; offset < chunk.length; offset += pieceBytes) {
       const piece = chunk.subarray(offset, offset + pieceBytes);
       archiveHash?.update(piece);

@@ -65,7 +65,7 @@ export async function applyLayer(
 ): Promise<void> {
   try {
     const target = { root, digest: layer.digest, toolsDirectory: options.toolsDirectory };
-    const entries = checkedEntries(layer, options.budget);
+    const entries = readCheckedEntries(layer, options.budget);
     if ((await readdir(root)).length > 0) return await extractOverLowerLayers(target, entries);
     await chmod(root, 0o755); // The default, unless the layer has an entry for its root.
     await extract(target, filteredArchive(entries));
@@ -82,7 +82,7 @@ type Entries = AsyncIterable<TarEntry | Buffer>;
 type ExtractTarget = Readonly<Record<'root' | 'digest' | 'toolsDirectory', string>>;
 
 /** Reads a whole layer once, and checks names, sizes and digests. */
-async function* checkedEntries(layer: Layer, budget: UnpackBudget): Entries {
+async function* readCheckedEntries(layer: Layer, budget: UnpackBudget): Entries {
   for await (const entry of readTar(verifiedArchive(layer))) {
     if (!Buffer.isBuffer(entry)) {
       budget.entries -= 1;

@@ -29,24 +29,24 @@ export class RegistryOutages {
 
   /**
    * Returns why the registry cannot be reached, or undefined if it can. If an outage is remembered, returns
-   * its reason immediately, and runs `check` in the background to refresh the cache.
+   * its reason immediately, and runs `checkRegistry` in the background to refresh the cache.
    */
-  async reason(registry: string, check: () => Promise<string | undefined>): Promise<string | undefined> {
+  async reason(registry: string, checkRegistry: () => Promise<string | undefined>): Promise<string | undefined> {
     const outage = this.#outages.get(registry);
     if (outage === undefined || this.#clock.monotonicMs() - outage.checkedAtMs > rememberedMs)
-      return this.#check(registry, check);
+      return this.#checkAndRecord(registry, checkRegistry);
     if (!outage.isChecking) {
       outage.isChecking = true;
       // If the background check throws, forget the outage, so that the next caller checks again and gets the
       // error.
-      this.#check(registry, check).catch(() => this.#outages.delete(registry));
+      this.#checkAndRecord(registry, checkRegistry).catch(() => this.#outages.delete(registry));
     }
     return outage.reason;
   }
 
-  async #check(registry: string, check: () => Promise<string | undefined>): Promise<string | undefined> {
+  async #checkAndRecord(registry: string, checkRegistry: () => Promise<string | undefined>): Promise<string | undefined> {
     const startedMs = this.#clock.monotonicMs();
-    const reason = await check();
+    const reason = await checkRegistry();
     const checkedAtMs = this.#clock.monotonicMs();
     if (reason === undefined || checkedAtMs - startedMs <= quickMsMax) this.#outages.delete(registry);
     else this.#outages.set(registry, { reason, checkedAtMs, isChecking: false });

@@ -40,11 +40,11 @@ interface UnpackedFile extends UnpackBudget {
  * ChainID, as hexadecimal digits). Pure.
  */
 export function chainIdsOf(layers: readonly Pick<Layer, 'digest' | 'diffId'>[]): string[] {
-  let below = '';
+  let chainId = '';
   return layers.map(({ digest, diffId = digest }) => {
-    below =
-      below === '' ? diffId : `sha256:${createHash('sha256').update(`${below} ${diffId}`).digest('hex')}`;
-    return below.split(':')[1] ?? '';
+    chainId =
+      chainId === '' ? diffId : `sha256:${createHash('sha256').update(`${chainId} ${diffId}`).digest('hex')}`;
+    return chainId.split(':')[1] ?? '';
   });
 }
 
@@ -53,7 +53,7 @@ export interface UnpackOptions {
   /** The OCI image layout that has the image. Undefined: the image store has it. */
   readonly layout?: string | undefined;
   /** Resolves when the layer's blob is on this machine. Undefined: all blobs are present. */
-  readonly arrival?: ((layer: Layer) => Promise<void>) | undefined;
+  readonly waitForBlob?: ((layer: Layer) => Promise<void>) | undefined;
 }
 
 interface UnpackedOptions {
@@ -119,9 +119,9 @@ export class UnpackedImages {
       await this.#createTree(folder, (partial) => restoreTree(world, { cache, layers, folder: partial }));
       if (await world.disk.exists(folder)) return folder;
     }
-    const below = lower && (await this.#ensureTree(trees, depth + 1, options));
+    const lowerTreeFolder = lower && (await this.#ensureTree(trees, depth + 1, options));
     await this.#createTree(folder, async (partial) => {
-      const treeRecord = await this.#unpack(partial, { below, layers: layers.slice(lower?.length), ...options });
+      const treeRecord = await this.#unpack(partial, { lowerTreeFolder, layers: layers.slice(lower?.length), ...options });
       if (cache !== undefined && depth < cachedTreesPerImage)
         await saveTree(world, { cache, layers, folder: partial }, treeRecord);
       return treeRecord;
@@ -154,17 +154,17 @@ export class UnpackedImages {
 
   async #unpack(
     partial: string,
-    source: UnpackOptions & { readonly below: string | undefined; readonly layers: readonly Layer[] },
+    source: UnpackOptions & { readonly lowerTreeFolder: string | undefined; readonly layers: readonly Layer[] },
   ): Promise<UnpackedFile> {
-    const { below, layers, layout, arrival } = source;
+    const { lowerTreeFolder, layers, layout, waitForBlob } = source;
     const root = `${partial}/rootfs`;
     const used =
-      below === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${below}/image.json`);
+      lowerTreeFolder === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${lowerTreeFolder}/image.json`);
     const { entries = 0, bytes = 0 } = used ?? {};
     const budget = { entries: imageEntriesMax - entries, bytes: imageBytesMax - bytes };
-    if (below !== undefined) await linkTree(this.#world, { from: `${below}/rootfs`, to: root });
+    if (lowerTreeFolder !== undefined) await linkTree(this.#world, { from: `${lowerTreeFolder}/rootfs`, to: root });
     for (const layer of layers) {
-      await arrival?.(layer);
+      await waitForBlob?.(layer);
       const checksum = layout === undefined ? await this.#store.checksumOf(layer.digest) : undefined;
       await applyLayer(root, { checksum, ...layer }, { toolsDirectory: this.#toolsDirectory, budget });
     }
@@ -217,15 +217,15 @@ export class UnpackedImages {
    * Removes the files that neither a container nor one of the `stored` images needs. With `layouts`, also
    * removes unused images from OCI image layouts, which can be unpacked again.
    */
-  async collect(
+  async collectGarbage(
     stored: readonly (readonly Layer[])[],
     { layouts }: { readonly layouts: boolean },
   ): Promise<void> {
     const { disk } = this.#world;
     const needed = new Set(
       stored.flatMap((layers) => {
-        const chain = chainIdsOf(layers);
-        return layers.length === 0 ? ['empty'] : retainedLayerIndexes(layers).map((index) => chain[index]);
+        const chainIds = chainIdsOf(layers);
+        return layers.length === 0 ? ['empty'] : retainedLayerIndexes(layers).map((index) => chainIds[index]);
       }),
     );
     for (const id of (await disk.exists(this.#directory)) ? await disk.list(this.#directory) : []) {

@@ -20,18 +20,18 @@ export async function forwardTo(
   } catch (error) {
     if (!(error instanceof RuntimeError) || !error.message.includes('connection refused')) throw error;
   }
-  const child = await world.processes.interactive({
+  const relay = await world.processes.interactive({
     command: 'nsenter',
     args: [`--net=/proc/${pid}/ns/net`, '--', nodePath, relayPath, String(port)],
     env: { PATH: systemPath },
     workingDirectory: '/',
   });
   // The first byte indicates whether the connection succeeded; the connection's data follows.
-  const chunks = child.stdout[Symbol.asyncIterator]();
+  const chunks = relay.stdout[Symbol.asyncIterator]();
   const firstChunk = await chunks.next();
   if (firstChunk.done === true || firstChunk.value[0] !== connectedByte) {
-    child.kill('SIGKILL');
-    child.release();
+    relay.kill('SIGKILL');
+    relay.release();
     throw new RuntimeError(`failed to connect to localhost:${port} inside the pod: connection refused`);
   }
   const initialData = firstChunk.value.subarray(1);
@@ -44,20 +44,20 @@ export async function forwardTo(
     }
     // The relay exits with an error at once if the connection breaks. After a clean close, it keeps running
     // until the other direction closes, so wait only briefly.
-    const exit = await Promise.race([child.exited, world.timers.sleep(brokenWaitMs)]);
+    const exit = await Promise.race([relay.exited, world.timers.sleep(relayExitWaitMs)]);
     if (exit !== undefined && exit.exitCode !== 0)
       throw new RuntimeError(`connection to localhost:${port} inside the pod broke`);
   };
   return {
     data: readData(),
-    write: (bytes) => child.write(bytes),
-    end: () => child.endInput(),
+    write: (bytes) => relay.write(bytes),
+    end: () => relay.endInput(),
     close: () => {
-      child.kill('SIGKILL');
-      child.release();
+      relay.kill('SIGKILL');
+      relay.release();
     },
   };
 }
 
-const brokenWaitMs = 100;
+const relayExitWaitMs = 100;
 const connectedByte = '+'.charCodeAt(0);
